@@ -59,6 +59,7 @@ nav:
       - LldapGroup: reference/lldapgroup.md
       - LldapMembership: reference/lldapmembership.md
       - LldapAttributeSchema: reference/lldapattributeschema.md
+      - Who has access: reference/access.md
       - Labels and annotations: reference/metadata.md
       - Reasons: reference/reasons.md
       - Events: reference/events.md

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from controller.api.fields import Boolean, Column, Field, Kind, Object, Rule, String, columns
-from controller.api.names import GROUP, MARK_ATTRIBUTE, AttributeType, Target
+from controller.api.names import GRANTS_ATTRIBUTE, GROUP, MARK_ATTRIBUTE, AttributeType, Target
 from controller.api.shared import (
     GROUP_BUILT_IN,
     NAME,
@@ -81,6 +81,12 @@ _SPEC: Final = Object(
             expression=f"self.attributeName.lowerAscii() != '{MARK_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != MARK_ATTRIBUTE,
             message="the operator keeps its mark in the attribute of this name: choose another",
+        ),
+        Rule(
+            field="attributeName",
+            expression=f"self.attributeName.lowerAscii() != '{GRANTS_ATTRIBUTE}'",
+            holds=lambda spec: spec["attributeName"].lower() != GRANTS_ATTRIBUTE,
+            message="the operator records its grants in the attribute of this name: choose another",
         ),
     ),
 )

@@ -59,7 +59,15 @@ class Object:
     rules: tuple["Rule", ...] = ()
 
 
-Type = String | Integer | Boolean | Array | Object
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Map:
+    """Texts by name, as labels and annotations are."""
+
+    values: String
+    max_items: int
+
+
+Type = String | Integer | Boolean | Array | Map | Object
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -143,11 +151,12 @@ class Kind:
 def columns(*own: Column) -> tuple[Column, ...]:
     """Return the columns of a kind: its own, and those that all have."""
     return (
-        *own,
+        *(column for column in own if not column.priority),
         Column(name="Ready", path=_ready("status")),
         Column(name="Reason", path=_ready("reason")),
         Column(name="Age", path=".metadata.creationTimestamp", type="date"),
         Column(name="Instance", path=".status.instance", priority=1),
+        *(column for column in own if column.priority),
         Column(name="Message", path=_ready("message"), priority=1),
     )
 

@@ -2,9 +2,11 @@
 
 from typing import Final
 
-from controller.api.fields import Boolean, Column, Field, Kind, Object, String, columns
-from controller.api.names import GROUP
+from controller.api.fields import Array, Boolean, Column, Field, Kind, Object, Rule, String, columns
+from controller.api.names import ALL_NAMESPACES, GROUP, RESERVED_GROUP_PREFIX
 from controller.api.shared import (
+    EXPIRES,
+    EXPIRY_IS_A_TIME,
     GROUP_FIELDS,
     GROUP_ID,
     GROUP_READ_ONLY,
@@ -14,8 +16,17 @@ from controller.api.shared import (
     ORIGIN,
     UUID,
     attributes,
+    cel_list,
     deletion_policy,
+    expires_at,
     status,
+)
+
+MAX_INCLUDE_DEPTH: Final = 8
+NEVER_FOR_ALL: Final = ("lldap_admin", "lldap_password_manager")
+
+_NAMESPACE: Final = String(
+    min_length=1, max_length=63, pattern="^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$"
 )
 
 _GROUP_SPEC: Final = Object(
@@ -44,9 +55,28 @@ _GROUP_SPEC: Final = Object(
             type=Boolean(),
             nullable=True,
             description=(
-                "true: only LldapMemberships of this namespace decide who is in the group. Anybody "
+                "true: only LldapMemberships and includeGroups decide who is in the group. Anybody "
                 "else is taken out, a minute after the operator finds them; its own account stays. "
                 "Left out: members that were added in lldap stay."
+            ),
+        ),
+        Field(
+            name="allowedNamespaces",
+            type=Array(items=_NAMESPACE, is_set=True, max_items=1024),
+            nullable=True,
+            description=(
+                'Other namespaces whose users may join the group; ["*"] is all. Taking a namespace '
+                "off the list takes its users out of the group."
+            ),
+        ),
+        Field(
+            name="includeGroups",
+            type=Array(items=LLDAP_NAME, is_set=True, max_items=128),
+            nullable=True,
+            description=(
+                "Names in lldap of groups whose members are members of this one too, up to "
+                f"{MAX_INCLUDE_DEPTH} levels deep. Their LldapGroups are in this namespace, or in "
+                "one of this group's allowedNamespaces."
             ),
         ),
         deletion_policy(
@@ -54,7 +84,36 @@ _GROUP_SPEC: Final = Object(
             "the operator created it, Retain if it adopted it."
         ),
     ),
-    rules=(NAMES_DIFFER,),
+    rules=(
+        NAMES_DIFFER,
+        Rule(
+            field="allowedNamespaces",
+            expression=(
+                f"!has(self.allowedNamespaces) || !('{ALL_NAMESPACES}' in self.allowedNamespaces) "
+                f"|| !(self.displayName.lowerAscii() in {cel_list(NEVER_FOR_ALL)})"
+            ),
+            holds=lambda spec: (
+                ALL_NAMESPACES not in spec.get("allowedNamespaces", ())
+                or spec["displayName"].lower() not in NEVER_FOR_ALL
+            ),
+            message=f"{' and '.join(NEVER_FOR_ALL)} are not for all namespaces: name each one",
+        ),
+        Rule(
+            field="includeGroups",
+            expression=(
+                "!has(self.includeGroups) || size(self.includeGroups) == 0 || "
+                f"!self.displayName.lowerAscii().startsWith('{RESERVED_GROUP_PREFIX}')"
+            ),
+            holds=lambda spec: (
+                not spec.get("includeGroups")
+                or not spec["displayName"].lower().startswith(RESERVED_GROUP_PREFIX)
+            ),
+            message=(
+                f"a group whose name begins with {RESERVED_GROUP_PREFIX} gives rights and includes "
+                "no groups: name it in spec.groups of each user"
+            ),
+        ),
+    ),
 )
 
 LLDAP_GROUP: Final = Kind(
@@ -64,7 +123,17 @@ LLDAP_GROUP: Final = Kind(
     finalizer=f"{GROUP}/group-cleanup",
     description="A group of lldap. LldapMembership objects add its members.",
     spec=_GROUP_SPEC,
-    status=status(GROUP_ID, UUID, ORIGIN, MANAGED),
+    status=status(
+        GROUP_ID,
+        UUID,
+        ORIGIN,
+        MANAGED,
+        Field(
+            name="grantsAccess",
+            type=Boolean(),
+            description="Whether allowedNamespaces or includeGroups may have put somebody into it.",
+        ),
+    ),
     columns=columns(
         Column(name="DisplayName", path=".spec.displayName"),
         Column(name="GroupId", path=".status.groupId", type="integer"),
@@ -91,15 +160,17 @@ _MEMBERSHIP_SPEC: Final = Object(
             required=True,
             immutable=_INSTEAD,
             description=(
-                "The group's name in lldap, that is spec.displayName of an LldapGroup in this "
-                "namespace, not its metadata.name. It cannot be changed."
+                "The group's name in lldap, that is spec.displayName of an LldapGroup that is in "
+                "this namespace or allows it, not its metadata.name. It cannot be changed."
             ),
         ),
+        expires_at("When the user leaves the group."),
         deletion_policy(
             "Whether the user leaves the group when this object is deleted. Left out: Delete, the "
             "user leaves."
         ),
-    )
+    ),
+    rules=(EXPIRY_IS_A_TIME,),
 )
 
 _MEMBERSHIP_STATUS: Final = status(
@@ -120,5 +191,6 @@ LLDAP_MEMBERSHIP: Final = Kind(
     columns=columns(
         Column(name="User", path=".spec.userName"),
         Column(name="Group", path=".spec.groupName"),
+        EXPIRES,
     ),
 )

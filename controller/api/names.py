@@ -20,11 +20,22 @@ BUILT_IN_ANNOTATION: Final = "lldap-resources-operator.lukidoescode.com/built-in
 DRY_RUN_ANNOTATION: Final = f"{GROUP}/dry-run"
 PAUSED_ANNOTATION: Final = f"{GROUP}/paused"
 RECONCILE_AT_ANNOTATION: Final = f"{GROUP}/reconcile-at"
+SUCCESSOR_ANNOTATION: Final = f"{GROUP}/successor"
+USER_LABEL: Final = f"{GROUP}/user"
+ACCOUNT_ANNOTATION: Final = f"{GROUP}/account"
+PASSWORD_REVOKED_ANNOTATION: Final = f"{GROUP}/password-revoked"
+TEMPLATE_KEYS_ANNOTATION: Final = f"{GROUP}/template-keys"
+
+ALL_NAMESPACES: Final = "*"  # in spec.allowedNamespaces
+RESERVED_GROUP_PREFIX: Final = "lldap_"  # of the groups by which lldap gives rights
 
 READY: Final = "Ready"
 RECONCILING: Final = "Reconciling"
 STALLED: Final = "Stalled"
-CONDITION_TYPES: Final = (READY, RECONCILING, STALLED)  # the operator's; others may add theirs
+GROUPS_READY: Final = "GroupsReady"
+PENDING: Final = "Pending"
+# The operator's; others may add theirs.
+CONDITION_TYPES: Final = (READY, RECONCILING, STALLED, GROUPS_READY, PENDING)
 
 # What a Secret that the operator writes has beside the password. All but the last two are entries
 # that the Service Binding specification names.
@@ -40,6 +51,10 @@ BINDING_ENTRIES: Final = (
 )
 
 MARK_ATTRIBUTE: Final = "kubernetes-owner"  # says in lldap which object an account belongs to
+GRANTS_ATTRIBUTE: Final = "kubernetes-grants"  # says which groups the operator gave an account
+OPERATOR_ATTRIBUTES: Final = (MARK_ATTRIBUTE, GRANTS_ATTRIBUTE)
+
+_OFF_VALUES: Final = "Every value means on, except `false`, `f`, `no`, `n`, `off`, `0` and none."
 
 # What each label and annotation is for, as the reference says it.
 METADATA: Final = {
@@ -50,16 +65,35 @@ METADATA: Final = {
     ),
     DRY_RUN_ANNOTATION: (
         'Annotation, `"true"`: the operator says what it would do, in the Ready condition and an '
-        "event, and does nothing; a deletion that would change lldap waits. So does any other word "
-        'but `"false"` and the like, to be on the safe side.'
+        "event, and does nothing; a deletion that would change lldap waits. " + _OFF_VALUES
     ),
     PAUSED_ANNOTATION: (
         'Annotation, `"true"`: the operator does nothing for the object; its deletion waits too. '
-        'So does any other word but `"false"` and the like.'
+        + _OFF_VALUES
     ),
     RECONCILE_AT_ANNOTATION: (
         "Annotation, any text: a new value makes the operator compare everything once more, the "
         "password included."
+    ),
+    SUCCESSOR_ANNOTATION: (
+        "Annotation of an LldapUser or LldapGroup, `namespace/name`: the only object that takes "
+        "over the account or group when this one is deleted."
+    ),
+    USER_LABEL: (
+        "Label of an LldapMembership made for `spec.groups`: the name of its LldapUser. A name of "
+        "more than 63 characters is shortened. Written by the operator."
+    ),
+    ACCOUNT_ANNOTATION: (
+        "Annotation of a generated Secret, `instance/username`: whose password it holds. Written "
+        "by the operator."
+    ),
+    PASSWORD_REVOKED_ANNOTATION: (
+        "Annotation of a generated Secret: its password is void and is never set again. Written "
+        "by the operator."
+    ),
+    TEMPLATE_KEYS_ANNOTATION: (
+        "Annotation of a generated Secret: the labels and annotations that came from "
+        "`spec.secretTemplate`. Written by the operator."
     ),
     BUILT_IN_ANNOTATION: (
         'Annotation, `"true"`: the LldapGroup shows a built-in group of lldap. Written by the '

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from controller.api.fields import Array, Boolean, Field, Integer, Kind, Object, String, Type
+from controller.api.fields import Array, Boolean, Field, Integer, Kind, Map, Object, String, Type
 from controller.api.names import API_VERSION, CATEGORY, METADATA
 
 
@@ -89,6 +89,8 @@ def _type(kind: Type) -> str:
             return kind.format
         case Array():
             return f"list of {_type(kind.items)}"
+        case Map():
+            return "map of string"
         case Object():
             return "object"
 
@@ -108,8 +110,11 @@ def _type_limits(kind: Type) -> Iterator[str]:
             yield f"{kind.min_length} to {kind.max_length} characters"
         if kind.pattern:
             yield f"`{kind.pattern}`"
+    if isinstance(kind, Map):
+        yield f"at most {kind.max_items} entries"
+        yield from _type_limits(kind.values)
     if isinstance(kind, Array) and kind.max_items is not None:
-        one_each = f"one a `{kind.key}`" if kind.key else "none twice"
+        one_each = f"each with its own `{kind.key}`" if kind.key else "none twice"
         yield f"at most {kind.max_items} entries, {one_each}"
         if isinstance(kind.items, String):
             yield from _type_limits(kind.items)

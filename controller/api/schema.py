@@ -9,6 +9,7 @@ from controller.api.fields import (
     Field,
     Integer,
     Kind,
+    Map,
     Object,
     Rule,
     String,
@@ -99,6 +100,11 @@ def schema(kind: Type) -> Schema:
             return _present(type="integer", format=kind.format, minimum=kind.minimum)
         case Array():
             return _array(kind)
+        case Map():
+            values = schema(kind.values)
+            return _present(
+                type="object", maxProperties=kind.max_items, additionalProperties=values
+            )
         case Object():
             return _object(kind)
 

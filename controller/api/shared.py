@@ -1,14 +1,16 @@
 """Fields that several kinds have in one shape, and the names that attributes may have."""
 
+import datetime
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
-from controller.api.fields import Array, Field, Integer, Object, Rule, String
+from controller.api.fields import Array, Column, Field, Integer, Object, Rule, String
 from controller.api.names import (
+    CONDITION_TYPES,
+    GRANTS_ATTRIBUTE,
     MARK_ATTRIBUTE,
     READY,
-    RECONCILING,
-    STALLED,
     DeletionPolicy,
     Origin,
 )
@@ -27,7 +29,7 @@ CONDITION: Final = Object(
             ),
             required=True,
             description=(
-                f"What it is about: {READY}, {RECONCILING} and {STALLED} are the operator's; "
+                f"What it is about: {', '.join(CONDITION_TYPES)} are the operator's; "
                 "others may add types of their own."
             ),
         ),
@@ -154,6 +156,48 @@ def deletion_policy(description: str) -> Field:
     )
 
 
+# The calendar as a pattern: CEL's timestamp() fails on 30 February without the rule's message.
+_DAY: Final = "(0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31"
+_LEAP_YEAR: Final = "[1-9][0-9](0[48]|[2468][048]|[13579][26])|([2468][048]|[13579][26])00"
+_HOUR: Final = "([01][0-9]|2[0-3]):[0-5][0-9]"
+_EXPIRY: Final = (
+    f"^([1-9][0-9]{{3}}-({_DAY})|({_LEAP_YEAR})-02-29)"
+    f"([Tt ]{_HOUR}:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]{_HOUR}))?$"
+)
+
+
+def parse_expiry(text: object) -> datetime.datetime | None:
+    """The time that a value of `expiresAt` means; None if it means none."""
+    if not isinstance(text, str) or not re.fullmatch(_EXPIRY, text):
+        return None
+    when = datetime.datetime.fromisoformat(text.upper())
+    return when if when.tzinfo else when.replace(tzinfo=datetime.UTC)
+
+
+def expires_at(effect: str) -> Field:
+    """Return the field `expiresAt`, which goes with EXPIRY_IS_A_TIME."""
+    return Field(
+        name="expiresAt",
+        type=String(max_length=64),
+        nullable=True,
+        description=(
+            f"{effect} An RFC 3339 time, or a date, which means 00:00 UTC of that day. The object "
+            "stays, and a later time gives the access back."
+        ),
+    )
+
+
+EXPIRY_IS_A_TIME: Final = Rule(
+    field="expiresAt",
+    expression=f"!has(self.expiresAt) || self.expiresAt.matches('{_EXPIRY}')",
+    holds=lambda spec: "expiresAt" not in spec or parse_expiry(spec["expiresAt"]) is not None,
+    message=(
+        "expiresAt must be a date such as 2030-06-30, or a time with its zone such as "
+        "2030-06-30T17:00:00Z"
+    ),
+)
+EXPIRES: Final = Column(name="Expires", path=".spec.expiresAt", priority=1)
+
 # Names as lldap stores them: in lower case. Seen on lldap 0.6.3.
 USER_READ_ONLY: Final = (
     "creation_date",
@@ -216,6 +260,7 @@ def attributes(
         _not_in(fields, f"set {instead} instead of an attribute named {' or '.join(fields)}"),
         _not_in(read_only, f"lldap itself sets {', '.join(read_only)}: remove the entry"),
         _not_in((MARK_ATTRIBUTE,), f"{MARK_ATTRIBUTE} is the operator's mark: remove the entry"),
+        _not_in((GRANTS_ATTRIBUTE,), f"the operator sets {GRANTS_ATTRIBUTE}: remove the entry"),
     )
     entry = Object(fields=(_ENTRY_NAME, _ENTRY_VALUE), rules=rules)
     return Field(

@@ -3,6 +3,8 @@
 They are checked once more, for objects that an older or missing CRD let through.
 """
 
+import dataclasses
+import datetime
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -10,9 +12,10 @@ from types import MappingProxyType
 from typing import Any, Self
 
 from controller.api.attribute_schema import LLDAP_ATTRIBUTE_SCHEMA
-from controller.api.fields import Array, Boolean, Integer, Kind, Object, String, Type
+from controller.api.fields import Array, Boolean, Integer, Kind, Map, Object, String, Type
 from controller.api.group import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import AttributeType, DeletionPolicy, PasswordPolicy, Target
+from controller.api.shared import parse_expiry
 from controller.api.user import LLDAP_USER
 
 Attributes = Mapping[str, tuple[str, ...]]  # by name in lower case, as lldap keeps it
@@ -36,10 +39,13 @@ class UserSpec:
     first_name: str | None
     last_name: str | None
     attributes: Attributes
-    groups: tuple[str, ...]
+    groups: tuple[str, ...] = ()
     password_policy: PasswordPolicy
     password_secret: SecretKey | None
     deletion_policy: DeletionPolicy | None
+    secret_template: Mapping[str, Mapping[str, str]] = dataclasses.field(default_factory=dict)
+    disabled: bool = False
+    expires_at: datetime.datetime | None = None
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
@@ -56,6 +62,9 @@ class UserSpec:
             groups=tuple(spec.get("groups", ())),
             password_policy=PasswordPolicy(spec["passwordPolicy"]),
             password_secret=SecretKey(**secret) if secret else None,
+            secret_template=spec.get("secretTemplate", {}),
+            disabled=spec.get("disabled", False),
+            expires_at=parse_expiry(spec.get("expiresAt")),
             deletion_policy=_deletion_policy(spec),
         )
 
@@ -67,6 +76,8 @@ class GroupSpec:
     display_name: str
     attributes: Attributes
     deletion_policy: DeletionPolicy | None
+    allowed_namespaces: tuple[str, ...] = ()
+    include_groups: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
@@ -74,6 +85,8 @@ class GroupSpec:
         spec = _spec(LLDAP_GROUP, obj)
         return cls(
             display_name=spec["displayName"],
+            allowed_namespaces=tuple(spec.get("allowedNamespaces", ())),
+            include_groups=tuple(spec.get("includeGroups", ())),
             attributes=_attributes(spec),
             deletion_policy=_deletion_policy(spec),
         )
@@ -86,6 +99,7 @@ class MembershipSpec:
     user_name: str
     group_name: str
     deletion_policy: DeletionPolicy | None
+    expires_at: datetime.datetime | None = None
 
     @classmethod
     def parse(cls, obj: Mapping[str, Any]) -> Self:
@@ -94,6 +108,7 @@ class MembershipSpec:
         return cls(
             user_name=spec["userName"],
             group_name=spec["groupName"],
+            expires_at=parse_expiry(spec.get("expiresAt")),
             deletion_policy=_deletion_policy(spec),
         )
 
@@ -181,6 +196,8 @@ def _read(kind: Type, value: object, path: str) -> object:
             return _boolean(value, path)
         case Array():
             return _array(kind, value, path)
+        case Map():
+            return _map(kind, value, path)
         case Object():
             return read_object(kind, value, path)
         case Integer():
@@ -215,3 +232,12 @@ def _array(kind: Array, value: object, path: str) -> list[object]:
     if kind.is_set and any(item in value[:index] for index, item in enumerate(value)):
         raise InvalidSpec(path, "must have no entry twice")
     return [_read(kind.items, item, f"{path}[{index}]") for index, item in enumerate(value)]
+
+
+def _map(kind: Map, value: object, path: str) -> dict[str, str]:
+    if not isinstance(value, Mapping):
+        raise InvalidSpec(path, "must be an object")
+    if len(value) > kind.max_items:
+        raise InvalidSpec(path, f"must have at most {kind.max_items} entries")
+    given = {name: text for name, text in value.items() if text is not None}
+    return {name: _string(kind.values, text, f"{path}.{name}") for name, text in given.items()}

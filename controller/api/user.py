@@ -4,9 +4,22 @@ import re
 import unicodedata
 from typing import Final
 
-from controller.api.fields import Array, Column, Field, Kind, Object, Rule, String, columns
+from controller.api.fields import (
+    Array,
+    Boolean,
+    Column,
+    Field,
+    Kind,
+    Map,
+    Object,
+    Rule,
+    String,
+    columns,
+)
 from controller.api.names import BINDING_ENTRIES, GROUP, PasswordPolicy
 from controller.api.shared import (
+    EXPIRES,
+    EXPIRY_IS_A_TIME,
     LLDAP_NAME,
     MANAGED,
     NAMES_DIFFER,
@@ -16,6 +29,7 @@ from controller.api.shared import (
     UUID,
     attributes,
     deletion_policy,
+    expires_at,
     status,
 )
 
@@ -50,6 +64,25 @@ _SECRET_REF: Final = Object(
                 "Key in the Secret. Its exact bytes are the password: UTF-8, not empty, at most "
                 "4,096 bytes; a trailing newline counts."
             ),
+        ),
+    )
+)
+
+_LABEL_VALUE: Final = String(max_length=63, pattern="^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$")
+
+_SECRET_TEMPLATE: Final = Object(
+    fields=(
+        Field(
+            name="labels",
+            type=Map(values=_LABEL_VALUE, max_items=64),
+            nullable=True,
+            description="Labels of the Secret.",
+        ),
+        Field(
+            name="annotations",
+            type=Map(values=String(max_length=16384), max_items=64),
+            nullable=True,
+            description="Annotations of the Secret.",
         ),
     )
 )
@@ -110,8 +143,8 @@ _SPEC: Final = Object(
             nullable=True,
             description=(
                 "Names in lldap of the groups that the user is in: spec.displayName of LldapGroups "
-                "in this namespace. The operator keeps an LldapMembership for each, which says "
-                "whether it worked, and deletes it when you remove the name."
+                "that are in this namespace or allow it. The user leaves a group when you remove "
+                "its name. The condition GroupsReady says whether it is in all of them."
             ),
         ),
         Field(
@@ -134,6 +167,25 @@ _SPEC: Final = Object(
                 "Required unless passwordPolicy is Ignore."
             ),
         ),
+        Field(
+            name="secretTemplate",
+            type=_SECRET_TEMPLATE,
+            nullable=True,
+            description=(
+                "With passwordPolicy Generate: labels and annotations that the Secret always has, "
+                "for tools that copy Secrets or restart Pods."
+            ),
+        ),
+        Field(
+            name="disabled",
+            type=Boolean(),
+            nullable=True,
+            description=(
+                "true: the account stays with its uuid and attributes, but loses its groups, its "
+                "password, its e-mail address and its sessions."
+            ),
+        ),
+        expires_at("When the account is disabled."),
         deletion_policy(
             "What becomes of the user in lldap when this object is deleted. Left out: Delete if "
             "the operator created it, Retain if it adopted it."
@@ -160,7 +212,7 @@ _SPEC: Final = Object(
             ),
             message=(
                 "username must not contain invisible characters, nor capital letters other than A "
-                "to Z, which lldap does not lower: write small ones"
+                "to Z, which lldap does not lower: use lower case"
             ),
         ),
         Rule(
@@ -196,6 +248,7 @@ _SPEC: Final = Object(
             ),
         ),
         NAMES_DIFFER,
+        EXPIRY_IS_A_TIME,
     ),
 )
 
@@ -230,6 +283,25 @@ _STATUS: Final = status(
         type=String(format="date-time"),
         description="When lldap says the password was changed last, as the operator knows it.",
     ),
+    Field(
+        name="passwordRevokedDate",
+        type=String(format="date-time"),
+        description="lldap's date of the password that nobody knows, set to disable the account.",
+    ),
+    Field(
+        name="binding",
+        type=Object(fields=(Field(name="name", type=String(), description="Its name."),)),
+        description="The generated Secret, as the Service Binding specification asks for it.",
+    ),
+    Field(
+        name="grants",
+        type=Array(items=String()),
+        description=(
+            "A copy of entries of the attribute kubernetes-grants. It counts if somebody removes "
+            "that attribute from the account."
+        ),
+    ),
+    Field(name="grantsSeal", type=String(), description="Signature of grants."),
     MANAGED,
 )
 
@@ -244,5 +316,6 @@ LLDAP_USER: Final = Kind(
     columns=columns(
         Column(name="Username", path=".spec.username"),
         Column(name="Email", path=".spec.email"),
+        EXPIRES,
     ),
 )

@@ -168,6 +168,11 @@ class Config:
         "More deletions of users, groups and attributes in a namespace wait; 0 is no limit.",
         default="60",
     )
+    lldap_deletion_delay_seconds: float = setting(
+        values.seconds,
+        "How long the deletion of an account or group waits for an object that takes it over.",
+        default="0",
+    )
     resync_seconds: float = setting(
         values.seconds,
         "How often everything is compared with lldap, in seconds; 0 is never.",

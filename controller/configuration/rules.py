@@ -26,6 +26,7 @@ class Rules:
     group_object_classes: tuple[str, ...] = ()
     ldap_url: str | None = None
     base_dn: str | None = None
+    deletion_delay_seconds: float = 0.0
 
     @classmethod
     def of(cls, config: Config, cluster: str) -> Self:
@@ -53,6 +54,7 @@ class Rules:
             group_object_classes=config.lldap_group_object_classes,
             ldap_url=config.lldap_ldap_url,
             base_dn=config.lldap_base_dn,
+            deletion_delay_seconds=config.lldap_deletion_delay_seconds,
         )
 
     def watches(self, namespace: str) -> bool:

@@ -52,9 +52,10 @@ class Kube:
         """Read one of our objects from the API server, not from the cache."""
         return _whole(self._rest.get(self.path(kind, namespace, name)))
 
-    def objects(self, kind: str, namespace: str) -> list[Object]:
+    def objects(self, kind: str, namespace: str, selector: str = "") -> list[Object]:
         """Read all objects of one of our kinds in a namespace from the API server."""
-        answer = self._rest.get(self.path(kind, namespace))
+        query = [("labelSelector", selector)] if selector else []
+        answer = self._rest.get(self.path(kind, namespace), query=query)
         items = answer.get("items")
         if not isinstance(items, list):
             raise UnexpectedAnswer("the answer is no list of objects")
@@ -96,6 +97,10 @@ class Kube:
     def create(self, kind: str, namespace: str, body: Object) -> Object:
         """Create an object of ours: the memberships of spec.groups."""
         return self._written(self._rest.post(self.path(kind, namespace), body, query=_MANAGER))
+
+    def admit(self, kind: str, namespace: str, body: Object) -> None:
+        """Raise what `create` would raise, and store nothing."""
+        self._rest.post(self.path(kind, namespace), body, query=[*_MANAGER, ("dryRun", "All")])
 
     def delete(self, resource: Resource) -> None:
         """Delete this object, but no other one with its name."""

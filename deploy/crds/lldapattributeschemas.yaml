@@ -159,6 +159,10 @@ spec:
               fieldPath: .attributeName
               reason: FieldValueInvalid
               message: 'the operator keeps its mark in the attribute of this name: choose another'
+            - rule: self.attributeName.lowerAscii() != 'kubernetes-grants'
+              fieldPath: .attributeName
+              reason: FieldValueInvalid
+              message: 'the operator records its grants in the attribute of this name: choose another'
           status:
             description: What the operator found and did; written by the operator alone.
             default:
@@ -201,8 +205,8 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling and Stalled are the operator''s;
-                        others may add types of their own.'
+                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
+                        are the operator''s; others may add types of their own.'
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$

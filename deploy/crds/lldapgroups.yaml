@@ -118,12 +118,39 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'kubernetes-owner is the operator''s mark: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-grants''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets kubernetes-grants: remove the entry'
                 nullable: true
               exactMembers:
-                description: 'true: only LldapMemberships of this namespace decide who is in the group.
+                description: 'true: only LldapMemberships and includeGroups decide who is in the group.
                   Anybody else is taken out, a minute after the operator finds them; its own account stays.
                   Left out: members that were added in lldap stay.'
                 type: boolean
+                nullable: true
+              allowedNamespaces:
+                description: Other namespaces whose users may join the group; ["*"] is all. Taking a namespace
+                  off the list takes its users out of the group.
+                type: array
+                maxItems: 1024
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                nullable: true
+              includeGroups:
+                description: Names in lldap of groups whose members are members of this one too, up to
+                  8 levels deep. Their LldapGroups are in this namespace, or in one of this group's allowedNamespaces.
+                type: array
+                maxItems: 128
+                x-kubernetes-list-type: set
+                items:
+                  type: string
+                  minLength: 1
+                  maxLength: 255
                 nullable: true
               deletionPolicy:
                 description: 'What becomes of the group in lldap when this object is deleted. Left out:
@@ -139,6 +166,16 @@ spec:
               reason: FieldValueInvalid
               message: 'lldap''s attribute names do not differ by letter case alone: keep one entry for
                 each attribute'
+            - rule: '!has(self.allowedNamespaces) || !(''*'' in self.allowedNamespaces) || !(self.displayName.lowerAscii()
+                in [''lldap_admin'', ''lldap_password_manager''])'
+              fieldPath: .allowedNamespaces
+              reason: FieldValueInvalid
+              message: 'lldap_admin and lldap_password_manager are not for all namespaces: name each one'
+            - rule: '!has(self.includeGroups) || size(self.includeGroups) == 0 || !self.displayName.lowerAscii().startsWith(''lldap_'')'
+              fieldPath: .includeGroups
+              reason: FieldValueInvalid
+              message: 'a group whose name begins with lldap_ gives rights and includes no groups: name
+                it in spec.groups of each user'
           status:
             description: What the operator found and did; written by the operator alone.
             default:
@@ -178,6 +215,9 @@ spec:
                 x-kubernetes-list-type: atomic
                 items:
                   type: string
+              grantsAccess:
+                description: Whether allowedNamespaces or includeGroups may have put somebody into it.
+                type: boolean
               reconcileAt:
                 description: The last value of the reconcile-at annotation that is done.
                 type: string
@@ -206,8 +246,8 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling and Stalled are the operator''s;
-                        others may add types of their own.'
+                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
+                        are the operator''s; others may add types of their own.'
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$

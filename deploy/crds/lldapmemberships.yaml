@@ -45,6 +45,10 @@ spec:
       type: string
       jsonPath: .status.instance
       priority: 1
+    - name: Expires
+      type: string
+      jsonPath: .spec.expiresAt
+      priority: 1
     - name: Message
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
@@ -76,11 +80,17 @@ spec:
                 minLength: 1
                 maxLength: 255
               groupName:
-                description: The group's name in lldap, that is spec.displayName of an LldapGroup in this
-                  namespace, not its metadata.name. It cannot be changed.
+                description: The group's name in lldap, that is spec.displayName of an LldapGroup that
+                  is in this namespace or allows it, not its metadata.name. It cannot be changed.
                 type: string
                 minLength: 1
                 maxLength: 255
+              expiresAt:
+                description: When the user leaves the group. An RFC 3339 time, or a date, which means
+                  00:00 UTC of that day. The object stays, and a later time gives the access back.
+                type: string
+                maxLength: 64
+                nullable: true
               deletionPolicy:
                 description: 'Whether the user leaves the group when this object is deleted. Left out:
                   Delete, the user leaves.'
@@ -99,6 +109,11 @@ spec:
               reason: FieldValueForbidden
               message: 'groupName cannot be changed: create a new LldapMembership instead, then delete
                 this one'
+            - rule: '!has(self.expiresAt) || self.expiresAt.matches(''^([1-9][0-9]{3}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([1-9][0-9](0[48]|[2468][048]|[13579][26])|([2468][048]|[13579][26])00)-02-29)([Tt
+                ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9]))?$'')'
+              fieldPath: .expiresAt
+              reason: FieldValueInvalid
+              message: expiresAt must be a date such as 2030-06-30, or a time with its zone such as 2030-06-30T17:00:00Z
           status:
             description: What the operator found and did; written by the operator alone.
             default:
@@ -158,8 +173,8 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling and Stalled are the operator''s;
-                        others may add types of their own.'
+                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
+                        are the operator''s; others may add types of their own.'
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$

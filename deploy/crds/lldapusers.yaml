@@ -45,6 +45,10 @@ spec:
       type: string
       jsonPath: .status.instance
       priority: 1
+    - name: Expires
+      type: string
+      jsonPath: .spec.expiresAt
+      priority: 1
     - name: Message
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
@@ -142,11 +146,15 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'kubernetes-owner is the operator''s mark: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-grants''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets kubernetes-grants: remove the entry'
                 nullable: true
               groups:
                 description: 'Names in lldap of the groups that the user is in: spec.displayName of LldapGroups
-                  in this namespace. The operator keeps an LldapMembership for each, which says whether
-                  it worked, and deletes it when you remove the name.'
+                  that are in this namespace or allow it. The user leaves a group when you remove its
+                  name. The condition GroupsReady says whether it is in all of them.'
                 type: array
                 maxItems: 128
                 x-kubernetes-list-type: set
@@ -189,6 +197,40 @@ spec:
                     pattern: ^[a-zA-Z0-9._-]+$
                     default: password
                 nullable: true
+              secretTemplate:
+                description: 'With passwordPolicy Generate: labels and annotations that the Secret always
+                  has, for tools that copy Secrets or restart Pods.'
+                type: object
+                properties:
+                  labels:
+                    description: Labels of the Secret.
+                    type: object
+                    maxProperties: 64
+                    additionalProperties:
+                      type: string
+                      maxLength: 63
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                    nullable: true
+                  annotations:
+                    description: Annotations of the Secret.
+                    type: object
+                    maxProperties: 64
+                    additionalProperties:
+                      type: string
+                      maxLength: 16384
+                    nullable: true
+                nullable: true
+              disabled:
+                description: 'true: the account stays with its uuid and attributes, but loses its groups,
+                  its password, its e-mail address and its sessions.'
+                type: boolean
+                nullable: true
+              expiresAt:
+                description: When the account is disabled. An RFC 3339 time, or a date, which means 00:00
+                  UTC of that day. The object stays, and a later time gives the access back.
+                type: string
+                maxLength: 64
+                nullable: true
               deletionPolicy:
                 description: 'What becomes of the user in lldap when this object is deleted. Left out:
                   Delete if the operator created it, Retain if it adopted it.'
@@ -210,7 +252,7 @@ spec:
               fieldPath: .username
               reason: FieldValueInvalid
               message: 'username must not contain invisible characters, nor capital letters other than
-                A to Z, which lldap does not lower: write small ones'
+                A to Z, which lldap does not lower: use lower case'
             - rule: '!self.email.matches(''[\\p{Z}\\p{Cc}\\p{Cf}]'')'
               fieldPath: .email
               reason: FieldValueInvalid
@@ -232,6 +274,11 @@ spec:
               reason: FieldValueInvalid
               message: 'lldap''s attribute names do not differ by letter case alone: keep one entry for
                 each attribute'
+            - rule: '!has(self.expiresAt) || self.expiresAt.matches(''^([1-9][0-9]{3}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([1-9][0-9](0[48]|[2468][048]|[13579][26])|([2468][048]|[13579][26])00)-02-29)([Tt
+                ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9]))?$'')'
+              fieldPath: .expiresAt
+              reason: FieldValueInvalid
+              message: expiresAt must be a date such as 2030-06-30, or a time with its zone such as 2030-06-30T17:00:00Z
           status:
             description: What the operator found and did; written by the operator alone.
             default:
@@ -281,6 +328,27 @@ spec:
                 description: When lldap says the password was changed last, as the operator knows it.
                 type: string
                 format: date-time
+              passwordRevokedDate:
+                description: lldap's date of the password that nobody knows, set to disable the account.
+                type: string
+                format: date-time
+              binding:
+                description: The generated Secret, as the Service Binding specification asks for it.
+                type: object
+                properties:
+                  name:
+                    description: Its name.
+                    type: string
+              grants:
+                description: A copy of entries of the attribute kubernetes-grants. It counts if somebody
+                  removes that attribute from the account.
+                type: array
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+              grantsSeal:
+                description: Signature of grants.
+                type: string
               managed:
                 description: Fields and attributes that the operator manages. It clears those that you
                   remove from the spec, and leaves all others alone.
@@ -316,8 +384,8 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling and Stalled are the operator''s;
-                        others may add types of their own.'
+                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
+                        are the operator''s; others may add types of their own.'
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$

@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 from itertools import count
 from typing import Final, TypeVar
 
-from controller.api import MARK_ATTRIBUTE
+from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
 from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.report import Report, group_words, quoted, user_words
@@ -161,7 +161,7 @@ def _only(schema: Schema, keep: Callable[[AttributeSchema], bool]) -> Schema:
 def _is_declarable(attribute: AttributeSchema) -> bool:
     """Objects have fields for what else is built in."""
     return attribute.name == "avatar" or not (
-        attribute.is_hardcoded or attribute.name == MARK_ATTRIBUTE
+        attribute.is_hardcoded or attribute.name in OPERATOR_ATTRIBUTES
     )
 
 
