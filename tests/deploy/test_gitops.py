@@ -73,6 +73,20 @@ CASES = {
         obj(READY, deletionTimestamp="2030-01-01T00:00:00Z"), "Progressing", "current"
     ),
 }
+IN_GROUPS = condition("GroupsReady", "True", "Verified")
+NO_GROUP = condition("GroupsReady", "False", "GroupNotFound")
+USER_CASES = CASES | {
+    "in its groups": Case(obj(READY, IN_GROUPS), "Healthy", "current"),
+    "a group is missing": Case(obj(READY, NO_GROUP), "Progressing", "in progress"),
+    "a group is missing, said first": Case(obj(NO_GROUP, READY), "Progressing", "in progress"),
+    "in its groups before the last change": Case(
+        obj(READY, IN_GROUPS | {"observedGeneration": 1}), "Progressing", "in progress"
+    ),
+    "in its groups, not ready": Case(obj(PROGRESSING, IN_GROUPS), "Progressing", "in progress"),
+    "stalled, in no group": Case(obj(PROGRESSING, STALLED, NO_GROUP), "Degraded", "failed"),
+    "disabled": Case(obj(READY | {"reason": "Disabled"}, IN_GROUPS), "Healthy", "current"),
+    "expired": Case(obj(READY | {"reason": "Expired"}, IN_GROUPS), "Healthy", "current"),
+}
 
 
 def in_lua(value):
@@ -87,34 +101,42 @@ def in_lua(value):
     return json.dumps(str(value))
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_argo_cd(name):
+def argo_health(value):
     script = (DEPLOY / "gitops" / "argocd" / "health.lua").read_text()
-    program = f"obj = {in_lua(CASES[name].obj)}\nlocal health = (function()\n{script}\nend)()\n"
+    program = f"obj = {in_lua(value)}\nlocal health = (function()\n{script}\nend)()\n"
     lua = lupa.lua51.LuaRuntime()  # Argo CD's Lua is 5.1
-    status, message = lua.execute(program + "return health.status, health.message")
-    assert status == CASES[name].argo
+    return lua.execute(program + "return health.status, health.message")
+
+
+@pytest.mark.parametrize("name", USER_CASES)
+def test_argo_cd(name):
+    status, message = argo_health(USER_CASES[name].obj)
+    assert status == USER_CASES[name].argo
     assert isinstance(message, str)
 
 
-def flux_expressions():
-    """The checks by verdict, which are the same for each kind."""
-    checks = yaml.safe_load(FLUX.read_text())["spec"]["healthCheckExprs"]
-    assert [check.pop("kind") for check in checks] == [kind.kind for kind in KINDS]
-    assert {check.pop("apiVersion") for check in checks} == {API_VERSION}
-    assert checks == [checks[0]] * len(KINDS)
-    return checks[0]
+def test_argo_cd_shows_why_a_user_is_not_in_its_groups():
+    assert argo_health(obj(READY, NO_GROUP))[1] == "GroupNotFound: m"
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_flux(name):
-    context = cel.Context(variables=CASES[name].obj)
-    found = []
-    for verdict, expression in flux_expressions().items():
+def flux_verdict(check, value):
+    context = cel.Context(variables=value)
+    for verdict in ("failed", "current"):
         # No such field: Flux takes it for "in progress".
         with suppress(RuntimeError, ValueError):
-            found += [verdict] if cel.evaluate(expression, context) else []
-    assert (found or ["in progress"]) == [CASES[name].flux]
+            if cel.evaluate(check[verdict], context):
+                return verdict
+    return "in progress"
+
+
+@pytest.mark.parametrize("kind", [kind.kind for kind in KINDS])
+def test_flux(kind):
+    checks = yaml.safe_load(FLUX.read_text())["spec"]["healthCheckExprs"]
+    (check,) = (
+        each for each in checks if (each["apiVersion"], each["kind"]) == (API_VERSION, kind)
+    )
+    for name, case in (USER_CASES if kind == "LldapUser" else CASES).items():
+        assert flux_verdict(check, case.obj) == case.flux, name
 
 
 GENERATED = """

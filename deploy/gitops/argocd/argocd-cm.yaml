@@ -31,6 +31,16 @@ data:
       end
     end
     for _, condition in ipairs(obj.status.conditions) do
+      -- Not Degraded: the group may be part of the same sync.
+      if condition.type == "GroupsReady" and health.status == "Healthy" then
+        if condition.observedGeneration ~= obj.metadata.generation then
+          health.status = "Progressing"
+          health.message = "the operator has not looked at the last change of the groups yet"
+        elseif condition.status ~= "True" then
+          health.status = "Progressing"
+          health.message = condition.reason .. ": " .. condition.message
+        end
+      end
       if condition.type == "Stalled" and condition.status == "True"
           and condition.observedGeneration == obj.metadata.generation then
         health.status = "Degraded"
@@ -59,6 +69,16 @@ data:
       end
     end
     for _, condition in ipairs(obj.status.conditions) do
+      -- Not Degraded: the group may be part of the same sync.
+      if condition.type == "GroupsReady" and health.status == "Healthy" then
+        if condition.observedGeneration ~= obj.metadata.generation then
+          health.status = "Progressing"
+          health.message = "the operator has not looked at the last change of the groups yet"
+        elseif condition.status ~= "True" then
+          health.status = "Progressing"
+          health.message = condition.reason .. ": " .. condition.message
+        end
+      end
       if condition.type == "Stalled" and condition.status == "True"
           and condition.observedGeneration == obj.metadata.generation then
         health.status = "Degraded"
@@ -87,6 +107,16 @@ data:
       end
     end
     for _, condition in ipairs(obj.status.conditions) do
+      -- Not Degraded: the group may be part of the same sync.
+      if condition.type == "GroupsReady" and health.status == "Healthy" then
+        if condition.observedGeneration ~= obj.metadata.generation then
+          health.status = "Progressing"
+          health.message = "the operator has not looked at the last change of the groups yet"
+        elseif condition.status ~= "True" then
+          health.status = "Progressing"
+          health.message = condition.reason .. ": " .. condition.message
+        end
+      end
       if condition.type == "Stalled" and condition.status == "True"
           and condition.observedGeneration == obj.metadata.generation then
         health.status = "Degraded"
@@ -115,6 +145,16 @@ data:
       end
     end
     for _, condition in ipairs(obj.status.conditions) do
+      -- Not Degraded: the group may be part of the same sync.
+      if condition.type == "GroupsReady" and health.status == "Healthy" then
+        if condition.observedGeneration ~= obj.metadata.generation then
+          health.status = "Progressing"
+          health.message = "the operator has not looked at the last change of the groups yet"
+        elseif condition.status ~= "True" then
+          health.status = "Progressing"
+          health.message = condition.reason .. ": " .. condition.message
+        end
+      end
       if condition.type == "Stalled" and condition.status == "True"
           and condition.observedGeneration == obj.metadata.generation then
         health.status = "Degraded"

@@ -1,6 +1,6 @@
 # For Flux: the healthCheckExprs belong into the Kustomization that applies objects of the four
-# kinds. The conditions follow kstatus; but with `wait: true` alone an object that the operator has
-# not looked at yet, and which has no status, counts as done.
+# kinds. With `wait: true` alone Flux waits for Ready, and so takes a user for done whose
+# spec.groups names a group that does not exist.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -20,7 +20,9 @@ spec:
       kind: LldapUser
       current: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True') &&
+        status.conditions.all(c, c.type != 'GroupsReady' ||
+        (c.status == 'True' && c.observedGeneration == metadata.generation))
       failed: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
         status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')
