@@ -31,6 +31,7 @@ from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
 
 POLICIES = (
     "lldap-operator-built-in",
+    "lldap-operator-group-members",
     "lldap-operator-instance-label",
     "lldap-operator-status",
     "lldap-operator-user-groups",

@@ -1,5 +1,6 @@
 # An LldapGroup with the built-in annotation shows a group that lldap itself brings.
-# Only operators write that annotation, and the spec of an object that has it, but for exactMembers.
+# Only operators write that annotation, and the spec of an object that has it, but for exactMembers
+# and allowedNamespaces.
 # An operator is who may `operate` the kind in the namespace, a verb of the operators' Roles.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -34,11 +35,13 @@ spec:
       expression: dyn(object).spec
     - name: specBefore
       expression: "oldObject == null ? {} : dyn(oldObject).spec"
+    - name: open
+      expression: "['exactMembers', 'allowedNamespaces']"
     - name: sameSpec
       expression: >-
-        variables.spec.all(field, field == 'exactMembers' ||
+        variables.spec.all(field, field in variables.open ||
         (field in variables.specBefore && variables.spec[field] == variables.specBefore[field])) &&
-        variables.specBefore.all(field, field == 'exactMembers' || field in variables.spec)
+        variables.specBefore.all(field, field in variables.open || field in variables.spec)
   validations:
     - expression: variables.annotation == variables.before || variables.operator
       reason: Forbidden
@@ -50,7 +53,8 @@ spec:
       reason: Forbidden
       message: >-
         the spec of a built-in group follows lldap and is written by the operator only, exactMembers
-        excepted: leave the rest as it is; an LldapMembership puts somebody into the group
+        and allowedNamespaces excepted: leave the rest as it is; an LldapMembership puts somebody
+        into the group
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

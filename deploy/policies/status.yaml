@@ -30,12 +30,14 @@ spec:
         variables.status.all(field, field == 'conditions' ||
         (field in variables.before && variables.status[field] == variables.before[field])) &&
         variables.before.all(field, field == 'conditions' || field in variables.status)
+    - name: types
+      expression: "['Ready', 'Reconciling', 'Stalled', 'GroupsReady', 'Pending']"
     - name: sameConditions
       expression: >-
         variables.status.?conditions.orValue([])
-        .filter(condition, condition.type in ['Ready', 'Reconciling', 'Stalled']) ==
+        .filter(condition, condition.type in variables.types) ==
         variables.before.?conditions.orValue([])
-        .filter(condition, condition.type in ['Ready', 'Reconciling', 'Stalled'])
+        .filter(condition, condition.type in variables.types)
     - name: operator
       expression: >-
         authorizer.group('lldap-operator.lukidoescode.com').resource(request.resource.resource)
@@ -44,8 +46,8 @@ spec:
     - expression: (variables.sameFields && variables.sameConditions) || variables.operator
       reason: Forbidden
       message: >-
-        status is written by the operator only, conditions of types other than Ready, Reconciling
-        and Stalled excepted: leave the rest of the status as it is
+        status is written by the operator only, conditions of types other than Ready, Reconciling,
+        Stalled, GroupsReady and Pending excepted: leave the rest of the status as it is
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

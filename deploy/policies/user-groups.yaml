@@ -1,5 +1,6 @@
 # spec.groups of an LldapUser puts the user into groups, as LldapMemberships do: the operator makes
 # one for each name. So only who may create LldapMemberships in the namespace writes the field.
+# This holds for a user that is being deleted too: a retained account gets its last spec.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -13,9 +14,6 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [lldapusers]
         scope: Namespaced
-  matchConditions:
-    - name: is-not-being-deleted
-      expression: "!has(object.metadata.deletionTimestamp)"
   variables:
     # An explicit null is the same as no field.
     - name: groups

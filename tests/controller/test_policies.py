@@ -40,7 +40,7 @@ def test_each_policy_denies_through_a_binding_of_its_name():
     found = documents()
     policies = {d["metadata"]["name"] for d in found if d["kind"] == "ValidatingAdmissionPolicy"}
     bindings = [d for d in found if d["kind"] == "ValidatingAdmissionPolicyBinding"]
-    assert len(policies) == 4
+    assert len(policies) == 5
     assert {b["spec"]["policyName"] for b in bindings} == policies
     assert all(b["metadata"]["name"] == b["spec"]["policyName"] for b in bindings)
     assert all(b["spec"]["validationActions"] == ["Deny"] for b in bindings)
@@ -58,6 +58,7 @@ def test_each_policy_covers_the_kinds_that_it_is_for():
     assert covered == {
         "lldap-operator-instance-label": plain,
         "lldap-operator-built-in": plain,
+        "lldap-operator-group-members": {LLDAP_GROUP.plural},
         "lldap-operator-user-groups": {LLDAP_USER.plural},
         "lldap-operator-status": {f"{plural}/status" for plural in plain},
     }
@@ -223,6 +224,13 @@ def test_whoever_writes_groups_says_whether_a_built_in_has_exact_members(tenant,
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, mixed), "built-in")
 
 
+def test_a_tenant_says_which_namespaces_may_join_a_built_in(tenant, built_in):
+    for value in (["auth"], ["auth", "people"], [], None):
+        assert tenant.patch(LLDAP_GROUP, built_in, {"spec": {"allowedNamespaces": value}}).ok
+    mixed = {"spec": {"allowedNamespaces": ["auth"], "includeGroups": ["family"]}}
+    assert_denied(tenant.patch(LLDAP_GROUP, built_in, mixed), "built-in")
+
+
 def test_a_tenant_cannot_unmark_and_edit_in_one_step(tenant, built_in):
     patch = {"metadata": {"annotations": None}, "spec": {"displayName": "mine"}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, patch), "built-in")
@@ -260,6 +268,14 @@ def test_nobody_else_does_but_may_change_the_rest(user_editor, tenant, key):
         answer = user_editor.patch(LLDAP_USER, obj, {"spec": {"groups": groups}})
         assert_denied(answer, "user-groups")
     assert user_editor.patch(LLDAP_USER, obj, {"spec": {"displayName": "Alice"}}).ok
+
+
+def test_that_holds_while_the_user_is_being_deleted_and_lets_it_go(user_editor, tenant, key):
+    obj = being_deleted(tenant, key, LLDAP_USER)
+    assert tenant.patch(LLDAP_USER, obj, {"spec": {"groups": ["family"]}}).ok
+    answer = user_editor.patch(LLDAP_USER, obj, {"spec": {"groups": ["admins"]}})
+    assert_denied(answer, "user-groups")
+    assert user_editor.patch(LLDAP_USER, obj, {"metadata": {"finalizers": None}}).ok
 
 
 # The status: it is what the operator reads after a restart.

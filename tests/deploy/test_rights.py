@@ -76,11 +76,13 @@ def test_the_component_for_metrics_grants_the_two_reviews(tmp_path):
 
 
 @pytest.mark.parametrize("folder", ["operator", "operator-namespaced", "second-instance"])
-def test_the_component_for_generated_passwords_adds_two_verbs(folder, tmp_path):
+def test_the_component_for_generated_passwords_adds_three_verbs(folder, tmp_path):
     component = "DEPLOY/components/generated-passwords"
     found = overlay(tmp_path, f"{{resources: [DEPLOY/{folder}], components: [{component}]}}")
     new = granted(found) - granted(build(folder))
     namespace = "lldap-operator" if folder == "operator-namespaced" else ""
-    assert new == {Right(verb, "", "secrets", "", namespace) for verb in ("create", "patch")}
+    assert new == {
+        Right(verb, "", "secrets", "", namespace) for verb in ("create", "patch", "delete")
+    }
     policy, binding = (one(found, f"ValidatingAdmissionPolicy{end}") for end in ("", "Binding"))
     assert binding["spec"]["policyName"] == policy["metadata"]["name"]

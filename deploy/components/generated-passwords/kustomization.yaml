@@ -1,5 +1,5 @@
 # For LldapUsers with passwordPolicy Generate: the operator may write Secrets, wherever it may read
-# them. The policy beside this file keeps it to those for logins to LDAP. Put this into an
+# them. The policy beside this file keeps it to the Secrets that it made. Put this into an
 # overlay of ../../operator, and say where programs reach lldap:
 #   components: [../deploy/components/generated-passwords]
 #   configMapGenerator: … literals: [LLDAP_LDAP_URL=ldap://…, LLDAP_BASE_DN=dc=…]

@@ -3,4 +3,4 @@
   value:
     apiGroups: [""]
     resources: [secrets]
-    verbs: [create, patch]
+    verbs: [create, patch, delete]
