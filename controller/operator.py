@@ -5,21 +5,24 @@ import random
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from controller.api import KINDS, LLDAP_GROUP
 from controller.configuration.rules import Rules
-from controller.harness.explain import explain_probe
-from controller.harness.handler import Handler
-from controller.harness.harness import Harness
+from controller.harness import Handler, Harness
 from controller.kubernetes.cache import Cache, IndexFunction, indexes, metadata_only, stub_foreign
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Object, Resource, Service, service
 from controller.kubernetes.updates import StatusWriter
+from controller.lifecycle.config import harness_config
+from controller.lifecycle.dispatch import Dispatcher
+from controller.lifecycle.errors import explain_probe
+from controller.lifecycle.gate import Connection, Gate, WorkKey
+from controller.lifecycle.instances import LabelledInstances
 from controller.ownership.deletions import Brake, UninstallGuard
-from controller.ownership.gate import Connection, Gate, WorkKey
 from controller.ownership.mark import MarkAttribute, owner_uid
-from controller.ownership.ownership import Ownership
+from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.records import Records, Sealer
 from controller.process.clock import Clock
 from controller.reconcilers.attributes import AttributeDependencies
@@ -27,7 +30,6 @@ from controller.reconcilers.attributeschema import AttributeSchemaReconciler
 from controller.reconcilers.generated import strong_password
 from controller.reconcilers.group import GroupReconciler
 from controller.reconcilers.instance import Instance
-from controller.reconcilers.kindcontroller import KindController
 from controller.reconcilers.membership import MembershipReconciler
 from controller.reconcilers.objectclasses import add_object_classes
 from controller.reconcilers.user import UserReconciler
@@ -257,21 +259,29 @@ class Operator:
 
     def _harness(self) -> Harness[Instance]:
         instance = self.instance
-
-        def resolve(resource: Resource) -> Instance:
-            if not instance.mirror.loaded:
-                instance.gate.check((resource.kind, resource.key))
-            return instance
-
-        return Harness(
+        instances = LabelledInstances(
+            name=instance.rules.instance,
+            built_in_groups=virtual_groups(instance.rules),
+            events=instance.events,
+            metrics=instance.metrics,
+            has_mark=instance.ownership.has_any,
+            is_contested=instance.records.contested,
+            forget=instance.records.forget,
+            release_command=moved_command,
+        )
+        config = harness_config(
+            client=instance,
             kube=instance.kube,
             status=instance.status,
             clock=instance.clock,
-            resolve=resolve,
+            gate=instance.gate,
+            mirror=instance.mirror,
+            instances=instances,
             failures=lambda each: self.queues[each.kind].num_requeues(each.key),
             uninstalling=lambda each: instance.guard.uninstalling(_BY_NAME[each.kind]),
             recorder=self._parts.events.record,
         )
+        return Harness(config)
 
     def _reconcilers(self) -> dict[str, Reconcile]:
         """What the workers call, by kind."""
@@ -291,12 +301,11 @@ class Operator:
             is_virtual = resource.kind == LLDAP_GROUP.kind and resource.key in keys
             return virtual if is_virtual else reconcilers[resource.kind]
 
-        found = {kind.kind: KindController(kind, instance, harness, choose) for kind in KINDS}
-        found[LLDAP_GROUP.kind] = KindController(
-            LLDAP_GROUP, instance, harness, choose, gone=virtual.ensure
-        )
+        dispatcher = Dispatcher(harness, instance.cache.get, choose, instance.gate, virtual.ensure)
         measured = self._parts.metrics.reconcile.measured
-        return {kind: measured(kind, each.reconcile) for kind, each in found.items()}
+        return {
+            kind.kind: measured(kind.kind, partial(dispatcher.reconcile, kind)) for kind in KINDS
+        }
 
 
 _BY_NAME = {kind.kind: kind for kind in KINDS}

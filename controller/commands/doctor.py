@@ -18,9 +18,9 @@ from controller.commands.release import marked, words_of
 from controller.commands.rights import Right, needed
 from controller.configuration.config import Config, CredentialsError, load
 from controller.configuration.rules import Rules
-from controller.harness.explain import explain_probe
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.lifecycle.errors import explain_probe
 from controller.ownership.mark import SHAPE
 from controller.process.clock import SystemClock
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind

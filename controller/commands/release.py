@@ -8,11 +8,11 @@ from urllib.parse import quote
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.commands.connections import api_server, listed, lldap_server
 from controller.configuration.config import Config, CredentialsError, add_flags, load, load_some
-from controller.harness.explain import explain_probe
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import Resource, Service, instance_of, service
 from controller.kubernetes.updates import ObjectGone, StaleObject, StatusWriter, remove_finalizer
+from controller.lifecycle.errors import explain_probe
 from controller.ownership.mark import Mark, mark_of
 from controller.process.clock import SystemClock
 from informers import ApiFailure, RestClient, StatusError, StatusKind

@@ -1,1 +1,143 @@
-"""What every reconciler runs in."""
+"""A toolkit for Kubernetes operators: one lifecycle, for any kind and any external system.
+
+Give `Harness` a `HarnessConfig`, and call `run` with an object and the `Handler` of its kind.
+`lifecycle.py` has the steps in their order. Nothing that is exported here knows lldap.
+"""
+
+from controller.harness.client import ObjectClient
+from controller.harness.conditions import (
+    DEGRADED,
+    MAX_CONDITION_MESSAGE_BYTES,
+    PROGRESSING,
+    READY,
+    StatusObject,
+    bounded,
+    find,
+    is_ready,
+    mark_degraded,
+    quoted,
+    ready_false,
+    ready_of,
+    ready_true,
+    remove_condition,
+    same_words,
+    seconds_since,
+    set_condition,
+    timestamp,
+)
+from controller.harness.finalizers import (
+    ObjectGone,
+    StaleObject,
+    ensure_finalizer,
+    remove_finalizer,
+    reread,
+    should_process_deletion,
+)
+from controller.harness.harnessconfig import (
+    ConditionStyle,
+    DeleteSemantics,
+    EventType,
+    HarnessConfig,
+    ObservedGenPolicy,
+    Recorder,
+)
+from controller.harness.interfaces import (
+    CircuitBreaker,
+    CleanupHandler,
+    DeletionPolicy,
+    DeletionPolicyProvider,
+    DryRunDeletion,
+    Handler,
+    Instances,
+    MigrateHandler,
+    PlanHandler,
+    RetainHandler,
+    Service,
+)
+from controller.harness.lifecycle import Harness
+from controller.harness.outcome import AT_ONCE, DONE, LATER, Outcome, Result, converged, progressing
+from controller.harness.reasoned import (
+    UNTIL_WOKEN,
+    ReasonedError,
+    fail,
+    fail_requeue,
+    reason_of,
+    requeue_transient_of,
+)
+from controller.harness.resource import Object, Resource, is_on
+from controller.harness.statuswriter import OnStatusWrite, StatusWriter, status_update_best_effort
+from controller.harness.taxonomy import Cadences, Disposition, Rule, Taxonomy
+from controller.process.clock import Clock, SystemClock
+from controller.process.errors import NotLeader
+
+__all__ = [
+    "AT_ONCE",
+    "DEGRADED",
+    "DONE",
+    "LATER",
+    "MAX_CONDITION_MESSAGE_BYTES",
+    "PROGRESSING",
+    "READY",
+    "UNTIL_WOKEN",
+    "Cadences",
+    "CircuitBreaker",
+    "CleanupHandler",
+    "Clock",
+    "ConditionStyle",
+    "DeleteSemantics",
+    "DeletionPolicy",
+    "DeletionPolicyProvider",
+    "Disposition",
+    "DryRunDeletion",
+    "EventType",
+    "Handler",
+    "Harness",
+    "HarnessConfig",
+    "Instances",
+    "MigrateHandler",
+    "NotLeader",
+    "Object",
+    "ObjectClient",
+    "ObjectGone",
+    "ObservedGenPolicy",
+    "OnStatusWrite",
+    "Outcome",
+    "PlanHandler",
+    "ReasonedError",
+    "Recorder",
+    "Resource",
+    "Result",
+    "RetainHandler",
+    "Rule",
+    "Service",
+    "StaleObject",
+    "StatusObject",
+    "StatusWriter",
+    "SystemClock",
+    "Taxonomy",
+    "bounded",
+    "converged",
+    "ensure_finalizer",
+    "fail",
+    "fail_requeue",
+    "find",
+    "is_on",
+    "is_ready",
+    "mark_degraded",
+    "progressing",
+    "quoted",
+    "ready_false",
+    "ready_of",
+    "ready_true",
+    "reason_of",
+    "remove_condition",
+    "remove_finalizer",
+    "requeue_transient_of",
+    "reread",
+    "same_words",
+    "seconds_since",
+    "set_condition",
+    "should_process_deletion",
+    "status_update_best_effort",
+    "timestamp",
+]

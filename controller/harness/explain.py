@@ -1,226 +1,25 @@
-"""Which reason an object shows for an error: one table for everything that can be raised."""
+"""The path that `controller.lifecycle.errors` had in 0.1.0."""
 
-from collections.abc import Callable
-from dataclasses import dataclass
-
-from controller.api.reasons import Reason
-from controller.configuration.config import CredentialsError
-from controller.harness.handler import ReasonedError, fail
-from controller.kubernetes.conditions import quoted
-from informers import ApiFailure, StatusError, StatusKind
-from lldap import (
-    AnswerTooLarge,
-    BadAnswer,
-    ConnectionFailed,
-    Forbidden,
-    InvalidValue,
-    LldapError,
-    LoginRefused,
-    NotAdmin,
-    Rejected,
-    Transient,
-    Unavailable,
-    Unclassified,
-    UnknownAttribute,
-    Unsupported,
-)
-from lldap.opaque import InvalidMessage
-from lldap.passwords import PasswordNotConfirmed, UnsupportedServer
-
-Text = Callable[[BaseException], str]
-
-
-@dataclass(frozen=True, slots=True)
-class Row:
-    """One kind of error: its reason, its words, and what follows.
-
-    `quiet`: so many retries go by before the object shows it: it mostly passes by itself.
-    """
-
-    error: type[BaseException]
-    reason: Reason
-    text: Text
-    closes_gate: bool = False
-    quiet: int = 0
-
-
-def _unusable(error: BaseException) -> str:
-    return (
-        f"lldap gave no usable answer ({type(error).__name__}): check that it runs "
-        "and that LLDAP_URL is right; `lldap-operator doctor` says what it meets there"
-    )
-
-
-def _unreachable(error: BaseException) -> str:
-    return (
-        f"{error}. Check that lldap runs and that LLDAP_URL and LLDAP_CA_FILE are right; "
-        "`lldap-operator doctor` says what it meets there"
-    )
-
-
-def _lldap_said(error: BaseException) -> str:
-    assert isinstance(error, LldapError)
-    return f": {quoted(error.server_text)}" if error.server_text else ""
-
-
-# The first row that fits decides: children before parents.
-TABLE = (
-    Row(BadAnswer, Reason.LLDAP_UNAVAILABLE, _unusable),
-    Row(AnswerTooLarge, Reason.LLDAP_UNAVAILABLE, _unusable),
-    Row(ConnectionFailed, Reason.LLDAP_UNAVAILABLE, _unreachable, closes_gate=True),
-    Row(Unavailable, Reason.LLDAP_UNAVAILABLE, _unusable, closes_gate=True),
-    Row(
-        CredentialsError,
-        Reason.FORBIDDEN,
-        lambda error: f"the operator cannot read its password for lldap: {error}",
-        closes_gate=True,
-    ),
-    Row(
-        LoginRefused,
-        Reason.FORBIDDEN,
-        lambda _: "lldap refuses the operator's login: check LLDAP_ADMIN_USERNAME and its password",
-        closes_gate=True,
-    ),
-    Row(
-        NotAdmin,
-        Reason.FORBIDDEN,
-        lambda _: "the operator's account is not in lldap_admin: put it there in lldap",
-        closes_gate=True,
-    ),
-    Row(
-        Forbidden,
-        Reason.FORBIDDEN,
-        lambda error: (
-            f"lldap does not allow this to the operator{_lldap_said(error)}: put its "
-            "account into lldap_admin"
-        ),
-    ),
-    Row(
-        Transient,
-        Reason.REFUSED,
-        lambda _: "lldap's database is busy; the change is tried again",
-        quiet=5,
-    ),
-    Row(
-        InvalidMessage,
-        Reason.UNSUPPORTED_SERVER,
-        lambda _: (
-            "lldap answered the password protocol with something that is none of its "
-            "messages: passwords need a release of lldap that this operator knows"
-        ),
-    ),
-    Row(UnsupportedServer, Reason.UNSUPPORTED_SERVER, str),
-    Row(
-        Unsupported,
-        Reason.UNSUPPORTED_SERVER,
-        lambda error: (
-            f"this lldap lacks what the operator needs ({error}): upgrade it to 0.6 or later"
-        ),
-    ),
-    Row(
-        PasswordNotConfirmed,
-        Reason.REFUSED,
-        lambda _: "lldap does not confirm the password; it is set again",
-    ),
-    Row(
-        InvalidValue,
-        Reason.INVALID_VALUE,
-        lambda error: f"{error}: correct it in spec.attributes",
-    ),
-    Row(
-        UnknownAttribute,
-        Reason.DEPENDENCY_NOT_READY,
-        lambda error: f"{error}: create an LldapAttributeSchema for it",
-    ),
-    Row(
-        Unclassified,
-        Reason.REFUSED,
-        lambda error: (
-            f"lldap reported an error that the operator does not know{_lldap_said(error)}; it is "
-            "tried again: look into lldap's log"
-        ),
-    ),
-    Row(
-        Rejected,
-        Reason.REFUSED,
-        lambda error: (
-            f"lldap refused the change{_lldap_said(error) or f' ({error})'}: correct what it "
-            "names; it is tried again"
-        ),
-    ),
-    Row(
-        LldapError,
-        Reason.REFUSED,
-        lambda error: f"lldap did not do it ({type(error).__name__}); it is tried again",
-    ),
-    Row(
-        ApiFailure,
-        Reason.KUBERNETES_UNAVAILABLE,
-        lambda error: f"the API server did not do it: {quoted(str(error))}; it is tried again",
-        quiet=9,  # some 2.5 seconds: an election among etcd's members
-    ),
+from controller.lifecycle.errors import (
+    REFUSALS,
+    TABLE,
+    Row,
+    Text,
+    closes_gate,
+    explain,
+    explain_probe,
+    quiet_retries,
+    row_of,
 )
 
-_DENIED = (
-    Reason.FORBIDDEN,
-    "the API server refuses it to the operator: {}. Check the operator's Roles",
-)
-
-# What the API server said for good: the same request gets the same answer.
-REFUSALS = {
-    StatusKind.FORBIDDEN: _DENIED,
-    StatusKind.UNAUTHORIZED: _DENIED,
-    StatusKind.INVALID: (
-        Reason.INVALID_SPEC,
-        "the API server takes no change of this object: {}. Correct it, or apply the CRDs",
-    ),
-    StatusKind.SCHEMA_MISMATCH: (
-        Reason.UNSUPPORTED_SERVER,
-        "the CRDs of this cluster lack fields of the operator's release: apply its CRDs: {}",
-    ),
-}
-
-
-def row_of(error: BaseException) -> Row | None:
-    """The row for an error, if it is one of those that can be explained."""
-    return next((row for row in TABLE if isinstance(error, row.error)), None)
-
-
-def _refusal(error: Exception) -> tuple[Reason, str] | None:
-    return REFUSALS.get(error.kind) if isinstance(error, StatusError) else None
-
-
-def explain(error: Exception) -> ReasonedError | None:
-    """The error with its reason, or None for an error that nobody expects."""
-    if isinstance(error, ReasonedError):
-        return error
-    refusal = _refusal(error)
-    if refusal is not None:
-        reason, text = refusal
-        return fail(reason, text.format(quoted(str(error))))
-    row = row_of(error)
-    return None if row is None else fail(row.reason, row.text(error))
-
-
-def explain_probe(error: Exception) -> ReasonedError:
-    """Why lldap cannot be worked with. An unexpected error becomes the cause."""
-    known = explain(error)
-    if known is not None:
-        return known
-    unknown = fail(
-        Reason.LLDAP_UNAVAILABLE, f"lldap could not be asked ({type(error).__name__}); see the log"
-    )
-    unknown.__cause__ = error
-    return unknown
-
-
-def closes_gate(error: Exception) -> bool:
-    """Whether all work on lldap has to stop."""
-    row = row_of(error)
-    return row is not None and row.closes_gate
-
-
-def quiet_retries(error: Exception) -> int:
-    """How many retries go by before the object shows the error."""
-    row = None if _refusal(error) is not None else row_of(error)
-    return 0 if row is None else row.quiet
+__all__ = [
+    "REFUSALS",
+    "TABLE",
+    "Row",
+    "Text",
+    "closes_gate",
+    "explain",
+    "explain_probe",
+    "quiet_retries",
+    "row_of",
+]

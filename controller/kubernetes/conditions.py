@@ -1,85 +1,35 @@
-"""The conditions in a status, and the length of their messages."""
+"""The conditions of `controller.harness`, under the path and argument names of 0.1.0."""
 
-import datetime
-import math
-import re
-from collections.abc import Callable
-from typing import Any
+from controller.harness import Resource, conditions
+from controller.harness.conditions import (
+    MAX_CONDITION_MESSAGE_BYTES,
+    Condition,
+    Now,
+    bounded,
+    find,
+    is_ready,
+    quoted,
+    ready_of,
+    same_words,
+    seconds_since,
+    timestamp,
+)
 
-from controller.api import READY
-from controller.kubernetes.resource import Object, Resource
-
-MAX_CONDITION_MESSAGE_BYTES = 512
-
-Condition = dict[str, Any]
-Now = Callable[[], datetime.datetime]
-
-_CUT = "…"
-_SENTENCES = 256  # bytes: what is shorter is a word or a quotation, and keeps its beginning
-_QUOTED_BYTES = 240
-_QUOTATION = re.compile(r"“([^”]*)”?")
-# What differs from one answer to the next: a number, a moment, an id, an address in memory.
-_VARYING = re.compile(r"\S*(?:\d|[0-9a-f]{8})\S*", re.IGNORECASE)
-_COMPARED = 100  # characters of a quotation: where a server's text was cut depends on its ids
-
-
-def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
-    """`text` in at most `limit` bytes of UTF-8.
-
-    A long message loses its middle: it begins with what it is about and ends with what to do.
-    """
-    encoded = text.encode(errors="replace")  # a lone surrogate has no encoding
-    if len(encoded) <= limit:
-        return encoded.decode()
-    last = limit // 3 if limit >= _SENTENCES else 0
-    head = encoded[: limit - last - len(_CUT.encode())].decode(errors="ignore")
-    return head + _CUT + encoded[len(encoded) - last :].decode(errors="ignore")
-
-
-def quoted(text: str) -> str:
-    """The words of a server in quotation marks that nothing else uses.
-
-    `same_words` ignores ids and times in there. A long text is cut, so that the message still has
-    room for what to do.
-    """
-    plain = text.replace("“", '"').replace("”", '"').strip()
-    return f"“{bounded(plain, _QUOTED_BYTES)}”"
-
-
-def same_words(one: str, other: str) -> bool:
-    """Whether two messages say the same, apart from ids and numbers in quoted texts."""
-    return one == other or _QUOTATION.sub(_gist, one) == _QUOTATION.sub(_gist, other)
-
-
-def _gist(quotation: re.Match[str]) -> str:
-    return f"“{_VARYING.sub('#', quotation[1])[:_COMPARED]}”"
-
-
-def find(status: Object, kind: str) -> Condition | None:
-    """The condition of type `kind`, if the status has one."""
-    for condition in status.get("conditions") or ():
-        if condition.get("type") == kind:
-            found: Condition = condition
-            return found
-    return None
-
-
-def ready_of(status: Object) -> Condition:
-    """The Ready condition, empty where there is none yet."""
-    return find(status, READY) or {}
-
-
-def timestamp(when: datetime.datetime) -> str:
-    """Whole seconds in UTC, as the API server writes them."""
-    return when.strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def seconds_since(text: object, now: Now) -> float:
-    """How long ago a `timestamp` was; endless if the text is no time."""
-    try:
-        return (now() - datetime.datetime.fromisoformat(str(text))).total_seconds()
-    except (ValueError, TypeError):  # no time, or one without a zone
-        return math.inf
+__all__ = [
+    "MAX_CONDITION_MESSAGE_BYTES",
+    "Condition",
+    "Now",
+    "bounded",
+    "find",
+    "is_ready",
+    "quoted",
+    "ready_of",
+    "remove_condition",
+    "same_words",
+    "seconds_since",
+    "set_condition",
+    "timestamp",
+]
 
 
 def set_condition(
@@ -92,46 +42,10 @@ def set_condition(
     now: Now,
     generation: int | None = None,
 ) -> None:
-    """Set one condition. lastTransitionTime changes only when the status does.
-
-    `generation` is what was reconciled, by default that of the object. A message that says the same
-    as the old one is not replaced. The list is replaced, not changed, because the informer's cache
-    may share it.
-    """
-    old = find(resource.status, kind)
-    since = old.get("lastTransitionTime") if old and old.get("status") == value else None
-    new: Condition = {
-        "type": kind,
-        "status": value,
-        "reason": reason,
-        "message": bounded(message),
-        "observedGeneration": resource.generation if generation is None else generation,
-        "lastTransitionTime": since or timestamp(now()),
-    }
-    if new == old:
-        return
-    if old and same_words(str(old.get("message")), new["message"]):
-        new["message"] = old["message"]
-        if new == old:
-            return
-    conditions = resource.status.get("conditions") or []
-    replaced = [new if c is old else c for c in conditions]
-    resource.status["conditions"] = replaced if old else [*conditions, new]
+    """Set one condition."""
+    conditions.set_condition(resource, kind, value, reason, message, now=now, generation=generation)
 
 
 def remove_condition(resource: Resource, kind: str) -> None:
     """Remove a condition, if it is there."""
-    if find(resource.status, kind) is not None:
-        resource.status["conditions"] = [
-            c for c in resource.status["conditions"] if c.get("type") != kind
-        ]
-
-
-def is_ready(obj: Object) -> bool:
-    """Whether Ready is True for the current generation."""
-    ready = find(obj.get("status") or {}, READY)
-    return (
-        ready is not None
-        and ready.get("status") == "True"
-        and ready.get("observedGeneration") == obj["metadata"].get("generation")
-    )
+    conditions.remove_condition(resource, kind)

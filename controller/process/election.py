@@ -16,6 +16,7 @@ from urllib.parse import quote
 from controller.configuration.config import Config
 from controller.configuration.contradictions import LEASE_MARGIN
 from controller.process.clock import Clock, micro_time
+from controller.process.errors import NotLeader as NotLeader  # noqa: PLC0414 - exported
 from controller.process.loop import FOREVER
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind, UnexpectedAnswer
 from informers.objects import resource_version_of
@@ -23,10 +24,6 @@ from informers.objects import resource_version_of
 _logger = logging.getLogger(__name__)
 
 _JITTER: Final = 1.2  # candidates wait RETRY * [1, 2.2): they must not come all at once
-
-
-class NotLeader(Exception):  # noqa: N818 -- a state, not a fault
-    """Nothing may be written now by this process, or a write could end after its lease."""
 
 
 @dataclass(frozen=True, slots=True)

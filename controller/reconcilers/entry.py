@@ -8,11 +8,11 @@ from typing import Any, Generic, TypeVar
 from controller.api import MARK_ATTRIBUTE, DeletionPolicy, Kind, Target
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
-from controller.harness.explain import closes_gate, explain_probe
 from controller.harness.handler import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.cache import targets_of
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject, reread
+from controller.lifecycle.errors import closes_gate, explain_probe
 from controller.ownership.mark import AnyMark, Mark, Origin
 from controller.ownership.ownership import Standing
 from controller.ownership.records import MadeAccount

@@ -16,8 +16,8 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.conditions import bounded, is_ready, ready_of
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StatusWriter
+from controller.lifecycle.gate import Gate
 from controller.ownership.deletions import Brake, UninstallGuard
-from controller.ownership.gate import Gate
 from controller.ownership.ownership import Ownership, Target
 from controller.ownership.records import Records, Sealer
 from controller.process.clock import Clock

@@ -6,15 +6,15 @@ import informers
 import lldap
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
-from controller.harness.explain import (
+from controller.harness.handler import fail
+from controller.kubernetes.conditions import same_words
+from controller.lifecycle.errors import (
     TABLE,
     closes_gate,
     explain,
     explain_probe,
     quiet_retries,
 )
-from controller.harness.handler import fail
-from controller.kubernetes.conditions import same_words
 from informers import ApiFailure, StatusError
 from lldap import LldapError
 from lldap.opaque import InvalidMessage
@@ -49,6 +49,7 @@ CASES = {
     "API: 500": (StatusError(500, "InternalError"), Reason.KUBERNETES_UNAVAILABLE, False, 9),
     "API: 429": (StatusError(429, "TooManyRequests"), Reason.KUBERNETES_UNAVAILABLE, False, 9),
     "API: 403": (StatusError(403, "Forbidden"), Reason.FORBIDDEN, False, 0),
+    "API: a webhook": (StatusError(400), Reason.FORBIDDEN, False, 0),
     "API: 401": (StatusError(401, "Unauthorized"), Reason.FORBIDDEN, False, 0),
     "API: 422": (StatusError(422, "Invalid"), Reason.INVALID_SPEC, False, 0),
     "API: an old CRD": (

@@ -34,6 +34,26 @@ def test_whether_it_is_ready_survives_a_pause(bed):
     assert condition(bed) == before
 
 
+@pytest.mark.parametrize(
+    ("annotation", "reason"), [(PAUSED_ANNOTATION, "Paused"), (DRY_RUN_ANNOTATION, "DryRun")]
+)
+def test_a_built_in_group_rests_like_any_other(bed, directory, annotation, reason):
+    def change(patch):
+        bed.merge("LldapGroup", "default--lldap-admin", patch, "lldap-system")
+        bed.settle()
+
+    directory.make_user("boss", "lldap_admin")
+    bed.run(610, step=10)
+    change({"spec": {"exactMembers": True}})
+    change({"metadata": {"annotations": {annotation: "true"}}})
+    bed.run(700, step=10)
+    assert bed.ready("LldapGroup", "default--lldap-admin", "lldap-system") == ("True", reason)
+    assert "boss" in directory.members("lldap_admin")
+    change({"metadata": {"annotations": {annotation: None}}})
+    bed.run(80, step=10)
+    assert "boss" not in directory.members("lldap_admin")
+
+
 # --- dry-run -------------------------------------------------------------------------------------
 
 DRY = {DRY_RUN_ANNOTATION: "true"}

@@ -4,7 +4,6 @@ import pytest
 
 from controller.api import API_VERSION, LLDAP_USER, READY
 from controller.api.reasons import Reason
-from controller.harness.explain import explain
 from controller.kubernetes.client import Kube
 from controller.kubernetes.conditions import set_condition
 from controller.kubernetes.resource import Resource
@@ -15,6 +14,7 @@ from controller.kubernetes.updates import (
     ensure_finalizer,
     remove_finalizer,
 )
+from controller.lifecycle.errors import explain
 from informers import ApiClientTransport, PatchType, RestClient, StatusError
 from tests.support.clock import FakeClock
 

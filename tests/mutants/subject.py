@@ -1,8 +1,11 @@
 """What is mutated, and the mutants that are known to change nothing."""
 
 _PATTERNS = (
-    "controller/harness/harness.py",
-    "controller/kubernetes/updates.py",
+    "controller/harness/lifecycle.py",
+    "controller/harness/reporter.py",
+    "controller/harness/finalizers.py",
+    "controller/harness/statuswriter.py",
+    "controller/lifecycle/instances.py",
     "controller/ownership/ownership.py",
     "controller/reconcilers/*.py",
     "controller/watching/*.py",

@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable, Collection, Iterable
 
 from controller.api.reasons import Reason
-from controller.harness.handler import UNTIL_WOKEN, ReasonedError, fail
+from controller.harness import UNTIL_WOKEN, ReasonedError, fail
 from controller.process.clock import Clock
 from lldap import Client, Mirror, NotAdmin, Session
 from lldap.names import LLDAP_ADMIN
@@ -14,7 +14,7 @@ from lldap.names import LLDAP_ADMIN
 PROBE_SECONDS = (1.0, 5.0)  # between two probes: soon after a restart, yet no storm of logins
 CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that are gone
 
-_LOG = logging.getLogger("controller.ownership.gate")
+_LOG = logging.getLogger("controller.lifecycle.gate")
 
 WorkKey = tuple[str, str]  # kind, namespace/name
 

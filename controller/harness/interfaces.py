@@ -1,0 +1,131 @@
+"""What an operator implements. Only `Handler` is required."""
+
+import enum
+from typing import Protocol, TypeVar, runtime_checkable
+
+from controller.harness.outcome import Outcome
+from controller.harness.reasoned import ReasonedError
+from controller.harness.resource import Resource
+
+C_contra = TypeVar("C_contra", contravariant=True)
+
+
+class Handler(Protocol[C_contra]):
+    """What differs between kinds.
+
+    Each method may be called again at any time, after a crash too, but never for one object from
+    two threads. It fails by raising ReasonedError or an error that `HarnessConfig.explain` knows.
+    It may change `resource.status`, except for Ready; that is stored after a failure too.
+    """
+
+    @property
+    def finalizer(self) -> str:
+        """The name of the finalizer; empty if a deletion needs no work."""
+
+    def converge(self, resource: Resource, client: C_contra, /) -> Outcome:
+        """Bring the external state to what the spec says. The finalizer is stored by now.
+
+        Return `converged` only after that state was seen, otherwise `progressing`.
+        """
+
+    def delete(self, resource: Resource, client: C_contra, /) -> None:
+        """Delete the external state. If there is none, that is success."""
+
+
+@runtime_checkable
+class PlanHandler(Protocol[C_contra]):
+    """A handler that can fill the message of a dry run."""
+
+    def plan(self, resource: Resource, client: C_contra, /) -> list[str]:
+        """What `converge` would do, in words. Changes nothing."""
+
+
+class DeletionPolicy(enum.StrEnum):
+    """What becomes of the external state when its object is deleted."""
+
+    DELETE = "Delete"
+    RETAIN = "Retain"
+
+
+@runtime_checkable
+class DeletionPolicyProvider(Protocol):
+    """A handler whose objects have a deletion policy. Without one it is Delete.
+
+    Instead, a subclass of Resource may have a method `deletion_policy()`.
+    """
+
+    def deletion_policy(self, resource: Resource, /) -> str:
+        """A DeletionPolicy or its text. Only "Delete" deletes."""
+
+
+@runtime_checkable
+class RetainHandler(Protocol):
+    """A handler with work to do when the external state outlives its object."""
+
+    def retain(self, resource: Resource, /) -> None:
+        """Called in place of `delete`, and when the object moves to another instance.
+
+        An error keeps the finalizer. The method may have its former name, `let_go`.
+        """
+
+
+@runtime_checkable
+class CleanupHandler(Protocol):
+    """A handler that removes what it made in Kubernetes, whatever the deletion policy."""
+
+    def cleanup(self, resource: Resource, /) -> None:
+        """Called before the finalizer goes, except in dry-run. An error keeps the finalizer."""
+
+
+@runtime_checkable
+class DryRunDeletion(Protocol):
+    """A handler that lets an object in dry-run go if it has no external state."""
+
+    def owns(self, resource: Resource, /) -> bool:
+        """Whether `delete` would delete something."""
+
+
+@runtime_checkable
+class MigrateHandler(Protocol):
+    """A handler that updates what an earlier version of the operator stored in Kubernetes."""
+
+    def migrate(self, resource: Resource, /) -> None:
+        """Called first in each pass, in pause, dry-run and deletion too. An error ends the pass.
+
+        It must not need the external system.
+        """
+
+
+class Service(enum.Enum):
+    """What this instance of the operator is to an object."""
+
+    SERVED = enum.auto()  # assigned to us, and nobody else holds it
+    HELD = enum.auto()  # assigned to us, but its former instance has not released it
+    TO_RELEASE = enum.auto()  # we served it, and it is assigned to another instance now
+    FOREIGN = enum.auto()  # none of our business
+
+
+class Instances(Protocol):
+    """Divides the objects among several instances of an operator in one cluster."""
+
+    def service(self, resource: Resource, /) -> Service:
+        """What this instance is to the object."""
+
+    def held_error(self, resource: Resource, /) -> ReasonedError:
+        """What an object shows while it is HELD."""
+
+    def on_deleted_while_held(self, resource: Resource, /) -> None:
+        """The object went, and its external state stays with the former instance."""
+
+    def on_released(self, resource: Resource, /) -> None:
+        """The object was left to its new instance."""
+
+
+class CircuitBreaker(Protocol):
+    """Lets objects wait for the external system, and queues them when it is back."""
+
+    def defer_until_synced(self, resource: Resource, /) -> bool:
+        """True if the external system was not read since the start; then the object waits."""
+
+    def trip(self, resource: Resource, error: Exception, /) -> bool:
+        """Told of each failure. True if it concerns the whole system and the object waits."""

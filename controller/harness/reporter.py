@@ -1,0 +1,220 @@
+"""Turns the end of a pass into conditions, an event and the time of the next pass."""
+
+import logging
+from dataclasses import replace
+from typing import Any
+
+from controller.harness.conditions import (
+    READY,
+    bounded,
+    ready_of,
+    remove_condition,
+    seconds_since,
+    set_condition,
+)
+from controller.harness.finalizers import StaleObject
+from controller.harness.harnessconfig import EventType, HarnessConfig, ObservedGenPolicy
+from controller.harness.outcome import DONE, LATER, Outcome, Result
+from controller.harness.reasoned import UNTIL_WOKEN, ReasonedError, fail
+from controller.harness.resource import Resource
+from controller.harness.statuswriter import StatusWriter, status_update_best_effort
+from controller.harness.taxonomy import Disposition, Rule, Taxonomy
+from informers import StatusError
+
+_LOG = logging.getLogger("controller.harness.harness")
+
+
+class Reporter:
+    """The only writer of Ready. Any thread, one thread an object.
+
+    If the API server does not take a status, an event says so and the Result asks for a retry.
+    """
+
+    def __init__(self, config: HarnessConfig[Any]) -> None:
+        self._config = config
+        status = config.status or StatusWriter(config.kube)
+        observer = config.on_status_write
+        self._status = status.observed_by(observer) if observer else status
+        self._delete_taxonomy = config.taxonomy.overridden_by(
+            config.delete_taxonomy or Taxonomy({})
+        )
+
+    def outcome(self, resource: Resource, outcome: Outcome) -> Result:
+        """Show what `converge` returned."""
+        config, done = self._config, outcome.converged
+        beside = "" if done else config.conditions.emit_progressing
+        self._observe_generation(resource, converged=done)
+        self._set_conditions(resource, outcome.reason, outcome.message, ready=done, beside=beside)
+        if done and config.stamp_success:
+            config.stamp_success(resource)
+        after = outcome.requeue_after
+        if after is None:
+            after = (config.cadences.ready if done else config.cadences.progressing) or None
+        return self._write(resource, Result(requeue_after=after))
+
+    def unchanged(self, resource: Resource) -> Result:
+        """Leave the conditions as they are, and store the rest of the status."""
+        return self._write(resource, DONE)
+
+    def clear(self, resource: Resource) -> None:
+        """Remove our part of the status. Raises as `StatusWriter.clear` does."""
+        self._status.clear(resource)
+
+    # --- pause and dry-run ---------------------------------------------------------------
+
+    def paused(self, resource: Resource) -> Result:
+        """Show that the object is paused."""
+        waits = ", and its deletion waits," if resource.deleting else ""
+        message = (
+            f"{resource.key} is paused: nothing is done for it{waits} until the annotation "
+            f"{self._config.paused_annotation} is removed"
+        )
+        return self.hold(resource, self._config.paused_reason, message)
+
+    def hold(self, resource: Resource, reason: str, message: str) -> Result:
+        """Change reason and message of Ready.
+
+        Its status and generation stay, because nothing was observed. After a dry run it has no
+        generation, because a dry run verifies none.
+        """
+        ready = ready_of(resource.status)
+        verified = ready.get("reason") != self._config.dry_run_reason
+        set_condition(
+            resource,
+            READY,
+            ready.get("status", "Unknown"),
+            reason,
+            message,
+            now=self._config.clock.now,
+            generation=ready.get("observedGeneration", 0) if verified else 0,
+        )
+        return self._write(resource, DONE)
+
+    def dry_run(self, resource: Resource, words: str, retry: Result | None = None) -> Result:
+        """Show what would be done, in an event too if it is news."""
+        config, before = self._config, resource.recorded
+        end = f"Remove the annotation {config.dry_run_annotation} to let it happen"
+        message = f"dry-run: {words}. {end}"
+        self._observe_generation(resource)
+        self._set_conditions(resource, config.dry_run_reason, message, ready=True)
+        result = self._write(resource, retry or Result(requeue_after=config.cadences.ready or None))
+        if resource.recorded != before:
+            self._emit(resource, "Normal", config.dry_run_reason, message)
+        return result
+
+    def dry_run_failure(self, resource: Resource, error: Exception) -> Result:
+        """Show that a real pass would fail, and plan again when that would be retried."""
+        failure = self._explain(resource, error)
+        retry = replace(self._retry(self._rule(resource, failure), None), terminal=False)
+        return self.dry_run(resource, f"it would fail: {failure.reason}: {failure.message}", retry)
+
+    # --- failures ------------------------------------------------------------------------
+
+    def failure(self, resource: Resource, error: Exception, *, event: bool = True) -> Result:
+        """Show why the object is not Ready."""
+        if self._config.passing(resource, error):
+            return _quiet_retry(error)
+        failure = self._explain(resource, error)
+        rule = self._rule(resource, failure)
+        retry = self._retry(rule, error)
+        beside = self._config.conditions.emit_degraded if retry.terminal else ""
+        self._observe_generation(resource, failed=True)
+        self._set_conditions(resource, failure.reason, failure.message, ready=False, beside=beside)
+        before = resource.raw
+        unwritten = self._try_write(resource)
+        still_waits = rule.seconds == UNTIL_WOKEN and resource.raw is before
+        if event and not still_waits and self._is_overdue(resource, failure.reason):
+            self._emit(resource, "Warning", failure.reason, failure.message)
+        if unwritten is None:
+            return retry
+        return replace(self.failure_event(resource, unwritten), error=error)
+
+    def failure_event(self, resource: Resource, error: Exception) -> Result:
+        """Report a failure that the status cannot show."""
+        if isinstance(error, StaleObject):
+            return LATER
+        if self._config.passing(resource, error):
+            return _quiet_retry(error)
+        return self._retry(self._rule(resource, self.warn(resource, error)), error)
+
+    def warn(self, resource: Resource, error: Exception) -> ReasonedError:
+        """Send a Warning for the error, and return it with its reason."""
+        failure = self._explain(resource, error)
+        self._emit(resource, "Warning", failure.reason, failure.message)
+        return failure
+
+    def _explain(self, resource: Resource, error: Exception) -> ReasonedError:
+        known = self._config.explain(error)
+        if known is not None:
+            return known
+        # An unknown error's own text may quote anything: only its type is shown.
+        _LOG.error("%s %s: an unexpected error", resource.kind, resource.key, exc_info=error)
+        text = f"{resource.key}: unexpected {type(error).__name__}; see the log"
+        return fail(self._config.failure_reason, text)
+
+    def _is_overdue(self, resource: Resource, reason: str) -> bool:
+        patience = self._config.patience.get(reason)
+        since = ready_of(resource.status).get("lastTransitionTime")
+        return not patience or seconds_since(since, self._config.clock.now) >= patience
+
+    def _rule(self, resource: Resource, failure: ReasonedError) -> Rule:
+        if failure.after is not None or failure.requeue_transient:
+            return Rule(Disposition.FIXED_REQUEUE, failure.after)
+        taxonomy = self._delete_taxonomy if resource.deleting else self._config.taxonomy
+        return taxonomy.of(failure.reason)
+
+    def _retry(self, rule: Rule, error: Exception | None) -> Result:
+        cadences = self._config.cadences
+        match rule.disposition:
+            case Disposition.BACKOFF:
+                return Result(rate_limited=True, error=error)
+            case Disposition.TERMINAL:
+                after = cadences.terminal if rule.seconds is None else rule.seconds
+                return Result(requeue_after=after or None, terminal=True, error=error)
+            case Disposition.FIXED_REQUEUE:
+                after = cadences.transient if rule.seconds is None else rule.seconds
+                return Result(requeue_after=None if after == UNTIL_WOKEN else after, error=error)
+
+    # --- the status ----------------------------------------------------------------------
+
+    def _observe_generation(
+        self, resource: Resource, *, converged: bool = False, failed: bool = False
+    ) -> None:
+        policy = self._config.observed_generation
+        if (
+            converged
+            or policy is ObservedGenPolicy.ON_EVERY_PASS
+            or (policy is ObservedGenPolicy.ON_ALL_SUCCESS and not failed)
+        ):
+            resource.status["observedGeneration"] = resource.generation
+
+    def _set_conditions(
+        self, resource: Resource, reason: str, message: str, *, ready: bool, beside: str = ""
+    ) -> None:
+        """Set Ready, and of the two conditions of the style only the one in `beside`."""
+        now, style = self._config.clock.now, self._config.conditions
+        set_condition(resource, READY, "True" if ready else "False", reason, message, now=now)
+        for other in filter(None, (style.emit_progressing, style.emit_degraded)):
+            if other == beside:
+                set_condition(resource, other, "True", reason, message, now=now)
+            else:
+                remove_condition(resource, other)
+
+    def _write(self, resource: Resource, result: Result) -> Result:
+        error = self._try_write(resource)
+        return result if error is None else self.failure_event(resource, error)
+
+    def _try_write(self, resource: Resource) -> Exception | None:
+        if self._config.mirror_status:
+            self._config.mirror_status(resource)
+        return status_update_best_effort(self._status, resource)
+
+    def _emit(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
+        if self._config.recorder:
+            self._config.recorder(resource, kind, reason, bounded(note))
+
+
+def _quiet_retry(error: Exception) -> Result:
+    """Retry after the back-off, or after the time that the API server gave."""
+    asked = error.retry_after if isinstance(error, StatusError) else None
+    return Result(requeue_after=asked, rate_limited=asked is None, error=error)

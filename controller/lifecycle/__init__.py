@@ -1,0 +1,1 @@
+"""The configuration of the harness for lldap: instances, errors and circuit breaker."""

@@ -1,0 +1,130 @@
+"""The settings that this operator gives the harness."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import Final, TypeVar
+
+from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RECONCILING, STALLED
+from controller.api.reasons import PROGRESSING_SECONDS, Reason
+from controller.harness import (
+    Cadences,
+    Clock,
+    ConditionStyle,
+    Disposition,
+    HarnessConfig,
+    ObjectClient,
+    ObservedGenPolicy,
+    Recorder,
+    Resource,
+    Rule,
+    StatusWriter,
+    Taxonomy,
+)
+from controller.lifecycle.errors import closes_gate, explain, explain_probe, quiet_retries
+from controller.lifecycle.gate import Gate
+from controller.lifecycle.instances import LabelledInstances
+from lldap import Mirror
+
+C = TypeVar("C")
+
+
+def _rule(reason: Reason) -> Rule:
+    if reason.rule.seconds is None:
+        return Rule(Disposition.BACKOFF)
+    disposition = Disposition.TERMINAL if reason.rule.terminal else Disposition.FIXED_REQUEUE
+    return Rule(disposition, reason.rule.seconds)
+
+
+TAXONOMY: Final = Taxonomy({each: _rule(each) for each in Reason if each.rule.ready == "False"})
+PATIENCE: Final = {each.value: each.rule.patience for each in Reason if each.rule.patience}
+CADENCES: Final = Cadences(ready=0.0, progressing=PROGRESSING_SECONDS)  # one resync serves all
+
+
+def base_config(
+    *,
+    kube: ObjectClient,
+    status: StatusWriter,
+    clock: Clock,
+    resolve: Callable[[Resource], C],
+    failures: Callable[[Resource], int],
+    uninstalling: Callable[[Resource], bool],
+    recorder: Recorder,
+) -> HarnessConfig[C]:
+    """Reasons, retries and conditions. `failures`: how often an object has failed in a row."""
+    return HarnessConfig(
+        kube=kube,
+        status=status,
+        clock=clock,
+        resolve=resolve,
+        resolve_failure_reason=None,
+        taxonomy=TAXONOMY,
+        explain=explain,
+        failure_reason=Reason.INTERNAL_ERROR,
+        patience=PATIENCE,
+        passing=lambda resource, error: failures(resource) < quiet_retries(error),
+        cadences=CADENCES,
+        uninstalling=uninstalling,
+        dry_run_annotation=DRY_RUN_ANNOTATION,
+        dry_run_reason=Reason.DRY_RUN,
+        conditions=ConditionStyle(emit_progressing=RECONCILING, emit_degraded=STALLED),
+        observed_generation=ObservedGenPolicy.ON_EVERY_PASS,
+        recorder=recorder,
+    )
+
+
+def harness_config(
+    *,
+    client: C,
+    kube: ObjectClient,
+    status: StatusWriter,
+    clock: Clock,
+    gate: Gate,
+    mirror: Mirror,
+    instances: LabelledInstances,
+    failures: Callable[[Resource], int],
+    uninstalling: Callable[[Resource], bool],
+    recorder: Recorder,
+) -> HarnessConfig[C]:
+    """`base_config` with instances, pause and gate. Handlers get `client` once lldap was read."""
+
+    def resolve(resource: Resource) -> C:
+        if not mirror.loaded:
+            gate.check((resource.kind, resource.key))
+        return client
+
+    return replace(
+        base_config(
+            kube=kube,
+            status=status,
+            clock=clock,
+            resolve=resolve,
+            failures=failures,
+            uninstalling=uninstalling,
+            recorder=recorder,
+        ),
+        instances=instances,
+        unwanted_finalizers=instances.unwanted_finalizers,
+        paused_annotation=PAUSED_ANNOTATION,
+        paused_reason=Reason.PAUSED,
+        breaker=_GateBreaker(gate, mirror),
+    )
+
+
+@dataclass(frozen=True)
+class _GateBreaker:
+    """The gate as a CircuitBreaker."""
+
+    gate: Gate
+    mirror: Mirror
+
+    def defer_until_synced(self, resource: Resource) -> bool:
+        if self.mirror.loaded:
+            return False
+        self.gate.wait((resource.kind, resource.key))
+        return True
+
+    def trip(self, resource: Resource, error: Exception) -> bool:
+        if not closes_gate(error):
+            return False
+        self.gate.close(explain_probe(error))
+        return self.gate.wait((resource.kind, resource.key))
