@@ -29,7 +29,7 @@ class Admission:
     namespace: str
     name: str
     user: User
-    new: Object
+    new: Object | None
     old: Object | None
     dry_run: bool
 

@@ -23,8 +23,10 @@ from sandbox.apiserver.decoding import media_type, read_body
 from sandbox.apiserver.deletion import DeleteOptions, Deletion, Lifecycle, call_of
 from sandbox.apiserver.discovery import answer_of
 from sandbox.apiserver.forms import View
+from sandbox.apiserver.garbagecollector import GarbageCollector
 from sandbox.apiserver.messages import TEXT, Request, Response, answer, failure
 from sandbox.apiserver.objects import Object, is_deleting, meta
+from sandbox.apiserver.ownerreferences import OwnerReferencesPermissionEnforcement
 from sandbox.apiserver.patch import APPLY_PATCH
 from sandbox.apiserver.reading import Selection, check_version, parse_number, read_page
 from sandbox.apiserver.registry import NAMESPACES, Call, Registry, WriteOptions
@@ -49,8 +51,9 @@ class ApiServer:
         authorizer: Authorizer | None = None,
         folder: Path | None = None,
     ) -> None:
-        """`source` makes uids and generated names; `folder` keeps the state over a restart.
+        """`source` makes uids, generated names and the order in which garbage is collected.
 
+        `folder` keeps the state over a restart.
         Without an authenticator everybody is the administrator.
         """
         self.store = Store(folder)
@@ -59,11 +62,15 @@ class ApiServer:
         self._authorizer = authorizer or Authorizer()
         self._served = ServedResources()
         self._crd_lock = threading.Lock()  # a CRD is read and served before the next one is
-        policies = Policies(self.store, self._authorizer)
-        self._registry = Registry(self.store, policies, clock, source, self._crd_written)
+        plugins = (
+            OwnerReferencesPermissionEnforcement(self._authorizer, self._served).admit,
+            Policies(self.store, self._authorizer).admit,
+        )
+        self._registry = Registry(self.store, plugins, clock, source, self._crd_written)
         self._writes = Writes(self._registry, self._authorizer)
         self._deletion = Deletion(self._registry)
         self._lifecycle = Lifecycle(self.store, self._registry, self._served)
+        self.garbage_collector = GarbageCollector(self.store, self._registry, self._served, source)
         for crd in self.store.snapshot(CRDS)[0]:
             self._served.serve(meta(crd)["name"], crd)
         self._create_first_namespaces()
@@ -90,7 +97,8 @@ class ApiServer:
             self.store.compact(name)
 
     def step(self) -> None:
-        """Do what is due without a request: end deleted namespaces and CRDs."""
+        """Do what is due without a request: collect garbage, end deleted namespaces and CRDs."""
+        self.garbage_collector.step()
         self._lifecycle.step()
 
     def request(self, request: Request) -> Response:
@@ -148,7 +156,8 @@ class ApiServer:
             case "deletecollection":
                 page, metadata = read_page(self.store, selection, request)
                 for obj in page:
-                    self._deletion.delete(call_of(resource, obj), DeleteOptions.parse(request))
+                    each = replace(call_of(resource, obj), user=user)
+                    self._deletion.delete(each, DeleteOptions.parse(request))
                 return answer(200, view.many(page, metadata))
             case "delete":
                 obj, gone = self._deletion.delete(call, DeleteOptions.parse(request))

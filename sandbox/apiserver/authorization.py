@@ -94,13 +94,14 @@ class Rule:
     namespaces: Sequence[str] | None = None
 
     def allows(self, wanted: Attributes) -> bool:
-        """Whether the rule grants what is wanted."""
+        """Whether the rule grants what is wanted. A namespace counts as inside itself."""
+        namespace = wanted.namespace or (wanted.name if wanted.resource == "namespaces" else "")
         return (
             _covers(self.verbs, wanted.verb)
             and _covers(self.groups, wanted.group)
             and _covers(self.resources, wanted.full_resource)
             and (not self.names or wanted.name in self.names)
-            and (self.namespaces is None or wanted.namespace in self.namespaces)
+            and (self.namespaces is None or namespace in self.namespaces)
         )
 
 

@@ -1,4 +1,4 @@
-"""Deleting objects, and what follows: the contents of namespaces and CRDs, and what they owned."""
+"""Deleting objects, and what follows: the contents of namespaces and CRDs."""
 
 from __future__ import annotations
 
@@ -7,33 +7,43 @@ from dataclasses import dataclass
 from sandbox.apiserver import errors
 from sandbox.apiserver.decoding import read_body
 from sandbox.apiserver.messages import Request
+from sandbox.apiserver.metadata import FOREGROUND, ORPHAN
 from sandbox.apiserver.objects import Object, Value, is_deleting, meta, with_metadata
 from sandbox.apiserver.registry import NAMESPACES, Call, Registry, finalizers
 from sandbox.apiserver.resources import CRDS, Resource, ServedResources
-from sandbox.apiserver.store import Store, TooOldError
+from sandbox.apiserver.store import Store
 from sandbox.apiserver.strategy import CLEANUP
+
+PROPAGATION = {"Foreground": [FOREGROUND], "Background": [], "Orphan": [ORPHAN]}
 
 
 @dataclass(frozen=True, slots=True)
 class DeleteOptions:
-    """Options of a deletion. What an object owned is always deleted in the background."""
+    """Options of a deletion. Without `propagation` the object's finalizers decide."""
 
     dry_run: bool = False
     uid: str = ""
     resource_version: str = ""
+    propagation: str = ""
 
     @classmethod
     def parse(cls, request: Request) -> DeleteOptions:
-        """Raises StatusError 400. Beside a body the query says nothing."""
-        if not request.body.strip():
-            return cls(dry_run="dryRun" in request.query)
-        chosen = read_body("DeleteOptions", request.body, request.headers.get("content-type", ""))
-        wanted = chosen.get("preconditions") or {}
+        """Raises StatusError 400 and 422. Beside a body the query says nothing."""
+        chosen: Object = dict(request.query)
+        wanted: Object = {}
+        if request.body.strip():
+            content_type = request.headers.get("content-type", "")
+            chosen = read_body("DeleteOptions", request.body, content_type)
+            wanted = chosen.get("preconditions") or {}
+        policy = chosen.get("propagationPolicy") or ""
+        if policy and policy not in PROPAGATION:
+            cause = errors.unsupported("propagationPolicy", policy, (*PROPAGATION, "nil"))
+            raise errors.invalid("DeleteOptions", "meta.k8s.io", "", [cause])
         dry_run = bool(chosen.get("dryRun"))
-        return cls(dry_run, wanted.get("uid") or "", wanted.get("resourceVersion") or "")
+        return cls(dry_run, wanted.get("uid") or "", wanted.get("resourceVersion") or "", policy)
 
 
-DELETE = DeleteOptions()
+DELETE = DeleteOptions(propagation="Background")
 
 
 class Lifecycle:
@@ -44,11 +54,9 @@ class Lifecycle:
         self._registry = registry
         self._deletion = Deletion(registry)
         self._served = served
-        self._collected = store.revision  # whose deletions up to here were followed up
 
     def step(self) -> None:
         """Do one round."""
-        self._delete_owned()
         for namespace in self._deleting(NAMESPACES):
             self._end_namespace(namespace)
         for crd in self._deleting(CRDS):
@@ -76,27 +84,6 @@ class Lifecycle:
             assert resource is not None
             call = Call(resource=resource, namespace="", name=name)
             self._registry.update(call, _without_cleanup)
-
-    def _delete_owned(self) -> None:
-        """Delete what only objects owned that went since the last round: garbage collection."""
-        now = self._store.revision
-        if now == self._collected:
-            return
-        resources = {each.storage: each for each in self._served.all()}
-        gone = {uid for storage in resources for uid in self._gone(storage)}
-        self._collected = now
-        for resource in resources.values() if gone else ():
-            for obj in self._store.snapshot(resource.storage)[0]:
-                owners = {owner["uid"] for owner in meta(obj).get("ownerReferences") or ()}
-                if owners and owners <= gone:
-                    self._deletion.delete(call_of(resource, obj), DELETE)
-
-    def _gone(self, storage: str) -> list[str]:
-        try:
-            changes, _ = self._store.changes(storage, self._collected)
-        except TooOldError:  # a test has made the server forget
-            return []
-        return [meta(each.old)["uid"] for each in changes if each.old and each.new is None]
 
     def _delete_all(self, resource: Resource, namespace: str) -> int:
         """Delete all objects of a resource in a namespace ("": in all); returns how many stay."""
@@ -131,7 +118,8 @@ class Deletion:
             stored = self._registry.stored(call)
             live = call.strategy.load(call.resource, stored)
             _check_preconditions(call.resource, live, options)
-            doomed = self._doom(call, live)
+            self._registry.admit(call, "DELETE", None, live)
+            doomed = _with_propagation(self._doom(call, live), options.propagation)
             if doomed == live:
                 return live, False
             held = bool(finalizers(doomed))
@@ -153,6 +141,15 @@ class Deletion:
         held = meta(live).get("finalizers", ())
         fields["finalizers"] = [*held, *call.strategy.deletion_finalizers]
         return with_metadata(live, **fields, deletionGracePeriodSeconds=0)
+
+
+def _with_propagation(obj: Object, policy: str) -> Object:
+    """A policy replaces that of an earlier deletion."""
+    if not policy:
+        return obj
+    held = meta(obj).get("finalizers") or []
+    wanted = [each for each in held if each not in {FOREGROUND, ORPHAN}] + PROPAGATION[policy]
+    return obj if set(wanted) == set(held) else with_metadata(obj, finalizers=wanted)
 
 
 def _check_preconditions(resource: Resource, live: Object, options: DeleteOptions) -> None:

@@ -35,15 +35,23 @@ def _document(path: str, by_path: dict[str, list[Resource]]) -> Object | None:
         return VERSION
     if path == "api":
         return {"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": []}
-    if path == "apis":
+    if path.split("/", maxsplit=1)[0] == "apis" and path.count("/") < 2:
         groups = [_group(found[0]) for each, found in by_path.items() if each != "api/v1"]
-        return {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups}
+        return _groups_document(path.partition("/")[2], groups)
     if path == "openapi/v3":
         return {"paths": {each: {"serverRelativeURL": f"/{path}/{each}"} for each in by_path}}
     found = by_path.get(path.removeprefix("openapi/v3/"))
     if found is None:
         return None
     return _openapi(found) if path.startswith("openapi") else _resource_list(found)
+
+
+def _groups_document(name: str, groups: list[Object]) -> Object | None:
+    """The group of that name; without a name, the list of all."""
+    if not name:
+        return {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups}
+    head = {"kind": "APIGroup", "apiVersion": "v1"}
+    return next(({**head, **group} for group in groups if group["name"] == name), None)
 
 
 def _group(resource: Resource) -> Object:

@@ -19,6 +19,7 @@ LABEL = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?", re.ASCII)
 SUBDOMAIN = re.compile(rf"{LABEL.pattern}(\.{LABEL.pattern})*", re.ASCII)
 NAME_PART = re.compile(r"([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]", re.ASCII)
 LABEL_VALUE = re.compile(rf"({NAME_PART.pattern})?", re.ASCII)
+ORPHAN, FOREGROUND = "orphan", "foregroundDeletion"  # the finalizers of the garbage collector
 MAX_ANNOTATIONS = 262_144
 SYSTEM_FIELDS = ("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
 BAD_SUBDOMAIN = (
@@ -94,6 +95,8 @@ def _validate_maps(metadata: Object) -> Iterator[Cause]:
         yield from _check_qualified_name("metadata.labels", key)
         yield from _check_text("metadata.labels", value, LABEL_VALUE, 63, BAD_LABEL_VALUE)
     annotations = metadata.get("annotations") or {}
+    for key in annotations:
+        yield from _check_qualified_name("metadata.annotations", key.lower())
     size = sum(len(key.encode()) + len(value.encode()) for key, value in annotations.items())
     if size > MAX_ANNOTATIONS:
         yield too_long("metadata.annotations", MAX_ANNOTATIONS)
@@ -121,7 +124,7 @@ def finalizer_warnings(obj: Object, old: Object | None) -> Iterator[str]:
     """A finalizer without a domain earns a warning when it comes."""
     known = (meta(old).get("finalizers") or ()) if old else ()
     for name in meta(obj).get("finalizers") or ():
-        if "/" not in name and name not in known:
+        if "/" not in name and name not in {*known, ORPHAN, FOREGROUND}:
             yield (
                 f"metadata.finalizers: {quote(name)}: prefer a domain-qualified finalizer name to "
                 "avoid accidental conflicts with other finalizer writers"

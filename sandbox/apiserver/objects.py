@@ -19,6 +19,11 @@ def is_deleting(obj: Object) -> bool:
     return bool(meta(obj).get("deletionTimestamp"))
 
 
+def owners(obj: Object) -> list[Object]:
+    """The owner references of an object."""
+    return meta(obj).get("ownerReferences") or []
+
+
 def with_metadata(obj: Object, **fields: Value) -> Object:
     """Return the object with fields of its metadata set; what is None or empty is left out."""
     metadata = {**obj["metadata"], **fields}

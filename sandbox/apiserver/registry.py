@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import random
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
 from controller.process.clock import Clock
 from sandbox.apiserver import errors, metadata, validation
-from sandbox.apiserver.admission import Admission, Policies
+from sandbox.apiserver.admission import Admission
 from sandbox.apiserver.authorization import ADMIN, User
 from sandbox.apiserver.managedfields import FieldManager, Managed, Manager, decode
 from sandbox.apiserver.messages import Request
@@ -78,14 +78,14 @@ class Registry:
     def __init__(
         self,
         store: Store,
-        policies: Policies,
+        plugins: Sequence[Callable[[Admission], None]],
         clock: Clock,
         source: random.Random,
         crd_written: Callable[[Object | None, Object | None], None],
     ) -> None:
         """`crd_written` is told the old and the new state of a CRD after each write."""
         self._store = store
-        self._policies = policies
+        self._plugins = plugins
         self._clock = clock
         self._random = source
         self._crd_written = crd_written
@@ -125,7 +125,7 @@ class Registry:
             managed = decode(meta(obj).get("managedFields"))
             obj = manager.update(blank(call.resource), obj, managed)
         self._check(call, call.strategy.validate(call.resource, obj, None), obj, None)
-        self._admit(call, "CREATE", obj, None)
+        self.admit(call, "CREATE", obj, None)
         return self._insert(call, obj)
 
     def _check_parents(self, call: Call) -> None:
@@ -226,7 +226,7 @@ class Registry:
             causes = call.strategy.validate(call.resource, new, live)
         self._check(call, causes, new, live)
         new = _with_generation(call.resource, live, new)
-        self._admit(call, "UPDATE", new, live)
+        self.admit(call, "UPDATE", new, live)
         return new
 
     def _check_versions(self, call: Call, live: Object, new: Object, *, put: bool) -> None:
@@ -260,19 +260,21 @@ class Registry:
             raise errors.invalid(resource.kind, resource.group, name, causes)
         call.warnings.extend(metadata.finalizer_warnings(new, old))
 
-    def _admit(self, call: Call, operation: str, new: Object, old: Object | None) -> None:
+    def admit(self, call: Call, operation: str, new: Object | None, old: Object | None) -> None:
+        """Raises StatusError for what an admission plugin denies."""
         admission = Admission(
             operation=operation,
             resource=call.resource,
             subresource=call.subresource,
             namespace=call.namespace,
-            name=meta(new).get("name", ""),
+            name=meta(new).get("name", "") if new else call.name,
             user=call.user,
             new=new,
             old=old,
             dry_run=call.options.dry_run,
         )
-        self._policies.admit(admission)
+        for admit in self._plugins:
+            admit(admission)
 
     def replace(self, call: Call, stored: Object, new: Object) -> Object | None:
         """Write `new` in the place of `stored`; None if another write came in between.

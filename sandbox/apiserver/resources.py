@@ -144,6 +144,11 @@ class ServedResources:
             (each.group, each.version, each.plural): each for each in builtin_resources()
         }
 
+    def of_kind(self, api_version: str, kind: str) -> Resource | None:
+        """Return the resource that an owner reference means, or None."""
+        wanted = (api_version, kind)
+        return next((each for each in self.all() if (each.api_version, each.kind) == wanted), None)
+
     def find(self, group: str, version: str, plural: str) -> Resource | None:
         """Return the resource of a path, or None."""
         return self._served.get((group, version, plural))

@@ -61,7 +61,7 @@ def go_pattern(pattern: str) -> re.Pattern[str]:
     return re.compile("".join(outside), re.ASCII)
 
 
-LIMITS = ("minLength", "maxLength", "maxItems", "minimum")
+LIMITS = ("minLength", "maxLength", "maxItems", "maxProperties", "minimum")
 
 
 def compile_schema(source: dict[str, Value]) -> Node:

@@ -113,7 +113,13 @@ class Validator:
         message = f"Checked value must be of type integer with format {node.format} in {path}"
         self.causes.append(invalid_value(self._prefix, "", message))
 
+    def _check_count(self, count: int, limit: int | None, path: str) -> None:
+        if limit is not None and count > limit:
+            text = f"Too many: {count}: must have at most {limit} items"
+            self.causes.append(Cause("FieldValueTooMany", text, self._field(path)))
+
     def _check_map(self, node: Node, value: dict[str, Value], old: Value, path: str) -> None:
+        self._check_count(len(value), node.limits.get("maxProperties"), path)
         for name in node.required:
             if name not in value:
                 self.causes.append(required(self._field(join(path, name))))
@@ -124,10 +130,7 @@ class Validator:
                 self.check(below, each, before.get(key, MISSING), join(path, key))
 
     def _check_list(self, node: Node, value: list[Value], old: Value, path: str) -> None:
-        limit = node.limits.get("maxItems")
-        if limit is not None and len(value) > limit:
-            text = f"Too many: {len(value)}: must have at most {limit} items"
-            self.causes.append(Cause("FieldValueTooMany", text, self._field(path)))
+        self._check_count(len(value), node.limits.get("maxItems"), path)
         if node.items is not None:
             before = correlate(node, old)
             for i, each in enumerate(value):

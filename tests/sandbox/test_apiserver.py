@@ -70,20 +70,6 @@ def test_of_many_calls_at_once_one_wins_where_only_one_can(client, call, expecte
 # --- ends ------------------------------------------------------------------------------------
 
 
-def test_what_an_object_owned_goes_with_it(client):
-    ann = client.ok("GET", ANN)
-    owner = {"apiVersion": ann["apiVersion"], "kind": ann["kind"], "name": "ann"}
-    metadata = {"ownerReferences": [{**owner, "uid": ann["metadata"]["uid"]}]}
-    client.ok("POST", f"{NAMESPACE}/secrets", {"metadata": {"name": "owned", **metadata}})
-    client.ok("POST", f"{NAMESPACE}/secrets", {"metadata": {"name": "free"}})
-    client.server.step()
-    assert client.ok("GET", f"{NAMESPACE}/secrets/owned")
-    client.ok("DELETE", ANN)
-    client.server.step()
-    client.refused(404, "GET", f"{NAMESPACE}/secrets/owned")
-    assert client.ok("GET", f"{NAMESPACE}/secrets/free")
-
-
 def test_a_crd_ends_with_its_objects_and_comes_again_without_them(client):
     client.patch(ANN, {"metadata": {"finalizers": ["a.b/c"]}})
     crd = client.ok("GET", CRD)

@@ -11,7 +11,16 @@ import orjson
 import pytest
 
 from sandbox.apiserver.messages import response_headers
-from tests.sandbox.apiserver_client import APPLY, GROUP, JSON_PATCH, KINDS, LABEL, MERGE, Client
+from tests.sandbox.apiserver_client import (
+    APPLY,
+    GROUP,
+    JSON_PATCH,
+    KINDS,
+    LABEL,
+    MERGE,
+    Client,
+    user,
+)
 
 STEPS = 300
 STAMP = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
@@ -331,6 +340,7 @@ class Steps:
             "?labelSelector=a%3D1",
             "?labelSelector=a+in+(1,2),!b/c",
             "?fieldSelector=metadata.name%3Dann",
+            "?labelSelector=!a",
             "?limit=1",
             "?limit=2&continue=<continue list>",
             "?limit=2&resourceVersion=<resourceVersion list>",
@@ -346,19 +356,84 @@ class Steps:
             )
             wrong = {"uid": "11111111-1111-1111-1111-111111111111"}
             body = {"preconditions": self._one(wanted, wrong)}
-        elif self._maybe(0.2):
-            body = {"propagationPolicy": "Background"}
+        elif self._maybe():
+            policy = self._one("Background", "Background", "Foreground", "Orphan", "orphan")
+            if self._maybe(0.3):
+                return Step("DELETE", self._path(name, f"?propagationPolicy={policy}"))
+            body = {"propagationPolicy": policy}
             return Step("DELETE", self._path(name), body)
         return Step("DELETE", self._path(name, "?dryRun=All" if self._maybe(0.1) else ""), body)
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_random_calls_get_the_answers_of_a_real_server(seed, crds, namespace):
+@pytest.fixture
+def compare(crds, namespace):
+    """Send steps to both servers; the statuses of their answers, which are the same."""
     with crds.session(crds.admin) as session:
         real = RealTwin(crds.url, session)
         real.time = datetime.datetime.now(datetime.UTC)
         sandbox = SandboxTwin(real)
         sandbox.client.ok("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
-        for step in islice(Steps(random.Random(seed), namespace), STEPS):
+
+        def send(step):
             expected, found = real.send(step), sandbox.send(step)
             assert found == expected, step
+            return found[0]
+
+        yield lambda steps: [send(step) for step in steps]
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_random_calls_get_the_answers_of_a_real_server(seed, compare, namespace):
+    assert {200, 201, 422} <= set(compare(islice(Steps(random.Random(seed), namespace), STEPS)))
+
+
+def test_a_group_of_the_api_is_described_alike(compare):
+    assert compare([Step("GET", f"/apis/{name}") for name in (GROUP, "no.such")]) == [200, 404]
+
+
+def test_a_second_deletion_replaces_the_propagation_policy_of_the_first(compare, namespace):
+    users = f"{KINDS}/namespaces/{namespace}/lldapusers"
+    policies = ("Foreground", None, "Orphan", "Orphan", "Background", None)
+    deletions = [Step("DELETE", f"{users}/ann", {"propagationPolicy": each}) for each in policies]
+    assert compare([Step("POST", users, user("ann")), *deletions]) == [201, *[200] * 5, 404]
+
+
+EXPIRIES = ("2030-06-30", "2030-02-30", "2030-06-30T17:00:00+02:00", "2030-06-30T17:00", "", None)
+MAPS = (
+    {"a": "1", "b.c/d": ""},
+    {"a": "2"},
+    {"a": "u v"},
+    {"a": None},
+    {"a": "x" * 64},
+    {f"k{number}": "" for number in range(65)},
+)
+SPECS = {
+    "LldapUser": [
+        *(user("ann", expiresAt=each, disabled=True)["spec"] for each in EXPIRIES),
+        *(user("ann", secretTemplate={"labels": each})["spec"] for each in MAPS),
+        *(user("ann", secretTemplate={"annotations": each})["spec"] for each in MAPS),
+    ],
+    "LldapGroup": [
+        {"displayName": name, field: value}
+        for name in ("staff", "LLDAP_admin", "lldap_strict_readonly")
+        for field in ("allowedNamespaces", "includeGroups")
+        for value in (["*"], ["a", "b"], ["B"], [], None)
+    ],
+    "LldapMembership": [{"userName": "a", "groupName": "b", "expiresAt": at} for at in EXPIRIES],
+    "LldapAttributeSchema": [
+        {"attributeName": name, "attributeType": "String", "target": "User"}
+        for name in ("Kubernetes-Grants", "grants", "grants")
+    ],
+}
+
+
+@pytest.mark.parametrize("kind", SPECS)
+def test_maps_and_the_rules_about_access_are_judged_alike(kind, compare, namespace):
+    path = f"{KINDS}/namespaces/{namespace}/{kind.lower()}s"
+    steps = []
+    for number, spec in enumerate(SPECS[kind]):
+        body = {"apiVersion": f"{GROUP}/v1alpha1", "kind": kind, "spec": spec}
+        created, applied = ({**body, "metadata": {"name": name}} for name in (f"n{number}", "ann"))
+        steps.append(Step("POST", path, created))
+        steps.append(Step("PATCH", f"{path}/ann?fieldManager=one", applied, APPLY))
+    assert set(compare(steps)) == {200, 201, 422}

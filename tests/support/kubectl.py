@@ -8,6 +8,7 @@ from informers import StatusError, StatusKind
 
 APPLY = "application/apply-patch+yaml"
 MERGE = "application/merge-patch+json"
+CASCADES = ("background", "foreground", "orphan")
 PLURALS = {kind.kind: kind.plural for kind in KINDS}
 REASONS = {(kind.kind, reason) for reason in Reason for kind in reason.kinds}
 
@@ -18,7 +19,11 @@ class Kubectl:
     home = "team-a"
 
     def path(self, kind, namespace="", name=""):
-        base = f"/apis/{API_VERSION}/namespaces/{namespace or self.home}/{PLURALS[kind]}"
+        scope = f"namespaces/{namespace or self.home}"
+        if kind == "Secret":
+            base = f"/api/v1/{scope}/secrets"
+        else:
+            base = f"/apis/{API_VERSION}/{scope}/{PLURALS[kind]}"
         return f"{base}/{name}" if name else base
 
     def apply(self, kind, name, spec, namespace="", **metadata):
@@ -79,8 +84,10 @@ class Kubectl:
     def exists(self, kind, name, namespace=""):
         return self.find(kind, name, namespace) is not None
 
-    def delete(self, kind, name, namespace=""):
-        self.admin.delete(self.path(kind, namespace, name))
+    def delete(self, kind, name, namespace="", *, cascade="background"):
+        """`cascade` is kubectl's: one of CASCADES. Without a name, all of the kind are deleted."""
+        options = {"propagationPolicy": cascade.capitalize()}
+        self.admin.delete(self.path(kind, namespace, name), body=options)
 
     def delete_namespace(self, name):
         """Delete a namespace, and with it all that is in it."""
