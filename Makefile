@@ -50,8 +50,8 @@ types: $(STAMP)
 imports: $(STAMP)
 	$(BIN)/lint-imports setup.cfg
 
-envtest: ## etcd and kube-apiserver from their Go modules, into the user's cache (needs Go; minutes)
-	@$(PYTHON) -m tests.tools envtest
+envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's cache (needs Go; minutes); ONLY=
+	@$(PYTHON) -m tests.tools envtest $(ONLY:%=--only %)
 
 tools: ## promtool and libfaketime from Debian's packages, into the user's cache
 	@$(PYTHON) -m tests.tools debian

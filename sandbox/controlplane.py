@@ -106,8 +106,9 @@ class ControlPlane:
 
     Four users are there: `admin` (system:masters), `operator` (a service account), `tenant` and
     `user_editor` (plain users); only `admin` may do anything until somebody writes RBAC objects.
-    Nothing else of a cluster runs: no pods, no garbage collector, and a deleted namespace
-    stays Terminating. Nothing is left behind, not even when this process is killed.
+    Nothing else of a cluster runs: no pods, no garbage collector unless it is started, and a
+    deleted namespace stays Terminating.
+    Nothing is left behind, not even when this process is killed.
 
     One thread enters and leaves; the rest may be called from any thread in between.
     """
@@ -166,6 +167,25 @@ class ControlPlane:
         self._kill()
         between(self.folder / "etcd")
         self._run_servers()
+
+    def start_garbage_collector(self, manager: Path) -> None:
+        """Run the program kube-controller-manager with that controller alone, or run it anew.
+
+        It looks for new kinds only twice a minute, so call this after installing CRDs.
+        """
+        if (running := self._servers.pop(manager.name, None)) is not None:
+            running.kill()
+            running.wait()
+        self._run(
+            manager.name,
+            f"--kubeconfig={self.write_kubeconfig(self.admin)}",
+            "--controllers=garbagecollector",
+            "--leader-elect=false",
+            "--secure-port=0",
+            "--kube-api-qps=500",
+            folder=manager.parent,
+        )
+        self._watch()
 
     def _kill(self) -> None:
         if self._watchdog is not None:
@@ -276,6 +296,8 @@ class ControlPlane:
 
     def _watch(self) -> None:
         """Have the servers killed when this process is."""
+        if self._watchdog is not None:
+            self._watchdog.call_off()
         self._watchdog = Watchdog(self.folder, *(server.pid for server in self._servers.values()))
 
     def _write_credentials(self) -> None:
@@ -322,10 +344,10 @@ class ControlPlane:
             "--disable-admission-plugins=ServiceAccount",
         ]
 
-    def _run(self, program: str, *flags: str) -> None:
+    def _run(self, program: str, *flags: str, folder: Path | None = None) -> None:
         with self._log(program).open("wb") as log:
             self._servers[program] = subprocess.Popen(  # noqa: S603  the servers asked for
-                [str(self._assets / program), *flags],
+                [str((folder or self._assets) / program), *flags],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

@@ -13,7 +13,12 @@ settings.register_profile("default", deadline=None)
 settings.register_profile("ci", deadline=None, derandomize=True)
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 
-pytest_plugins = ["tests.support.skips", "tests.support.envtest", "tests.support.policies"]
+pytest_plugins = [
+    "tests.support.skips",
+    "tests.support.envtest",
+    "tests.support.policies",
+    "tests.support.installed",
+]
 
 
 def pytest_configure():

@@ -1,28 +1,30 @@
 """One operator, on the sandbox's store in this thread and, with KUBEBUILDER_ASSETS, on a real
-API server: every test of this folder runs on both."""
-
-from pathlib import Path
+API server: every test of this folder runs on both, under the shipped Roles and policies."""
 
 import pytest
 
 from tests.support.bed import Bed
-from tests.support.realbed import RealBed
+from tests.support.installed import InstalledBed, InstalledRealBed
+from tests.support.realbed import CRDS, RealBed
 
-CRDS = Path(__file__).parents[2] / "deploy/crds"
-
-
-def pytest_generate_tests(metafunc):
-    if "bed" in metafunc.fixturenames:
-        real = pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])
-        metafunc.parametrize("bed", ["sandbox", real], indirect=True)
+SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])]
 
 
-@pytest.fixture
-def bed(request):
+@pytest.fixture(params=SERVERS)
+def bed_without_policies(request):
     if request.param == "sandbox":
         yield Bed()
         return
     plane = request.getfixturevalue("real_plane")
     plane.install(CRDS)
     with RealBed(plane) as bed:
+        yield bed
+
+
+@pytest.fixture(params=SERVERS)
+def bed(request):
+    if request.param == "sandbox":
+        yield InstalledBed()
+        return
+    with InstalledRealBed(request.getfixturevalue("installed_plane")) as bed:
         yield bed

@@ -27,16 +27,6 @@ def alice(bed, *groups, **spec):
     return directory
 
 
-def collect_garbage(bed):
-    """Delete what belongs to an object that is gone, as a cluster's garbage collector does."""
-    users = bed.admin.get(bed.path("LldapUser"))["items"]
-    living = {each["metadata"]["uid"] for each in users}
-    for each in memberships(bed).values():
-        (owner,) = each["metadata"]["ownerReferences"]
-        if owner["uid"] not in living:
-            bed.delete("LldapMembership", each["metadata"]["name"])
-
-
 def test_a_user_is_in_the_groups_that_it_names(bed):
     bed.user("alice", groups=["family", "media"])
     bed.group("family")
@@ -103,7 +93,6 @@ def test_a_user_goes_with_its_memberships_and_keeps_its_groups_if_it_stays(bed):
     for policy, stays in (("Delete", False), ("Retain", True)):
         directory = alice(bed, "family", deletionPolicy=policy)
         delete(bed, "LldapUser", "alice")
-        collect_garbage(bed)
         bed.until(lambda: not memberships(bed))
         assert directory.has_user("alice") is stays
         assert directory.members("family") == ({"alice"} if stays else set())
@@ -117,7 +106,6 @@ def test_who_is_deleted_and_made_anew_stays_in_its_groups(bed):
     bed.user("alice", groups=["family"])
     bed.settle()
     bed.clear_logs()
-    collect_garbage(bed)
     bed.annotate("LldapMembership", old, "paused", None)
     bed.clock.advance(20)
     becomes(bed, "LldapUser", "alice")

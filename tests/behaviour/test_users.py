@@ -185,7 +185,8 @@ def test_an_email_address_of_another_account_is_waited_for(bed):
     becomes(bed, "LldapUser", "bob")
 
 
-def test_with_another_label_it_is_let_go_and_the_account_stays(bed):
+def test_with_another_label_it_is_let_go_and_the_account_stays(bed_without_policies):
+    bed = bed_without_policies
     directory = alice_in_devs(bed)
     for kind, name in (("LldapUser", "alice"), ("LldapMembership", "alice-devs")):
         bed.merge(kind, name, {"metadata": {"labels": {INSTANCE_LABEL: "other"}}})

@@ -72,7 +72,7 @@ class Bed(Kubectl):
         self.clock = self.new_clock()
         self.random = random.Random(seed)
         self.stretch = cheap_stretching
-        self.api = ApiServer(self.clock, random.Random(seed))
+        self.api = self.new_api(seed)
         self.lldap = Lldap(
             self.clock,
             admin_password=ADMIN_PASSWORD,
@@ -84,6 +84,9 @@ class Bed(Kubectl):
         self._rules = rules
         self._install()
         self.start()
+
+    def new_api(self, seed):
+        return ApiServer(self.clock, random.Random(seed))
 
     def install_definitions(self):
         """Install our CRDs; they are served then."""
@@ -201,6 +204,14 @@ class Bed(Kubectl):
 
     def stop(self):
         """Stop the operator as in a crash: it is not stepped until `start`."""
+
+    def until_collected(self, condition):
+        """Let the garbage collector work, and not the operator, until it is so."""
+        revision = None
+        while not condition():
+            assert revision != self.api.store.revision, "the garbage collector has nothing to do"
+            revision = self.api.store.revision
+            self.api.step()
 
     # --- what was done ---------------------------------------------------------------------
 

@@ -59,7 +59,6 @@ class Cluster(ControlPlane):
         """Start it anew where it was, and wait until it is ready."""
         flags = [str(flag) for flag in self._servers["kube-apiserver"].args[1:]]
         self._run("kube-apiserver", *flags)
-        self._watchdog.call_off()
         self._watch()
         self._wait_until_ready()
 

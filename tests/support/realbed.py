@@ -17,7 +17,7 @@ from sandbox.apiserver.transport import Answered, Call
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from tests.support.bed import ADMIN_PASSWORD, CALL_SECONDS, NAMESPACES, ROOT, Bed
-from tests.support.envtest import end_namespace
+from tests.support.envtest import end_namespace, wait_until
 
 QUIET_SECONDS = 0.3  # nothing came for so long: an event takes milliseconds
 DEADLINE_SECONDS = 30.0
@@ -135,11 +135,8 @@ class RealBed(Bed):
     def __enter__(self):
         transport = self._transport(self._plane.admin)
         self.admin = RestClient(transport, call_seconds=CALL_SECONDS)
-        for name in NAMESPACES:
-            self._stack.callback(end_namespace, self._plane, name)
-            body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
-            self.admin.post("/api/v1/namespaces", body)
         try:
+            self._install()
             self.start()
         except BaseException:
             self.__exit__(None, None, None)
@@ -149,6 +146,12 @@ class RealBed(Bed):
     def __exit__(self, kind, error, traceback):
         self.stop()
         self._stack.close()
+
+    def _install(self):
+        for name in NAMESPACES:
+            self._stack.callback(end_namespace, self._plane, name)
+            body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
+            self.admin.post("/api/v1/namespaces", body)
 
     def _transport(self, user):
         api = self._stack.enter_context(self._plane.client(user))
@@ -211,6 +214,10 @@ class RealBed(Bed):
                 self.clock.advance(10 * POLL_SECONDS)
             assert time.monotonic() < deadline, "it did not come to that in time"
             time.sleep(POLL_SECONDS)
+
+    def until_collected(self, condition):
+        """See Bed."""
+        wait_until(condition, "the garbage collector's work")
 
     def install_definitions(self):
         """See Bed."""

@@ -11,9 +11,13 @@ def main():
     """Do what is asked: 0 when it is done, 1 with the reason when it cannot be done here."""
     parser = argparse.ArgumentParser(prog="python -m tests.tools", description=__doc__)
     parser.add_argument("what", choices=["envtest", "debian"])
-    what = parser.parse_args().what
+    parser.add_argument("--only", action="append", choices=gomodules.PROGRAMS)
+    arguments = parser.parse_args()
+    what = arguments.what
     try:
-        if what == "envtest":
+        if what == "envtest" and arguments.only:
+            gomodules.envtest(_say, arguments.only)
+        elif what == "envtest":
             sys.stdout.write(f"export KUBEBUILDER_ASSETS={gomodules.envtest(_say)}\n")
         else:
             debian.unpack(_say)

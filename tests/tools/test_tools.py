@@ -26,7 +26,7 @@ def test_it_says_what_to_do_where_go_or_apt_is_missing():
 def test_the_staging_modules_are_those_of_the_kubernetes_that_is_locked():
     major, minor_and_patch = gomodules.version("kube-apiserver").split(".", 1)
     assert major == "1"
-    text = (gomodules.LOCKED / "kube-apiserver" / "go.mod").read_text()
+    text = (gomodules.LOCKED / "kubernetes" / "go.mod").read_text()
     replaced = re.findall(r"^\t(k8s\.io/\S+) => (\S+) v(\S+)$", text, re.MULTILINE)
     assert len(replaced) > 20
     assert {(old == new, version) for old, new, version in replaced} == {
