@@ -6,6 +6,8 @@ import logging
 import socket
 import ssl
 import sys
+import threading
+import time
 from collections.abc import Callable, Iterable, Mapping
 from http import HTTPStatus
 from pathlib import Path
@@ -22,6 +24,14 @@ _logger = logging.getLogger(__name__)
 
 SILENCE_SECONDS: Final = 5.0
 """A client that sends or takes nothing for so long is cut off. It never holds up another one."""
+
+CONNECTION_SECONDS: Final = 10.0
+"""From accept to the last byte; as long as Prometheus waits by default."""
+
+MAX_CONNECTIONS: Final = 32
+"""Of one port. The oldest makes room for the next, so slow clients do not keep a probe out."""
+
+MAX_HEAD_BYTES: Final = 64 * 2**10
 
 POLL_SECONDS: Final = 0.2
 """How long a step waits for a connection: a server that is to stop notices that in between."""
@@ -152,15 +162,63 @@ class CertificateFiles:
         return self._context
 
 
+class _Response:
+    """All that an application answers."""
+
+    def __init__(self, application: WSGIApplication, environ: WSGIEnvironment) -> None:
+        self.body = bytearray()
+        self.body.extend(b"".join(application(environ, self._start)))
+
+    def _start(
+        self, status: str, headers: list[tuple[str, str]], _exc_info: object = None, /
+    ) -> Callable[[bytes], None]:
+        self.status, self.headers = int(status[:3]), headers
+        return self.body.extend
+
+
+def _only(status: HTTPStatus) -> WSGIApplication:
+    return lambda _environ, start_response: respond(start_response, status)
+
+
 class _RequestHandler(WSGIRequestHandler):
+    """One request a connection. wsgiref's own way of answering knows neither HEAD nor HTTP/1.1."""
+
+    server: "HTTPServer"
     timeout = SILENCE_SECONDS
+    protocol_version = "HTTP/1.1"
+
+    def handle(self) -> None:
+        with self.rfile:
+            head = self._read_head()
+        self.rfile = io.BytesIO(head)
+        self.raw_requestline = self.rfile.readline()
+        if not self.parse_request():
+            return
+        if len(head) > MAX_HEAD_BYTES:
+            self.send_error(HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE)
+            return
+        method = "GET" if self.command == "HEAD" else self.command
+        response = self.server.answer({**self.get_environ(), "REQUEST_METHOD": method})
+        self.send_response(response.status)
+        length = ("Content-Length", str(len(response.body)))
+        for name, value in (*response.headers, length, ("Connection", "close")):
+            self.send_header(name, value)
+        self.end_headers()
+        if self.command != "HEAD":
+            self.wfile.write(response.body)
+
+    def _read_head(self) -> bytes:
+        """Up to the empty line, or one byte beyond the limit."""
+        head = bytearray()
+        while len(head) <= MAX_HEAD_BYTES and not head.endswith((b"\n\r\n", b"\n\n")):
+            line = self.rfile.readline(MAX_HEAD_BYTES + 1 - len(head))
+            if not line:
+                raise ConnectionAbortedError("the request has no end")
+            head += line
+        return bytes(head)
 
     def log_message(self, *_args: object) -> None:
         """Nothing: probes come every few seconds."""
-
-    def get_stderr(self) -> io.StringIO:
-        """Nowhere: the traceback of a client that took nothing is no line of a log."""
-        return io.StringIO()
 
 
 class HTTPServer(ThreadingMixIn, WSGIServer):
@@ -175,6 +233,7 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
         routes: Mapping[str, WSGIApplication],
         *,
         certificate: CertificateFiles | None = None,
+        monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
         """Raises OSError if nothing can listen on `address`. Plain HTTP without `certificate`."""
         super().__init__(address, _RequestHandler, bind_and_activate=False)
@@ -183,14 +242,30 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
         self.server_address = self.socket.getsockname()
         self.server_name, self.server_port = address.host, self.socket.getsockname()[1]
         self.setup_environ()
-        self.set_app(self._route)
         self._routes = routes
         self._certificate = certificate
+        self._monotonic = monotonic
+        self._closed_one = threading.Condition()  # guards _deadlines
+        self._deadlines: dict[socket.socket, float] = {}  # the oldest first
 
     def step(self) -> float:
         """Take the next connection, if one comes soon, and hand it to a thread of its own."""
-        self.handle_request()
+        with self._closed_one:
+            self._cut_off_slow_clients()
+            has_room = self._closed_one.wait_for(self._has_room, POLL_SECONDS)
+        if has_room:
+            self.handle_request()
         return 0.0
+
+    def _has_room(self) -> bool:
+        return len(self._deadlines) < MAX_CONNECTIONS
+
+    def _cut_off_slow_clients(self) -> None:
+        for index, (connection, deadline) in enumerate(self._deadlines.items()):
+            if deadline <= self._monotonic() or (index == 0 and not self._has_room()):
+                with contextlib.suppress(OSError):
+                    # Not SSLSocket's, after which the connection's thread could write plain text.
+                    socket.socket.shutdown(connection, socket.SHUT_RDWR)
 
     def get_request(self) -> tuple[socket.socket, Any]:
         """Accept a connection. The first read of its own thread does the handshake."""
@@ -199,21 +274,29 @@ class HTTPServer(ThreadingMixIn, WSGIServer):
             connection = self._certificate.context().wrap_socket(
                 connection, server_side=True, do_handshake_on_connect=False
             )
+        with self._closed_one:
+            self._deadlines[connection] = self._monotonic() + CONNECTION_SECONDS
         return connection, client
+
+    def close_request(self, request: Any) -> None:  # noqa: ANN401 - a socket, as get_request gave it
+        """Close a connection, which makes room for the next."""
+        with self._closed_one:
+            self._deadlines.pop(request, None)
+            self._closed_one.notify()
+        super().close_request(request)
 
     def handle_error(self, _request: object, _client_address: object) -> None:
         """Usually the client went away, or speaks no TLS."""
         _logger.debug("a request was not answered: %s", sys.exception())
 
-    def _route(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
-        application = self._routes.get(environ["PATH_INFO"])
-        if application is None:
-            return respond(start_response, HTTPStatus.NOT_FOUND)
+    def answer(self, environ: WSGIEnvironment) -> _Response:
+        """What the application of the request's path answers."""
+        application = self._routes.get(environ["PATH_INFO"], _only(HTTPStatus.NOT_FOUND))
         try:
-            return application(environ, start_response)
+            return _Response(application, environ)
         except Exception:
             _logger.exception("serving %s failed", environ["PATH_INFO"])
-            return respond(start_response, HTTPStatus.INTERNAL_SERVER_ERROR)
+            return _Response(_only(HTTPStatus.INTERNAL_SERVER_ERROR), environ)
 
 
 def _listen(address: Address) -> socket.socket:

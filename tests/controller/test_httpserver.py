@@ -7,16 +7,26 @@ import threading
 import time
 import urllib.error
 import urllib.request
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from http import HTTPStatus
 from wsgiref.util import setup_testing_defaults
 
 import orjson
 import pytest
+from prometheus_client import CollectorRegistry, Gauge, make_wsgi_app
 
 from controller.configuration.values import Address
 from controller.process.clock import SystemClock
-from controller.process.httpserver import CertificateFiles, HTTPServer, TokenGuard, probe, respond
+from controller.process.httpserver import (
+    CONNECTION_SECONDS,
+    MAX_CONNECTIONS,
+    MAX_HEAD_BYTES,
+    CertificateFiles,
+    HTTPServer,
+    TokenGuard,
+    probe,
+    respond,
+)
 from controller.process.loop import Loop
 from informers import RawResponse, RestClient
 from tests.support.certificates import Authority
@@ -40,8 +50,8 @@ def ask(application, query="", **environ):
 
 
 @contextmanager
-def serving(routes, certificate=None):
-    server = HTTPServer(ANY_PORT, routes, certificate=certificate)
+def serving(routes, certificate=None, **options):
+    server = HTTPServer(ANY_PORT, routes, certificate=certificate, **options)
     loop = Loop("http", server.step, clock=SystemClock())
     loop.start()
     try:
@@ -109,27 +119,84 @@ def test_an_answer_that_breaks_off_writes_nothing_between_the_lines_of_the_log(c
     def breaks_off(_environ, start_response):
         start_response("200 OK", [])
         yield b"half"
-        raise TimeoutError("the client takes nothing")
+        raise ValueError("inner")
 
     with serving({"/half": breaks_off}) as server:
-        assert fetch(server, "/half") == (200, "half")
+        assert fetch(server, "/half") == (500, "Internal Server Error\n")
     assert capsys.readouterr().err == ""
 
 
 @pytest.mark.parametrize("ipv6", [True, False])
 def test_without_a_host_it_listens_on_every_interface(monkeypatch, ipv6):
-    if not ipv6:  # a Pod whose kernel knows IPv6 but was given no address
-        create = socket.create_server
+    create, bound = socket.create_server, []
 
-        def create_server(address, *, family=socket.AF_INET, **options):
-            if family == socket.AF_INET6:
-                raise OSError("no IPv6 here")
-            return create(address, family=family, **options)
+    def create_server(address, *, family, dualstack_ipv6=False):
+        if family == socket.AF_INET6 and not ipv6:  # the kernel knows it, the Pod has no address
+            raise OSError("no IPv6 here")
+        bound.append((address, family, dualstack_ipv6))
+        return create(ANY_PORT)
 
-        monkeypatch.setattr(socket, "create_server", create_server)
-    server = HTTPServer(Address("", 0), {})
-    socket.create_connection(("127.0.0.1", server.server_port), timeout=SECONDS).close()
-    server.server_close()
+    monkeypatch.setattr(socket, "has_dualstack_ipv6", lambda: True)
+    monkeypatch.setattr(socket, "create_server", create_server)
+    HTTPServer(Address("", 8080), {}).server_close()
+    assert bound == [(("", 8080), socket.AF_INET6 if ipv6 else socket.AF_INET, ipv6)]
+
+
+def sent(server, request):
+    client = socket.create_connection(server.server_address, timeout=SECONDS)
+    client.sendall(request)
+    return client
+
+
+def answer_to(server, request):
+    with sent(server, request) as client, client.makefile("rb") as stream:
+        return stream.read()
+
+
+@pytest.mark.parametrize("path", ["/metrics", "/healthz"])
+def test_head_is_get_without_the_body_in_http_1_1(path):
+    registry = CollectorRegistry()
+    Gauge("up", "Whether it is", registry=registry)
+    with serving({"/metrics": make_wsgi_app(registry), "/healthz": probe({})}) as server:
+        answer = answer_to(server, f"HEAD {path} HTTP/1.1\r\n\r\n".encode()).decode()
+        length = len(fetch(server, path)[1])
+    assert answer.startswith("HTTP/1.1 200 OK\r\n")
+    assert answer.endswith(f"Content-Length: {length}\r\nConnection: close\r\n\r\n")
+
+
+BEGUN = b"GET /hello HTTP/1.1\r\nx: "
+
+
+def test_the_head_of_a_request_has_a_limit():
+    with serving({"/hello": hello}) as server:
+        for size, status in ((MAX_HEAD_BYTES, b"200"), (MAX_HEAD_BYTES + 1, b"431")):
+            assert answer_to(server, BEGUN.ljust(size - 4, b"a") + b"\r\n\r\n").split()[1] == status
+
+
+@pytest.fixture
+def patient(monkeypatch):
+    """Silence alone ends no connection, as if each client sent a byte now and then."""
+    monkeypatch.setattr("controller.process.httpserver._RequestHandler.timeout", None)
+
+
+def test_a_request_that_never_ends_is_cut_off(patient):
+    now = [0.0]
+    with (
+        serving({"/hello": hello}, monotonic=lambda: now[0]) as server,
+        sent(server, BEGUN) as slow,
+    ):
+        assert fetch(server)[0] == 200
+        now[0] = CONNECTION_SECONDS
+        assert slow.recv(1) == b""
+
+
+def test_the_oldest_of_too_many_slow_clients_make_room(patient):
+    with serving({"/hello": hello}, monotonic=lambda: 0.0) as server, ExitStack() as stack:
+        slow = [stack.enter_context(sent(server, BEGUN)) for _ in range(2 * MAX_CONNECTIONS)]
+        assert fetch(server)[0] == 200
+        assert {client.recv(1) for client in slow[:MAX_CONNECTIONS]} == {b""}
+        slow[-1].sendall(b"\r\n\r\n")
+        assert slow[-1].recv(12) == b"HTTP/1.1 200"
 
 
 # --- TLS ---------------------------------------------------------------------------------------
