@@ -15,7 +15,7 @@ from lldap.answers import data_of, json_object
 from lldap.classify import LOGIN, Asked, http_error
 from lldap.clock import Clock, Deadline
 from lldap.documents import Document
-from lldap.errors import BadAnswer, Unavailable
+from lldap.errors import BadAnswer, LoginRefused, Unavailable
 from lldap.transport import Answer, BeforeSend, Transport
 
 _LOG = logging.getLogger("lldap.session")
@@ -85,6 +85,7 @@ class Session:
     - The first call logs in. A call that is answered 401 was not carried out: it is repeated once,
       with a login that is newer. A second 401 is Forbidden.
     - One login is under way at a time, whoever needs it; the password is read anew for each.
+      One that is refused is tried once more if `retry_login()` says so.
     - Everything a call does, logins included, ends within `call_seconds` (or what the document
       asks for).
     - `before_write(seconds)` is called right before a write is sent, which then takes at most that
@@ -103,7 +104,9 @@ class Session:
         call_seconds: float,
         before_write: BeforeSend | None = None,
         metrics: Metrics = NOOP,
+        retry_login: Callable[[], bool] = lambda: False,
     ) -> None:
+        self._retry_login = retry_login
         self._transport = transport
         self._credentials = credentials
         self._clock = clock
@@ -220,6 +223,14 @@ class Session:
             under_way.set_result(login)
 
     def _new_login(self, deadline: Deadline) -> Login:
+        try:
+            return self._request_login(deadline)
+        except LoginRefused:
+            if not self._retry_login():
+                raise
+        return self._request_login(deadline)
+
+    def _request_login(self, deadline: Deadline) -> Login:
         with self._observed(self._observe_login, LOGIN):
             credentials = self._credentials()
             body = {"username": credentials.username, "password": credentials.password}

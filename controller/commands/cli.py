@@ -2,6 +2,7 @@
 
 import argparse
 import gc
+import logging
 import os
 import signal
 import sys
@@ -13,7 +14,7 @@ from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.release import add_release, run_release
 from controller.commands.run import Assembly
-from controller.configuration.config import ConfigError, add_flags, detect, load
+from controller.configuration.config import ConfigError, add_flags, detect, ignored_variables, load
 from controller.manager import Stop
 from controller.telemetry.log import configure
 from controller.version import VERSION
@@ -117,6 +118,8 @@ def _parser() -> argparse.ArgumentParser:
 def _run(arguments: argparse.Namespace, detected: Mapping[str, str]) -> int:
     config = load(os.environ, vars(arguments), detected)
     configure(sys.stderr, config.log_level, config.log_format)
+    for ignored in ignored_variables(os.environ):
+        logging.getLogger(__name__).warning("%s", ignored)
     gc.freeze()  # what was imported stays
     gc.set_threshold(*GC_THRESHOLDS)
     stop = Stop()

@@ -1,7 +1,7 @@
 """Connections of a command that does one thing and ends: no threads, no election, no fence."""
 
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from controller.api import KINDS, Kind
@@ -42,17 +42,38 @@ def lldap_transport(config: Config, clock: Clock, pool_size: int = 20) -> HttpTr
         raise mistaken("LLDAP_URL", f"cannot be used: {error}") from None
 
 
-def own_credentials(config: Config) -> OwnCredentials:
+class AdminCredentials(OwnCredentials):
     """The operator's account, as it is at the moment of a login."""
-    return OwnCredentials(lambda: Credentials(config.lldap_admin_username, config.admin_password()))
+
+    def __init__(self, read_passwords: Callable[[], Sequence[str]], username: str) -> None:
+        super().__init__(lambda: Credentials(username, read_passwords()[self._reading]))
+        self._read_passwords = read_passwords
+        self._reading = 0
+
+    def switch_reading(self) -> bool:
+        """Go on with the other reading of a password that has two; whether it has."""
+        self._reading = -1 if self._reading == 0 else 0
+        return len(self._read_passwords()) > 1
+
+
+def own_credentials(config: Config) -> AdminCredentials:
+    """The operator's account of a configuration."""
+    return AdminCredentials(config.admin_passwords, config.lldap_admin_username)
 
 
 @contextmanager
 def lldap_server(config: Config, clock: Clock) -> Iterator[tuple[Session, OwnCredentials]]:
     """A session with the lldap of a configuration, not logged in yet. Raises ConfigError."""
     transport, own = lldap_transport(config, clock), own_credentials(config)
+    session = Session(
+        transport,
+        own,
+        clock=clock,
+        call_seconds=config.call_seconds,
+        retry_login=own.switch_reading,
+    )
     try:
-        yield Session(transport, own, clock=clock, call_seconds=config.call_seconds), own
+        yield session, own
     finally:
         transport.close()
 

@@ -25,7 +25,12 @@ CONFIGURATION_HEAD = """# Configuration
 
 Set these as environment variables, or as flags of `lldap-operator run`. A flag overrides its
 variable, and an empty value counts as none. If something is wrong, the operator ends at the start
-with exit code 2, and reports all mistakes."""
+with exit code 2, and reports all mistakes.
+
+Words count in any letter case. `yes`, `on` and `1` are true; `no`, `off` and `0` are false. A time
+is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `1d`. Blanks and quotes around
+a value are dropped, except around the password. That is tried without line ends at its end first,
+and with them if lldap refuses it."""
 
 METRICS_HEAD = """# Metrics
 

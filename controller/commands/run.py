@@ -56,10 +56,11 @@ class Assembly:
 
     def __init__(self, config: Config, stop: Stop) -> None:
         _LOG.info(
-            "lldap-operator %s starts: instance %s, lldap at %s",
+            "lldap-operator %s starts: instance %s, lldap at %s, namespaces: %s",
             VERSION,
             config.lldap_instance,
             config.lldap_url,
+            ", ".join(config.watch_namespaces) or "every one",
         )
         self._config = config
         key_file = config.lldap_password_hash_key_file
@@ -138,6 +139,7 @@ class Assembly:
             call_seconds=config.call_seconds,
             before_write=self._elector.check_lease,
             metrics=self._metrics.lldap,
+            retry_login=own.switch_reading,
         )
         parts = Parts(
             rules=Rules.of(config, cluster),

@@ -22,7 +22,8 @@ class Variable:
     """How a text becomes a value, which text stands for none, and what the value means.
 
     `default` may name fields declared earlier in braces; without it the value is None. `shown` is
-    what the docs say instead of `default`.
+    what the docs say instead of `default`. A variable that is added to a released operator has
+    `refuses_near_names` off: such a name may be in people's environments already.
     """
 
     parse: Callable[[str], object]
@@ -31,6 +32,7 @@ class Variable:
     shown: str = ""
     required: bool = False
     secret: bool = False
+    refuses_near_names: bool = True
 
     @property
     def shown_default(self) -> str:
@@ -75,7 +77,7 @@ class Config:
     )
     lldap_admin_password_file: Path | None = setting(
         values.file_with(values.read_password),
-        "A file with its password, read again at each login; one line end at the end of the "
+        "A file with its password, read again at each login. A line end at the end of the "
         "file is not part of it.",
         shown="this or the one before is required",
     )
@@ -91,8 +93,9 @@ class Config:
         default=DEFAULT_INSTANCE,
     )
     watch_namespaces: tuple[str, ...] = setting(
-        values.several(values.namespace),
-        "Namespaces to serve, separated by commas.",
+        values.namespaces,
+        "Namespaces to serve, separated by commas. `all` or `*` is every namespace; write `all,` "
+        "for one that is called all.",
         default="",
         shown="all",
     )
@@ -141,9 +144,12 @@ class Config:
     lldap_ldap_url: str | None = setting(
         values.ldap_url,
         "Where programs reach lldap by LDAP; it goes into the Secrets of passwordPolicy Generate.",
+        refuses_near_names=False,
     )
     lldap_base_dn: str | None = setting(
-        values.base_dn, "lldap's base DN, for the same Secrets: `dc=example,dc=com`."
+        values.base_dn,
+        "lldap's base DN, for the same Secrets: `dc=example,dc=com`.",
+        refuses_near_names=False,
     )
     lldap_user_object_classes: tuple[str, ...] = setting(
         values.several(values.object_class),
@@ -151,12 +157,14 @@ class Config:
         "out here stays in lldap.",
         default="",
         shown="lldap's own",
+        refuses_near_names=False,
     )
     lldap_group_object_classes: tuple[str, ...] = setting(
         values.several(values.object_class),
         "The same for groups: Linux and NAS systems look for `posixGroup`.",
         default="",
         shown="lldap's own",
+        refuses_near_names=False,
     )
     lldap_password_hash_key_file: Path | None = setting(
         values.file_with(values.read_hash_key),
@@ -172,6 +180,7 @@ class Config:
         values.seconds,
         "How long the deletion of an account or group waits for an object that takes it over.",
         default="0",
+        refuses_near_names=False,
     )
     resync_seconds: float = setting(
         values.seconds,
@@ -197,7 +206,7 @@ class Config:
         shown="POD_NAMESPACE",
     )
     lease_seconds: int = setting(
-        values.whole(1, 86_400),
+        values.lease_seconds,
         "How long the Lease lasts without renewal, in whole seconds.",
         default="15",
     )
@@ -238,7 +247,9 @@ class Config:
         values.address, "Where `/healthz` and `/readyz` are served; 0 is nowhere.", default=":8081"
     )
     log_level: LogLevel = setting(
-        values.choice(LogLevel), "`debug`, `info`, `warning` or `error`.", default="info"
+        values.choice(LogLevel, warn=LogLevel.WARNING),
+        "`debug`, `info`, `warning` or `error`.",
+        default="info",
     )
     log_format: LogFormat = setting(
         values.choice(LogFormat), "`text` or `json`.", shown="text on a terminal, else json"
@@ -250,14 +261,18 @@ class Config:
     )
 
     def admin_password(self) -> str:
-        """The password for one login: its file is read anew, so a rotated Secret needs no restart.
+        """The likeliest of `admin_passwords`."""
+        return self.admin_passwords()[0]
+
+    def admin_passwords(self) -> tuple[str, ...]:
+        """What to try at one login: the file is read anew, so a rotated Secret needs no restart.
 
         Raises CredentialsError if the file cannot be read, or is empty.
         """
         if self.lldap_admin_password_file is None:
-            return self.lldap_admin_password or ""
+            return values.password_readings(self.lldap_admin_password or "")
         try:
-            return values.read_password(self.lldap_admin_password_file)
+            return values.password_readings(values.read_password(self.lldap_admin_password_file))
         except ValueError as error:
             raise CredentialsError(f"LLDAP_ADMIN_PASSWORD_FILE: {error}") from None
 
@@ -317,10 +332,20 @@ def load(
     """
     found, mistakes = _parse(environ, flags, detected)
     mistakes += contradictions(found)
-    mistakes += misspellings(environ, [name.upper() for name in VARIABLES])
+    mistakes += [each for meant, each in _misspelt(environ) if meant.refuses_near_names]
     if mistakes:
         raise ConfigError(tuple(mistakes))
     return Config(**found)
+
+
+def ignored_variables(environ: Mapping[str, str]) -> list[Mistake]:
+    """Names that are nearly one of ours and do not stop the start."""
+    return [each for meant, each in _misspelt(environ) if not meant.refuses_near_names]
+
+
+def _misspelt(environ: Mapping[str, str]) -> list[tuple[Variable, Mistake]]:
+    found = misspellings(environ, [name.upper() for name in VARIABLES])
+    return [(VARIABLES[meant.lower()], mistake) for meant, mistake in found]
 
 
 def load_some(
@@ -352,6 +377,8 @@ def _parse(
         if variable.secret and flag is not None:
             mistakes.append(Mistake(name.upper(), _ON_COMMAND_LINE.format(name.upper())))
             continue
+        if not variable.secret and not name.endswith("_file"):
+            text = values.unwrapped(text)
         try:
             found[name] = variable.value(text or detected.get(name, ""), found)
         except ValueError as error:

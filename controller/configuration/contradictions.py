@@ -133,9 +133,14 @@ def _tokens_over_tls(certificate: Path | None, auth: bool) -> Iterator[Mistake]:
         )
 
 
-def misspellings(environ: Mapping[str, str], known: Collection[str]) -> Iterator[Mistake]:
-    """Names that are nearly one of ours: `LLDAP_ADOPTON=Never`, not seen, would hand out rights."""
+def misspellings(
+    environ: Mapping[str, str], known: Collection[str]
+) -> Iterator[tuple[str, Mistake]]:
+    """Names that are nearly one of ours, each after that one.
+
+    `LLDAP_ADOPTON=Never`, not seen, would hand out rights.
+    """
     for name in environ:
-        if name.startswith("LLDAP_") and name not in known:
+        if name.startswith("LLDAP_") and name not in known and not name.endswith("_PORT"):
             for meant in difflib.get_close_matches(name, known, n=1, cutoff=_MISSPELT):
-                yield Mistake(name, f"is no variable here. Write {meant}, or leave it out.")
+                yield meant, Mistake(name, f"is no variable here. Write {meant}, or leave it out.")

@@ -6,6 +6,7 @@ that somebody put into the wrong variable, a URL may hold one.
 """
 
 import codecs
+import os
 import re
 import ssl
 from collections.abc import Callable
@@ -17,8 +18,14 @@ from urllib.parse import urlsplit
 from controller.api import INSTANCE_MAX_LENGTH
 
 _LABEL: Final = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?"
-_NAME_PART: Final = re.compile(r"[A-Za-z][-A-Za-z0-9]*=[^\s,=+;<>#\"\\]+")
-_SECONDS: Final = re.compile(r"[0-9]{1,9}(\.[0-9]{1,9})?")
+_NAME_PART: Final = re.compile(r"[A-Za-z][-A-Za-z0-9]*=[^,=]+")
+_NUMBER: Final = r"[0-9]{1,9}(?:\.[0-9]{1,9})?"
+_UNITS: Final = {"ms": 0.001, "sec": 1, "s": 1, "min": 60, "m": 60, "h": 3600, "d": 86_400}
+_TIME_PART: Final = rf"({_NUMBER}) ?({'|'.join(_UNITS)}) ?"
+_BOOLEANS: Final = {
+    **dict.fromkeys(("true", "t", "yes", "y", "on", "1"), True),
+    **dict.fromkeys(("false", "f", "no", "n", "off", "0"), False),
+}
 _WHOLE: Final = re.compile(r"[0-9]{1,9}")
 _ADDRESS: Final = re.compile(
     r"(\[(?P<ip6>[0-9A-Fa-f:.]+)\]|(?P<host>[^\s:/\[\]]*)):(?P<port>[0-9]{1,5})"
@@ -26,6 +33,8 @@ _ADDRESS: Final = re.compile(
 
 MAX_CLUSTER: Final = 46  # what the mark's 450 characters leave when all its other parts are longest
 MIN_HASH_KEY: Final = 32  # bytes: as many as the SHA-256 that is keyed with it
+MAX_FILE_BYTES: Final = 8 * 2**20  # a Secret holds 1 MiB, a system's CA bundle less
+MAX_SECONDS: Final = 10**9
 
 E = TypeVar("E", bound=StrEnum)
 
@@ -62,6 +71,14 @@ class Address(NamedTuple):
 
     def __str__(self) -> str:
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+def unwrapped(text: str) -> str:
+    """Without the blanks and quotes that env files and `echo` leave around a value."""
+    bare = text.strip()
+    if len(bare) > 1 and bare[0] == bare[-1] and bare[0] in "\"'":
+        bare = bare[1:-1].strip()
+    return bare or text  # blanks alone must not come to mean the default
 
 
 def url(text: str) -> str:
@@ -102,12 +119,21 @@ def _check_url(text: str, schemes: tuple[str, str], example: str) -> None:
 
 
 def password(text: str) -> str:
-    """A password without line ends at its end, which `echo` adds and lldap drops too."""
+    """A password as it is given."""
     try:
         text.encode()
     except UnicodeEncodeError:
         raise ValueError("is not UTF-8. Write it in UTF-8.") from None
-    return text.rstrip("\r\n")
+    return text
+
+
+def password_readings(text: str) -> tuple[str, ...]:
+    """The passwords that a text may mean, the likelier first.
+
+    `echo` and Windows add line ends and a byte order mark, and lldap drops the line ends of its
+    own setting. But an account whose password was set from the same bytes has them.
+    """
+    return tuple(dict.fromkeys((text.removeprefix("\ufeff").rstrip("\r\n"), text)))
 
 
 # --- files --------------------------------------------------------------------------------------
@@ -117,8 +143,9 @@ def file_with(read: Callable[[Path], object]) -> Callable[[str], Path]:
     """A parser for the path of a file that `read` can read now."""
 
     def parse(text: str) -> Path:
-        read(Path(text))
-        return Path(text)
+        path = Path(text if os.path.lexists(text) else unwrapped(text))
+        read(path)
+        return path
 
     return parse
 
@@ -126,29 +153,33 @@ def file_with(read: Callable[[Path], object]) -> Callable[[str], Path]:
 def read_file(path: Path) -> bytes:
     """All that is in a file."""
     try:
-        return path.read_bytes()
+        with path.open("rb") as file:
+            content = file.read(MAX_FILE_BYTES + 1)
     except (OSError, ValueError) as error:
         why = getattr(error, "strerror", None) or "not a path"
         raise ValueError(
             f"the file that it names cannot be read ({why}). Write the path of a readable file."
         ) from None
+    if len(content) > MAX_FILE_BYTES:
+        raise ValueError(
+            f"the file that it names has more than {MAX_FILE_BYTES >> 20} MiB. Write the path of "
+            "the right file."
+        )
+    return content
 
 
 def read_password(path: Path) -> str:
-    """The password in a file, without line ends at its end."""
+    """The password in a file, without one line end at its end."""
+    content = read_file(path)
     try:
-        value = password(decoded(read_file(path)))
+        text = content.decode() if content.startswith(codecs.BOM_UTF8) else decoded(content)
     except UnicodeDecodeError:
         raise ValueError(
             "the file that it names is not UTF-8. Write the password in UTF-8."
         ) from None
-    if not value:
+    if not all(password_readings(text)):
         raise ValueError("the file that it names is empty. Write the password into it.")
-    if "\n" in value:
-        raise ValueError(
-            "the file that it names has several lines. Write the password alone into it."
-        )
-    return value
+    return text.removesuffix("\n").removesuffix("\r")
 
 
 def decoded(content: bytes) -> str:
@@ -248,10 +279,17 @@ def several(one: Callable[[str], str]) -> Callable[[str], tuple[str, ...]]:
     return parse
 
 
+def namespaces(text: str) -> tuple[str, ...]:
+    """Names with commas or blanks between them; none for `all` or `*`."""
+    if text.lower() in {"all", "*"}:
+        return ()
+    return several(namespace)(re.sub(r"\s", ",", text))
+
+
 def base_dn(text: str) -> str:
     """The name above all entries of lldap."""
     parts = [part.strip() for part in text.split(",")]
-    if len(text) > 255 or not all(_NAME_PART.fullmatch(part) for part in parts):
+    if len(text) > 255 or not all(p.isprintable() and _NAME_PART.fullmatch(p) for p in parts):
         raise ValueError(
             f"{text!r} is not a base DN. Write what lldap has, for example dc=example,dc=com."
         )
@@ -262,33 +300,35 @@ def base_dn(text: str) -> str:
 
 
 def boolean(text: str) -> bool:
-    """The words true and false."""
-    word = text.lower()
-    if word not in {"true", "false"}:
+    """The words true and false, and those that Go and YAML have for them."""
+    if text.lower() not in _BOOLEANS:
         raise ValueError(f"{text!r} is neither true nor false. Write one of the two.")
-    return word == "true"
+    return _BOOLEANS[text.lower()]
 
 
-def choice(kind: type[E]) -> Callable[[str], E]:
-    """A parser for the words of `kind`, exactly as they are written there."""
+def choice(kind: type[E], **synonyms: E) -> Callable[[str], E]:
+    """A parser for the words of `kind`; letter case, dashes and underscores do not count."""
+    words = {word.lower(): word for word in kind} | synonyms
 
     def parse(text: str) -> E:
-        try:
-            return kind(text)
-        except ValueError:
-            words = ", ".join(kind)
-            raise ValueError(f"{text!r} is not one of {words}. Write one of these.") from None
+        found = words.get(re.sub("[-_ ]", "", text).lower())
+        if found is None:
+            raise ValueError(f"{text!r} is not one of {', '.join(kind)}. Write one of these.")
+        return found
 
     return parse
 
 
 def seconds(text: str) -> float:
-    """Seconds; 0 is off."""
-    if not _SECONDS.fullmatch(text):
-        raise ValueError(
-            f"{text!r} is not a number of seconds. Write for example 10 or 2.5, without a unit."
-        )
-    return float(text)
+    """A number of seconds, or a time with units such as `1h30m`."""
+    if re.fullmatch(_NUMBER, text):
+        return float(text)
+    if not re.fullmatch(f"({_TIME_PART})+", text):
+        raise ValueError(f"{text!r} is not a time. Write seconds such as 2.5, or 90s, 10m, 1h30m.")
+    value = sum(float(number) * _UNITS[unit] for number, unit in re.findall(_TIME_PART, text))
+    if value > MAX_SECONDS:
+        raise ValueError(f"{text!r} is more than {MAX_SECONDS:,} seconds. Write less.")
+    return value
 
 
 def positive_seconds(text: str) -> float:
@@ -297,6 +337,14 @@ def positive_seconds(text: str) -> float:
     if value <= 0:
         raise ValueError(f"{text!r} is not more than 0 seconds. Write a positive number.")
     return value
+
+
+def lease_seconds(text: str) -> int:
+    """Whole seconds, as a Lease has them, up to a day."""
+    value = seconds(text)
+    if not value.is_integer() or not 1 <= value <= _UNITS["d"]:
+        raise ValueError(f"{text!r} is not a whole number of seconds from 1 to 86400. Write one.")
+    return int(value)
 
 
 def whole(smallest: int, largest: int) -> Callable[[str], int]:
@@ -313,10 +361,10 @@ def whole(smallest: int, largest: int) -> Callable[[str], int]:
 
 
 def address(text: str) -> Address | None:
-    """`host:port`, `:port` for every interface; `0` is None: do not listen."""
-    if text == "0":
+    """`host:port`; `:port` or `port` for every interface; `0` is None: do not listen."""
+    if _BOOLEANS.get(text.lower()) is False:
         return None
-    match = _ADDRESS.fullmatch(text)
+    match = _ADDRESS.fullmatch(f":{text}" if text.isdecimal() else text)
     if match is None or int(match["port"]) > 65_535:
         raise ValueError(
             f"{text!r} is not an address to listen on. Write :8080, 127.0.0.1:8080 or [::1]:8080, "

@@ -18,7 +18,7 @@ from controller.api import (
     Target,
     UserSpec,
 )
-from controller.api.fields import Array, Boolean, Object, String
+from controller.api.fields import Array, Boolean, Map, Object, String
 from tests.controller.crd_samples import PARSERS, SPECS, case_id
 
 WHOLE_USER = {
@@ -95,6 +95,8 @@ def nearly(kind):
             values = st.booleans()
         case Array():
             values = st.lists(nearly(kind.items), max_size=4)
+        case Map():
+            values = st.dictionaries(st.text(max_size=10), nearly(kind.values), max_size=4)
         case Object():
             values = st.fixed_dictionaries(
                 {}, optional={f.name: nearly(f.type) for f in kind.fields}

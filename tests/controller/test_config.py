@@ -59,6 +59,7 @@ def everything(folder):
         "LLDAP_GROUP_OBJECT_CLASSES": "posixGroup",
         "LLDAP_PASSWORD_HASH_KEY_FILE": str(folder / "key"),
         "LLDAP_MAX_DELETIONS_PER_MINUTE": "0",
+        "LLDAP_DELETION_DELAY_SECONDS": "2m",
         "RESYNC_SECONDS": "0",
         "WORKERS": "1",
         "LEADER_ELECT": "false",
@@ -137,7 +138,7 @@ def test_no_secret_is_in_the_repr():
 
 def test_all_mistakes_are_reported_at_once_by_name():
     found = mistakes(
-        LLDAP_URL="ldap://x", LLDAP_INSTANCE="Upper", WORKERS="0", LLDAP_ADOPTION="always"
+        LLDAP_URL="ldap://x", LLDAP_INSTANCE="Upper", WORKERS="0", LLDAP_ADOPTION="sometimes"
     )
 
     assert list(found) == ["LLDAP_URL", "LLDAP_INSTANCE", "LLDAP_ADOPTION", "WORKERS"]

@@ -4,7 +4,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 
 from controller.configuration import values
-from controller.configuration.config import CredentialsError, load
+from controller.configuration.config import VARIABLES, CredentialsError, ignored_variables, load
 from tests.controller.test_config import DETECTED, SECRET, made, mistakes
 from tests.support.certificates import Authority
 
@@ -33,7 +33,7 @@ def test_a_secret_in_the_place_of_its_files_path_is_not_quoted(name):
 
 
 def test_the_password_is_the_text_but_for_line_ends_as_lldap_has_it(tmp_path):
-    assert values.password(" sec ret \r\n") == " sec ret "
+    assert made(LLDAP_ADMIN_PASSWORD=" sec ret \r\n").admin_password() == " sec ret "
     file = tmp_path / "password"
     for content, password in {
         b"secret": "secret",
@@ -42,12 +42,13 @@ def test_the_password_is_the_text_but_for_line_ends_as_lldap_has_it(tmp_path):
         b"secret\n\n": "secret",
         "pässword\r\n".encode("utf-8-sig"): "pässword",
         "pässword\r\n".encode("utf-16"): "pässword",
+        b"two\nlines\n": "two\nlines",
         b" sec ret ": " sec ret ",
         "pässword\n".encode(): "pässword",
     }.items():
         file.write_bytes(content)
-        assert values.read_password(file) == password
-    for content in (b"", b"\n", b"\r\n", b"\xff\xfe", b"\xe4\n", b"admin\nsecret"):
+        assert values.password_readings(values.read_password(file))[0] == password
+    for content in (b"", b"\n", b"\r\n", b"\xff\xfe", b"\xe4\n"):
         file.write_bytes(content)
         with pytest.raises(ValueError, match=r"Write the password"):
             values.read_password(file)
@@ -99,7 +100,7 @@ def test_a_ca_file_holds_certificates(tmp_path):
         ("LLDAP_URL", "http://lldap\n/"),
         ("LLDAP_URL", "http://[::1"),
         ("LLDAP_INSTANCE", "a" * 41),
-        ("LLDAP_INSTANCE", "a\n"),
+        ("LLDAP_INSTANCE", "a\nb"),
         ("WATCH_NAMESPACES", "team-a,-b"),
         ("WATCH_NAMESPACES", ","),
         ("POD_NAMESPACE", "a.b"),
@@ -112,19 +113,21 @@ def test_a_ca_file_holds_certificates(tmp_path):
         ("LLDAP_BASE_DN", "example.com"),
         ("LLDAP_USER_OBJECT_CLASSES", "posix Account"),
         ("LLDAP_GROUP_OBJECT_CLASSES", "posixGroup,1a"),
-        ("LLDAP_ALLOW_UNMANAGED_REFERENCES", "yes"),
-        ("LEADER_ELECT", "1"),
+        ("LLDAP_ALLOW_UNMANAGED_REFERENCES", "maybe"),
+        ("WATCH_NAMESPACES", " "),
         ("LLDAP_MAX_DELETIONS_PER_MINUTE", "1.5"),
-        ("RESYNC_SECONDS", "10m"),
+        ("RESYNC_SECONDS", "1h30"),
+        ("RESYNC_SECONDS", "1M"),
+        ("RESYNC_SECONDS", "99999d"),
         ("RESYNC_SECONDS", "\u0661\u0660"),
         ("WORKERS", "1001"),
-        ("WORKERS", " 4"),
+        ("WORKERS", "4 4"),
         ("LEASE_SECONDS", "15.5"),
         ("RETRY_SECONDS", "0"),
-        ("METRICS_ADDRESS", "8080"),
+        ("METRICS_ADDRESS", "localhost"),
         ("METRICS_ADDRESS", ":65536"),
         ("METRICS_ADDRESS", "::1:8080"),
-        ("LOG_LEVEL", "DEBUG"),
+        ("LOG_LEVEL", "loud"),
         ("LOG_FORMAT", "xml"),
     ],
 )
@@ -198,3 +201,47 @@ def test_what_kubernetes_and_lldap_itself_set_is_not_ours():
     kubernetes = "LLDAP_PORT LLDAP_SERVICE_HOST LLDAP_URL_PORT_17170_TCP_ADDR"
     lldap = "LLDAP_JWT_SECRET LLDAP_HTTP_URL LLDAP_KEY_FILE LLDAP_LDAP_USER_PASS"
     assert made(**dict.fromkeys(f"{kubernetes} {lldap}".split(), "x")) == made()
+
+
+def test_names_near_a_variable_that_came_later_only_earn_a_warning():
+    environ = {"LLDAP_LDAPS_URL": "x", "LLDAP_BASEDN": "x"}
+    assert made(**environ) == made()
+    assert dict(ignored_variables(environ)) == {
+        "LLDAP_LDAPS_URL": "is no variable here. Write LLDAP_LDAP_URL, or leave it out.",
+        "LLDAP_BASEDN": "is no variable here. Write LLDAP_BASE_DN, or leave it out.",
+    }
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "value"),
+    [
+        ("LOG_LEVEL", "INFO", "info"),
+        ("LOG_LEVEL", "warn", "warning"),
+        ("LOG_FORMAT", '"TEXT"\r', "text"),
+        ("LLDAP_ADOPTION", "if-unprivileged", "IfUnprivileged"),
+        ("LEADER_ELECT", "Off", False),
+        ("LLDAP_ALLOW_UNMANAGED_REFERENCES", "yes", True),
+        ("RESYNC_SECONDS", "1h30m", 5400),
+        ("RESYNC_SECONDS", "5 min", 300),
+        ("RETRY_SECONDS", "500ms", 0.5),
+        ("LEASE_SECONDS", "1m", 60),
+        ("METRICS_ADDRESS", "9090", ("", 9090)),
+        ("METRICS_ADDRESS", "off", None),
+        ("LLDAP_ADMIN_USERNAME", "operator \n", "operator"),
+        ("LLDAP_ADMIN_PASSWORD", '"quotes count" ', '"quotes count" '),
+        ("LLDAP_BASE_DN", "o=My Org, c=CH", "o=My Org,c=CH"),
+        ("WATCH_NAMESPACES", "all", ()),
+        ("WATCH_NAMESPACES", "'*'", ()),
+        ("WATCH_NAMESPACES", "all,", ("all",)),
+        ("WATCH_NAMESPACES", "a b,\nc", ("a", "b", "c")),
+    ],
+)
+def test_values_are_taken_as_people_type_them(name, text, value):
+    assert getattr(made(**{name: text}), name.lower()) == value
+
+
+@pytest.mark.parametrize("name", [name.upper() for name in VARIABLES if name.endswith("_file")])
+def test_every_file_has_a_limit(name, tmp_path):
+    with (tmp_path / "large").open("wb") as file:
+        file.truncate(2**31)
+    assert "more than 8 MiB" in mistakes(**{name: f"{file.name}\n"})[name]

@@ -71,6 +71,16 @@ def test_mistakes_end_with_2_and_an_lldap_that_is_down_with_3(url, arguments, en
     assert "S3cr3t" not in found.said
 
 
+@pytest.mark.parametrize("in_lldap", ["the password", "the password\n"])
+def test_a_password_with_a_line_end_logs_in_whether_or_not_lldap_has_that(in_lldap, monkeypatch):
+    monkeypatch.setattr("tests.support.bed.ADMIN_PASSWORD", in_lldap)
+    bed = Bed()
+    assert bed.login("admin", in_lldap) == 200
+    with LldapServer(bed.lldap) as server:
+        assert exported(server.url, LLDAP_ADMIN_PASSWORD="the password\n").code == 0
+        assert exported(server.url, LLDAP_ADMIN_PASSWORD="another one\n").code == 2
+
+
 def test_a_dry_run_writes_nothing(url, tmp_path):
     found = exported(url, "--dry-run")
     assert found.code == 0
