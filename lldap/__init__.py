@@ -40,6 +40,7 @@ from lldap.errors import (
 )
 from lldap.mirror import Mirror, Refreshed
 from lldap.models import (
+    AccountState,
     Attributes,
     AttributeSchema,
     AttributeType,
@@ -55,6 +56,7 @@ from lldap.session import Credentials, Login, Metrics, Session
 from lldap.transport import Answer, HttpTransport, Transport
 
 __all__ = [
+    "AccountState",
     "Answer",
     "AnswerTooLarge",
     "AttributeSchema",

@@ -10,8 +10,8 @@ other keys stays a dict, and is then no answer to whoever expects a model.
 import json
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, TypeVar
 
 import orjson
 
@@ -35,6 +35,10 @@ from lldap.transport import Answer
 WRONG_SHAPE = (KeyError, TypeError, ValueError, AttributeError, RecursionError)
 """What reading an answer of another shape raises."""
 
+ListedUser = tuple[User, tuple[int, ...]]
+"""A user and the ids of its groups."""
+
+_Result = TypeVar("_Result")
 _Pairs = list[tuple[str, Any]]
 _Value = str | tuple[str, ...]  # the one value of an attribute, or its values
 _Column = tuple[str, _Value]  # an attribute's name and value
@@ -90,17 +94,35 @@ def read_in_bulk(body: bytes) -> object:
     return _Reader(digests=True).read(body)
 
 
-def directory(data: Mapping[str, Any], lists: Iterable[str]) -> Directory:
-    """The answer to `documents.directory`; `lists` are its lists of users. Raises WRONG_SHAPE."""
-    users: list[User] = []
+def understood(operation: str, read: Callable[[Any], _Result], found: object) -> _Result:
+    """What `read` makes of `found`; BadAnswer if it has another shape."""
+    try:
+        return read(found)
+    except WRONG_SHAPE:
+        pass  # what was raised could quote the answer: it must not travel along
+    raise BadAnswer(f"{operation}: the answer is not what was asked for")
+
+
+def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUser]:
+    """The users in `lists` of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    found = [
+        (user, tuple([_number(group_id) for (group_id,) in _tuples(groups)]))
+        for name in lists
+        for user, groups in _tuples(data[name])
+    ]
+    if not all(isinstance(user, User) for user, _ in found):
+        raise TypeError
+    return found
+
+
+def directory(data: Mapping[str, Any], users: Sequence[ListedUser]) -> Directory:
+    """`users` with groups and schema of the answer to `documents.directory`. Raises WRONG_SHAPE."""
     members: dict[int, list[str]] = defaultdict(list)
-    for name in lists:
-        for user, group_ids in _tuples(data[name]):
-            users.append(user)
-            for (group_id,) in _tuples(group_ids):
-                members[_number(group_id)].append(user.id)
+    for user, group_ids in users:
+        for group_id in group_ids:
+            members[group_id].append(user.id)
     groups = [group.with_members(members[group.id]) for group in data["groups"]]
-    return Directory(users, groups, schema(data["schema"]))
+    return Directory([user for user, _ in users], groups, schema(data["schema"]))
 
 
 def ids(raw: list[Any]) -> list[str]:

@@ -16,6 +16,7 @@ from lldap import errors, names
 from lldap.transport import Answer
 
 LOGIN = "/auth/simple/login"
+LOGOUT = "/auth/logout"
 
 MAX_TEXT = 400  # characters of an answer that are looked at
 
@@ -45,6 +46,21 @@ def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
     error = _first(asked, answer.status, answer.body[:MAX_TEXT].decode(errors="replace"))
     error.server_text = ""
     return error
+
+
+def is_password_refused(answer: Answer) -> bool:
+    """Whether lldap itself, and not a proxy before it, has refused a login."""
+    return answer.status == 401 and bool(re.match(_AUTHENTICATION, answer.body))
+
+
+def logout_error(asked: Asked, answer: Answer) -> errors.LldapError:
+    """The error of a call made in another user's name: it says nothing of the operator's login."""
+    if answer.status == 429 or answer.status >= 500:
+        return http_error(asked, answer)
+    return errors.Unclassified(
+        f"the logout of {asked.user} was not confirmed (HTTP {answer.status}): "
+        f"a proxy before lldap must pass on {LOGIN} and {LOGOUT}, with cookies and without caching"
+    )
 
 
 def _first(asked: Asked, status: int, text: str) -> errors.LldapError:
@@ -120,6 +136,8 @@ def _invalid_value(_: Asked, found: re.Match[str]) -> errors.LldapError:
 
 _SPEAKING = (200, 400, 500)
 """Statuses with a text of lldap: GraphQL's are 200, those of /auth the others."""
+
+_AUTHENTICATION = b"`?Authentication (?:protocol )?error"
 
 _Q = "[`'\"]?"  # some quote or none
 _ABSENT = f"`?Entity not found: {_Q}"

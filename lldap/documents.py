@@ -4,7 +4,7 @@ Each asks for one field; its variables have the names of the field's arguments.
 """
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import orjson
@@ -18,7 +18,7 @@ MAX_BYTES = 64 * 2**20
 """One user may have a photo of up to 12 MB in several attributes."""
 
 DIRECTORY_MAX_BYTES = 256 * 2**20
-"""50,000 users are 30 MB; photos make the rest."""
+"""For a part of the directory that cannot be split: one account, or all groups."""
 
 DIRECTORY_SECONDS = 300.0
 """For one list of users, lldap takes time that grows with the square of their attribute values."""
@@ -131,8 +131,10 @@ def _ok(success: Selector) -> None:
     success.ok()
 
 
+API_VERSION = _document(schema.Query, "api_version", lambda _: None)
 USER = _document(schema.Query, "user", _user_with_groups)
 USER_IDS = _document(schema.Query, "users", _id)
+ALL_IDS = replace(USER_IDS, min_seconds=DIRECTORY_SECONDS)
 GROUP_NAMES = _document(schema.Query, "groups", _id_and_name)
 GROUP = _document(schema.Query, "group", _group_with_members)
 SCHEMA = _document(schema.Query, "schema", _schema)

@@ -25,18 +25,21 @@ class AttributeType(enum.Enum):
     DATE_TIME = "DATE_TIME"
 
 
-class Digest(str):
+class Digest(str):  # noqa: SLOT000 - a slot can have no default
     """Stands for a value longer than LARGE_VALUE; only `values.equal` looks at it.
 
     A type of its own, because somebody could store the text of a digest as a value.
     """
 
-    __slots__ = ()
+    size = 0
+    """Characters of the value."""
 
     @classmethod
     def of(cls, value: str) -> "Digest":
         """The digest of `value`, as lldap prints it."""
-        return cls("sha256:" + hashlib.sha256(value.encode()).hexdigest())
+        digest = cls("sha256:" + hashlib.sha256(value.encode()).hexdigest())
+        digest.size = len(value)
+        return digest
 
 
 def short(value: str) -> str:
@@ -74,6 +77,10 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
     def __len__(self) -> int:
         return len(self._names)
 
+    def has_plain_values(self) -> bool:
+        """Whether there is neither a digest nor a list, as in most accounts."""
+        return {str}.issuperset(map(type, self._values))
+
     def __repr__(self) -> str:
         return repr(dict(self))
 
@@ -87,6 +94,15 @@ def compact(attributes: Attributes) -> Attributes:
 def digested(attributes: Attributes) -> Attributes:
     """The same with a Digest for each value longer than LARGE_VALUE."""
     return compact({name: tuple(map(short, value)) for name, value in attributes.items()})
+
+
+def digested_size(attributes: Attributes) -> int:
+    """Characters of all values that digests stand for."""
+    if isinstance(attributes, CompactAttributes) and attributes.has_plain_values():
+        return 0
+    return sum(
+        text.size for value in attributes.values() for text in value if isinstance(text, Digest)
+    )
 
 
 def single(attributes: Attributes, name: str) -> str | None:
@@ -123,6 +139,16 @@ class User:
         None if this lldap does not tell.
         """
         return single(self.attributes, "password_modified_date")
+
+
+@dataclass(frozen=True, slots=True)
+class AccountState:
+    """What decides whether somebody gets into an account, and with which rights."""
+
+    uuid: str
+    email: str
+    password_modified_date: str | None  # None if this lldap does not tell
+    group_ids: frozenset[int]
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,13 +1,22 @@
 """What can be asked of lldap and changed in it, one request each."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypedDict, TypeVar, Unpack
 
 from lldap import answers, documents
+from lldap.bulk import BulkReader
 from lldap.classify import Asked
 from lldap.documents import Document
-from lldap.errors import BadAnswer
-from lldap.models import AttributeSchema, Directory, Group, GroupWithMembers, Schema, Target, User
+from lldap.models import (
+    AccountState,
+    AttributeSchema,
+    Directory,
+    Group,
+    GroupWithMembers,
+    Schema,
+    Target,
+    User,
+)
 from lldap.names import attribute_key, group_key, user_key
 from lldap.session import Session
 
@@ -24,25 +33,10 @@ class _Named(TypedDict, total=False):
     attribute: str
 
 
-PAGED_READ = 500
-"""So many known ids make a paged read: below it costs more than it saves."""
-
-NAMED_IDS = 30_000
-"""So many are named; the databases refuse more values in one statement (SQLite above 32,766)."""
-
-LISTS_TOGETHER = 101
-"""So many lists are asked for at once. Each waits for a connection of lldap to its database, for
-30 s at most; nor does lldap hand any out while it puts a long list together: that one comes alone.
-"""
-
-_PAGE = 100
-
 _ADD_OBJECT_CLASS = {
     Target.USER: documents.ADD_USER_OBJECT_CLASS,
     Target.GROUP: documents.ADD_GROUP_OBJECT_CLASS,
 }
-
-_Filters = dict[str, Any]
 
 _ADD_ATTRIBUTE = {
     Target.USER: documents.ADD_USER_ATTRIBUTE,
@@ -57,33 +51,37 @@ _DELETE_ATTRIBUTE = {
 class Client:
     """lldap's queries and mutations, named as there. Any thread.
 
-    Every method is one request (but see read_directory) and raises the errors of `lldap.errors`. A
+    Every method is one request (but for the bulk reads) and raises the errors of `lldap.errors`. A
     method that returns has lldap's own confirmation; an error of a mutation does not prove that
     nothing was done, unless its class says so. Values are not checked here: see `lldap.values`.
     """
 
     def __init__(self, session: Session) -> None:
         self._session = session
+        self._bulk = BulkReader(session)
 
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Everything, in one request unless very many are known.
+        """Everything, in one request unless there are many photos or very many are known.
 
-        `known` are ids of users that are probably there. lldap puts a list of users together in
-        time that grows with the square of their attribute values; with many known ids it is asked
-        for pages of them and for the rest, which is everything too, and many times cheaper. Of
-        more than 30,000 known users the others come with the rest.
+        `known` are ids of users that are probably there: with them a large directory is many times
+        cheaper for lldap to list.
         """
-        ids = sorted({user_key(user) for user in known})
-        pages = _pages(ids[:NAMED_IDS]) if len(ids) >= PAGED_READ else []
-        lists: _Filters = {f"page{number}": page for number, page in enumerate(pages)}
-        lists["rest"] = {"not": {"any": pages}} if pages else None
-        data: dict[str, Any] = {}
-        for filters in _requests(lists):
-            document = documents.directory(filters, users_alone=bool(data))
-            data |= self._session.graphql(document, filters, Asked("directory"))
-        return _understood("directory", lambda raw: answers.directory(raw, lists), data)
+        return self._bulk.directory({user_key(user) for user in known})
+
+    def account_states(self, user_ids: Iterable[str]) -> dict[str, AccountState]:
+        """The states of those users that exist, by their ids as lldap stores them.
+
+        One request for 10,000 users, and one more for every 6 MiB of their photos.
+        """
+        found = self._bulk.users(sorted({user_key(user) for user in user_ids}))
+        return {
+            user.id: AccountState(
+                user.uuid, user.email, user.password_modified_date, frozenset(group_ids)
+            )
+            for user, group_ids in found
+        }
 
     def user(self, user_id: str) -> User:
         """One user; NotFound if there is none of that id."""
@@ -106,7 +104,8 @@ class Client:
 
         # The only argument in which lldap decodes per cent signs.
         argument = {"userId": user_id.replace("%", "%25")}
-        return self._call(documents.USER, argument, read, user=user_id)
+        with self._bulk.lock_if_large(user_key(user_id)):
+            return self._call(documents.USER, argument, read, user=user_id)
 
     def find_user_by_email(self, email: str) -> str | None:
         """The id of the user with that e-mail, in any letter case; None if nobody has it."""
@@ -282,15 +281,7 @@ class Client:
     ) -> _Result:
         """What `read` makes of the answer."""
         data = self._session.graphql(document, variables, Asked(document.name, **named))
-        return _understood(document.name, read, data.get(document.name))
-
-
-def _understood(operation: str, read: Callable[[Any], _Result], found: object) -> _Result:
-    try:
-        return read(found)
-    except answers.WRONG_SHAPE:
-        pass  # what was raised could quote the answer: it must not travel along
-    raise BadAnswer(f"{operation}: the answer is not what was asked for")
+        return answers.understood(document.name, read, data.get(document.name))
 
 
 def _confirmed(success: Mapping[str, object]) -> None:
@@ -306,21 +297,3 @@ def _that_user(found: object, user_id: str) -> User:
 
 def _attributes(values: Values) -> list[dict[str, Any]]:
     return [{"name": attribute_key(name), "value": list(value)} for name, value in values.items()]
-
-
-def _pages(ids: Sequence[str]) -> list[dict[str, Any]]:
-    return [
-        {"any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + _PAGE]]}
-        for begin in range(0, len(ids), _PAGE)
-    ]
-
-
-def _requests(lists: _Filters) -> Iterator[_Filters]:
-    """The lists of each request; the last list is the long one."""
-    if len(lists) <= LISTS_TOGETHER:
-        yield lists
-        return
-    *pages, rest = lists.items()
-    for begin in range(0, len(pages), LISTS_TOGETHER):
-        yield dict(pages[begin : begin + LISTS_TOGETHER])
-    yield dict([rest])

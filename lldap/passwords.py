@@ -3,6 +3,7 @@
 - `Passwords.set_password` returns when it is shown that the user can log in: a server takes a
   registration of the wrong version with no error, and may be upgraded at any moment.
 - `Passwords.has_password` changes nothing, and leaves no session and no token behind.
+- `Passwords.end_sessions` ends the tokens of a user whose password is known.
 - `check_password` and `password_warnings` look at the bytes alone and call nobody.
 - No password is in an exception, a repr or a log. No threads; deadlines are the session's.
 """
@@ -240,6 +241,7 @@ class Passwords:
         self, session: Session, credentials: OwnCredentials, clients: Iterable[Client]
     ) -> None:
         """`credentials` are those that `session` logs in with."""
+        self._session = session
         self._exchange = PasswordExchange(session, clients)
         self._server = ServerVersion(session, credentials, self._exchange)
 
@@ -298,6 +300,17 @@ class Passwords:
             )
 
         return self._settled(username, proved_in_another_alone)
+
+    def end_sessions(self, user_id: str, password: bytes) -> bool:
+        """End all tokens of the user by logging in as it and out. False: not its password.
+
+        Its refresh tokens stay, and give new tokens with the groups that it has then. If the user
+        is deleted afterwards, lldap takes its tokens again after a restart, until they expire.
+
+        Raises Refused for the operator's own account. It is safe to repeat after any error.
+        """
+        text = _text(password)
+        return text is not None and self._session.log_out_user(Credentials(user_id, text))
 
     def _settled(self, username: str, ask: Callable[[Version], bool | None]) -> bool:
         """What `ask` answers in the version that the server still speaks after it."""

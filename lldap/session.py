@@ -8,14 +8,16 @@ from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any, Protocol
+from urllib.parse import quote
 
 import orjson
 
 from lldap.answers import data_of, json_object
-from lldap.classify import LOGIN, Asked, http_error
+from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused, logout_error
 from lldap.clock import Clock, Deadline
-from lldap.documents import Document
-from lldap.errors import BadAnswer, LoginRefused, Unavailable
+from lldap.documents import API_VERSION, Document
+from lldap.errors import BadAnswer, LoginRefused, Refused, Unavailable
+from lldap.names import user_key
 from lldap.transport import Answer, BeforeSend, Transport
 
 _LOG = logging.getLogger("lldap.session")
@@ -70,11 +72,11 @@ NOOP = NoMetrics()
 
 @dataclass(frozen=True, slots=True)
 class _Call:
-    """One POST: what is sent, and its limits."""
+    """What is sent, and its limits: a POST, or a GET if there is no body."""
 
     asked: Asked
     path: str
-    body: bytes
+    body: bytes | None
     max_bytes: int
     write: bool
 
@@ -90,7 +92,7 @@ class Session:
       asks for).
     - `before_write(seconds)` is called right before a write is sent, which then takes at most that
       long; what it raises stops the write. A write is sent once (after a 401, once more).
-    - lldap's logout is never called: it would end every session of that user.
+    - The operator's own account is never logged out: that would end the tokens of all replicas.
 
     Raises the errors of `lldap.errors` and what `credentials` and `before_write` raise.
     """
@@ -162,6 +164,35 @@ class Session:
                 answer = self._send(call, _JSON, deadline)
             return _object(asked, answer)
 
+    def log_out_user(self, user: Credentials) -> bool:
+        """Log in as another user and log out. False if lldap refuses the password.
+
+        Both are writes. True only after lldap has refused the token of that login.
+        """
+        own = self.login().username
+        if user_key(user.username) == user_key(own):
+            raise Refused(f"{own} is the operator's own account: its sessions are not ended")
+        asked = Asked(LOGOUT, user=user.username)
+        deadline = Deadline(self._clock, self._call_seconds)
+
+        def send(path: str, body: bytes | None, headers: Mapping[str, str]) -> Answer:
+            call = _Call(asked, path, body, MAX_AUTH_BYTES, write=path != _GRAPHQL)
+            return self._send(call, headers, deadline)
+
+        def expect(status: int, answer: Answer) -> None:
+            if answer.status != status:
+                raise logout_error(asked, answer)
+
+        with self._observed(self._observe_call, LOGOUT):
+            answer = send(LOGIN, _login_body(user), _JSON)
+            if is_password_refused(answer):
+                return False
+            expect(200, answer)
+            tokens = json_object(asked, answer.body)
+            expect(200, send(LOGOUT, None, _refresh_cookie(tokens)))
+            expect(401, send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens)))
+            return True
+
     def _authenticated(self, call: _Call, deadline: Deadline) -> Answer:
         login = self._login_after(0, deadline)
         answer = self._send(call, login.headers, deadline)
@@ -182,7 +213,7 @@ class Session:
         if seconds <= 0:
             raise Unavailable(f"{call.asked.operation}: no time was left to send it")
         return self._transport.send(
-            "POST",
+            "GET" if call.body is None else "POST",
             call.path,
             headers=headers,
             body=call.body,
@@ -233,12 +264,8 @@ class Session:
     def _request_login(self, deadline: Deadline) -> Login:
         with self._observed(self._observe_login, LOGIN):
             credentials = self._credentials()
-            body = {"username": credentials.username, "password": credentials.password}
-            call = _Call(Asked(LOGIN), LOGIN, orjson.dumps(body), MAX_AUTH_BYTES, write=False)
-            token = _object(call.asked, self._send(call, _JSON, deadline)).get("token")
-            if not isinstance(token, str) or not _TOKEN.fullmatch(token):
-                raise BadAnswer("the answer to the login has no token")
-            headers = {**_JSON, "Authorization": f"Bearer {token}"}
+            call = _Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
+            headers = _bearer_headers(_object(call.asked, self._send(call, _JSON, deadline)))
             now = self._clock.monotonic()
             return Login(self.generation + 1, credentials.username, now, headers)
 
@@ -266,3 +293,22 @@ def _object(asked: Asked, answer: Answer) -> dict[str, Any]:
     if answer.status != 200:
         raise http_error(asked, answer)
     return json_object(asked, answer.body) if answer.body else {}
+
+
+def _login_body(credentials: Credentials) -> bytes:
+    return orjson.dumps({"username": credentials.username, "password": credentials.password})
+
+
+def _bearer_headers(tokens: Mapping[str, Any]) -> dict[str, str]:
+    token = tokens.get("token")
+    if not isinstance(token, str) or not _TOKEN.fullmatch(token):
+        raise BadAnswer("the answer to the login has no token")
+    return {**_JSON, "Authorization": f"Bearer {token}"}
+
+
+def _refresh_cookie(tokens: Mapping[str, Any]) -> dict[str, str]:
+    """The token ends with the user's id. lldap's header for it takes ASCII only, and is trimmed."""
+    token = tokens.get("refreshToken")
+    if not isinstance(token, str):
+        raise BadAnswer("the answer to the login has no refresh token")
+    return {"Cookie": f"refresh_token={quote(token, safe='+')}"}

@@ -1,6 +1,7 @@
 """How a call gets to lldap and its answer back, in a time that is that of the whole call."""
 
 import gzip
+import math
 import socket
 import ssl
 import threading
@@ -121,6 +122,8 @@ class HttpTransport:
         if body is not None:
             request.headers["Content-Length"] = str(len(body))
             request.body = _announced(body, before_send, deadline)  # type: ignore[assignment]
+        elif before_send is not None:
+            before_send(timeout)
         limit: Any = Timeout(timeout)
         session = self._current_session()
         try:
@@ -171,6 +174,8 @@ def _announced(body: bytes, before_send: BeforeSend | None, deadline: Deadline) 
 def _whole(response: Response, max_bytes: int) -> Answer:
     if response.status_code < 200:  # a hint, such as 103: the answer is yet to come
         raise ConnectionError
+    if (response.raw.length_remaining or 0) > max_bytes:
+        raise AnswerTooLarge(f"an answer of more than {max_bytes} bytes")
     pieces, size = [], 0
     for piece in response.iter_content(_PIECE):
         pieces.append(piece)
@@ -296,7 +301,8 @@ class _Connection(HTTPConnection):
     def getresponse(self) -> HTTPResponse:  # type: ignore[override]  # as in urllib3
         """Receive the head of the answer."""
         response = super().getresponse()
-        self._used = self._clock.monotonic()
+        # After a refusal for which it did not read the body, lldap 0.6.2 answers nothing more here.
+        self._used = self._clock.monotonic() if response.status < 400 else -math.inf
         return response
 
     def _connected(self, deadline: Deadline) -> socket.socket:

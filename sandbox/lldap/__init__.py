@@ -6,6 +6,6 @@
   `lldap.transport.Transport` and a real HTTP server. They log all calls and go through the hooks
   that put `faults` on them.
 
-What it leaves out: the LDAP port, the web front end, cookies, refreshed tokens, the end of an
-OPAQUE login, and filters that the operator does not use.
+What it leaves out: the LDAP port, the web front end, setting cookies, the end of an OPAQUE login,
+and filters that the operator does not use.
 """

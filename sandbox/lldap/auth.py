@@ -1,4 +1,4 @@
-"""The end points under /auth: log in, register a password, prove one."""
+"""The end points under /auth: log in and out, register a password, prove one."""
 
 import base64
 import hashlib
@@ -20,7 +20,6 @@ Result = TypeVar("Result")
 _NOT_ALLOWED = Response.of_text(
     401, "Unauthorized: `Not authorized to change the user's password`", ()
 )
-_REFRESH_TOKEN = "the sandbox refreshes none"  # noqa: S105
 # The bytes that lldap's seal adds to a name: nonce, length and tag.
 _SEAL_BYTES = 24 + 8 + 16
 
@@ -55,10 +54,22 @@ class Auth:
             raise DomainError(Kind.AUTHENTICATION, f'for user "{user_id}"')
         with self._lock:
             token = self._sessions.token(user_id)
+            refresh_token = self._sessions.refresh_token(user_id)
             # A registration that came in between wins.
             if accepted is not record and self._store.password(user_id) is record:
                 self._store.set_password(user_id, accepted)
-        return Response.of_json(200, {"token": token, "refreshToken": _REFRESH_TOKEN})
+        return Response.of_json(200, {"token": token, "refreshToken": refresh_token})
+
+    def refresh(self, call: Call) -> Response:
+        """GET /auth/refresh."""
+        with self._lock:
+            return Response.of_json(200, {"token": self._sessions.refresh(call.refresh_token())})
+
+    def logout(self, call: Call) -> Response:
+        """GET /auth/logout."""
+        with self._lock:
+            self._sessions.log_out(call.refresh_token())
+        return Response(200)
 
     def register_start(self, call: Call) -> Response:
         """POST /auth/opaque/register/start."""

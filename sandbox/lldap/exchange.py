@@ -5,7 +5,9 @@ import binascii
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from http.cookies import SimpleCookie
 from typing import Any, NamedTuple
+from urllib.parse import unquote
 
 import orjson
 
@@ -88,6 +90,11 @@ class Call:
         if content_type.strip() != "application/json":
             raise BodyError("Content type error")
         return Body(self.data)
+
+    def refresh_token(self) -> str | None:
+        """The refresh token; a cookie counts before the header."""
+        cookie = SimpleCookie(self.headers.get("cookie", "")).get("refresh_token")
+        return unquote(cookie.value) if cookie else self.headers.get("refresh-token")
 
     def bearer(self) -> str | None:
         """The JWT."""

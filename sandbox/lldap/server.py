@@ -100,6 +100,11 @@ class Lldap:
         with self._lock:
             self._store.restore(state)
 
+    def restart(self) -> None:
+        """Forget what is only in memory: that the tokens of deleted users were logged out."""
+        with self._lock:
+            self._sessions.restart()
+
     def reinstall(self) -> None:
         """Begin anew at the same address: other keys, other uuids, nobody but the admin."""
         self._install(self._passwords.speaks)
@@ -133,6 +138,8 @@ class Lldap:
             ("GET", "/health"): lambda _: Response(200),
             ("POST", "/api/graphql"): self._answer_graphql,
             ("POST", "/auth/simple/login"): auth.simple_login,
+            ("GET", "/auth/refresh"): auth.refresh,
+            ("GET", "/auth/logout"): auth.logout,
             ("POST", "/auth/opaque/register/start"): auth.register_start,
             ("POST", "/auth/opaque/register/finish"): auth.register_finish,
             ("POST", "/auth/opaque/login/start"): auth.login_start,

@@ -11,9 +11,11 @@ from dataclasses import dataclass
 import orjson
 
 from sandbox.lldap.errors import DomainError, Kind, RefusedError
-from sandbox.lldap.store import Clock, State, Store
+from sandbox.lldap.store import Clock, State, Store, Tokens
+from sandbox.lldap.values import lower_ascii
 
 TOKEN_SECONDS = 24 * 3600
+REFRESH_SECONDS = 30 * TOKEN_SECONDS
 
 
 class TokenError(Exception):
@@ -72,19 +74,50 @@ class Sessions:
         self._clock = clock
         self._rng = rng
         self._secret = rng.randbytes(32)
+        self._logged_out: set[str] = set()
+
+    def restart(self) -> None:
+        """Read anew which JWTs were logged out: those of deleted users are forgotten."""
+        records = self._store.state.tokens.values()
+        self._logged_out = {token_id for each in records for token_id in each.logged_out}
 
     def token(self, user_id: str) -> str:
         """Make a JWT for a user that exists."""
         now = int(self._clock.now().timestamp())
+        token_id = str(uuid.UUID(bytes=self._rng.randbytes(16), version=4))
         claims = {
             "exp": now + TOKEN_SECONDS,
             "iat": now,
-            "jti": str(uuid.UUID(bytes=self._rng.randbytes(16), version=4)),
+            "jti": token_id,
             "user": user_id,
             "groups": self.groups(user_id),
         }
+        self._store.state.tokens.setdefault(user_id, Tokens()).issued.add(token_id)
         signed = f"{_encoded({'alg': 'HS512'})}.{_encoded(claims)}"
         return f"{signed}.{self._signature(signed)}"
+
+    def refresh_token(self, user_id: str) -> str:
+        """Make a refresh token: a random part and the user's name."""
+        text = self._rng.randbytes(50).hex()
+        tokens = self._store.state.tokens.setdefault(user_id, Tokens())
+        tokens.refresh_expiries[text] = self._clock.now().timestamp() + REFRESH_SECONDS
+        return f"{text}+{user_id}"
+
+    def refresh(self, refresh_token: str | None) -> str:
+        """Make a JWT for the owner of a refresh token."""
+        text, user_id = _split(refresh_token)
+        tokens = self._store.state.tokens.get(user_id, Tokens())
+        if tokens.refresh_expiries.get(text, 0.0) < self._clock.now().timestamp():
+            raise DomainError(Kind.AUTHENTICATION, "Invalid refresh token")
+        return self.token(user_id)
+
+    def log_out(self, refresh_token: str | None) -> None:
+        """Revoke every JWT of the user, and this one of its refresh tokens."""
+        text, user_id = _split(refresh_token)
+        tokens = self._store.state.tokens.get(user_id, Tokens())
+        tokens.refresh_expiries.pop(text, None)
+        tokens.logged_out |= tokens.issued
+        self._logged_out |= tokens.issued
 
     def groups(self, user_id: str) -> list[str]:
         """The names of the groups that a user is in."""
@@ -102,6 +135,8 @@ class Sessions:
         claims = orjson.loads(base64.urlsafe_b64decode(signed.partition(".")[2] + "=="))
         if claims["exp"] < self._clock.now().timestamp():
             raise TokenError("Expired JWT")
+        if claims["jti"] in self._logged_out:
+            raise TokenError("JWT was logged out")
         return Caller.of(claims["user"], claims["groups"])
 
     def _signature(self, signed: str) -> str:
@@ -111,3 +146,11 @@ class Sessions:
 
 def _encoded(value: object) -> str:
     return base64.urlsafe_b64encode(orjson.dumps(value)).rstrip(b"=").decode()
+
+
+def _split(refresh_token: str | None) -> tuple[str, str]:
+    text, plus, user_id = (refresh_token or "").partition("+")
+    if not plus:
+        which = "Missing" if refresh_token is None else "Invalid"
+        raise DomainError(Kind.AUTHENTICATION, f"{which} refresh token")
+    return text, lower_ascii(user_id)

@@ -28,12 +28,22 @@ class Clock(Protocol):
 
 
 @dataclass(slots=True)
+class Tokens:
+    """What was issued to one user; it is deleted with the user."""
+
+    issued: set[str] = field(default_factory=set)
+    logged_out: set[str] = field(default_factory=set)
+    refresh_expiries: dict[str, float] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
 class State:
     """A whole database: a plain value that can be copied, compared and pickled."""
 
     users: Table = field(default_factory=tables.users)
     groups: Table = field(default_factory=tables.groups)
     last_group_id: int = 0
+    tokens: dict[str, Tokens] = field(default_factory=dict, compare=False, repr=False)
 
 
 class Store:
@@ -105,7 +115,8 @@ class Store:
         user.columns |= {"modified_date": now, "password_modified_date": now}
 
     def delete_user(self, user_id: str) -> None:
-        """Remove a user with its memberships."""
+        """Remove a user with its memberships and the record of its tokens."""
+        self.state.tokens.pop(user_id, None)
         for group_id in self.state.users.delete(user_id).links:
             self.state.groups.rows[group_id].links.discard(user_id)
 

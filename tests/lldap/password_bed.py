@@ -17,7 +17,7 @@ LOGIN = "/auth/simple/login"
 class Bed:
     """The operator is admin, whose password is in `file`; there is alice, without a password."""
 
-    def __init__(self, speaks):
+    def __init__(self, speaks, **options):
         clock = FakeClock()
         self.file = ADMIN_PASSWORD
         self.lldap = new_lldap(clock, speaks=speaks)
@@ -27,7 +27,7 @@ class Bed:
         self.clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
         own = OwnCredentials(lambda: Credentials("admin", self.file))
         transport = InProcessTransport(self.lldap)
-        session = Session(transport, own, clock=clock, call_seconds=8.0)
+        session = Session(transport, own, clock=clock, call_seconds=8.0, **options)
         self.passwords = Passwords(session, own, self.clients)
 
     def can_log_in(self, password, user="alice"):

@@ -59,7 +59,7 @@ def test_a_mirrored_user_takes_at_most_two_and_a_half_kilobytes():
     tracemalloc.start()
     data = answers.read_in_bulk(body)
     assert isinstance(data, dict)
-    directory = answers.directory(data, ["rest"])
+    directory = answers.directory(data, answers.listed_users(data, ["rest"]))
     del data
     source.users, source.schema = list(directory.users), directory.schema
     source.groups += directory.groups

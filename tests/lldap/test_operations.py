@@ -14,9 +14,9 @@ from lldap import (
     Session,
     Target,
 )
+from lldap.bulk import NAMED_IDS, PAGED_READ
 from lldap.documents import Document
 from lldap.models import Digest
-from lldap.operations import NAMED_IDS, PAGED_READ
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.transport import InProcessTransport
 from tests.lldap.answer_bodies import (
@@ -114,8 +114,8 @@ def test_a_read_in_pages_shows_what_a_whole_one_shows(monkeypatch):
     gone = [f"gone-{number}" for number in range(PAGED_READ)]
     for known in (ids, [*ids[:100], *gone], [name.upper() for name in ids]):
         assert content(client.read_directory(known)) == content(whole)
-    monkeypatch.setattr("lldap.operations.NAMED_IDS", 300)
-    monkeypatch.setattr("lldap.operations.LISTS_TOGETHER", 2)
+    monkeypatch.setattr("lldap.bulk.NAMED_IDS", 300)
+    monkeypatch.setattr("lldap.bulk.USERS_TOGETHER", 200)
     assert content(client.read_directory(ids)) == content(whole), "too many to be named"
 
 
@@ -142,9 +142,9 @@ def test_many_known_ids_make_pages_of_them_and_a_list_of_the_rest():
 def test_more_lists_than_lldap_has_connections_for_come_one_part_after_the_other():
     """A long list keeps lldap from everything else: no other list is to wait for it."""
     requests = requests_for([f"user-{number:05}" for number in range(NAMED_IDS)])
-    assert [len(variables) for _, variables in requests] == [101, 101, 98, 1]
-    assert list(requests[-1][1]) == ["rest"]
-    assert ["userSchema" in query for query, _ in requests] == [True, False, False, False]
+    assert [len(variables) for _, variables in requests] == [100, 100, 100, 1, 0]
+    assert list(requests[-2][1]) == ["rest"]
+    assert ["userSchema" in query for query, _ in requests] == [False] * 4 + [True]
     for query, variables in requests:
         body = Document("directory", query).body(variables)
         assert len(gzip.compress(body, compresslevel=1)) < 2**19, "proxies take a mebibyte"

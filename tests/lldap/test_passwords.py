@@ -6,7 +6,7 @@ import traceback
 
 import pytest
 
-from lldap import Conflict, LldapError, LoginRefused
+from lldap import Conflict, LldapError, LoginRefused, Refused, Unclassified
 from lldap.opaque import InvalidMessage, Version
 from lldap.passwords import (
     PasswordNotConfirmed,
@@ -231,3 +231,36 @@ def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
     assert bed.passwords.has_password("alice", b"password") == works
     assert bed.passwords.is_misregistered("alice", b"password") == misregistered
     assert not bed.passwords.is_misregistered("alice", b"other")
+
+
+# Ending sessions; tests/reallldap/test_tokens.py shows what becomes of the tokens
+
+
+def test_the_operators_own_sessions_are_never_ended():
+    bed = Bed(V0_7)
+    with pytest.raises(Refused, match="own account"):
+        bed.passwords.end_sessions("ADMIN", bed.file.encode())
+    assert bed.calls() == []
+
+
+@pytest.mark.parametrize("allowed", [0, 1])
+def test_login_and_logout_of_a_user_are_fenced(allowed):
+    permits = [None] * allowed
+    bed = Bed(V0_7, before_write=lambda _: permits.pop())
+    bed.lldap.set_password("alice", CANARY.decode())
+    with pytest.raises(IndexError):
+        bed.passwords.end_sessions("alice", CANARY)
+    assert (bed.logins(), bed.calls()) == (1 + allowed, [])
+
+
+@pytest.mark.parametrize(
+    ("path", "status"),
+    [("simple/login", 401), ("logout", 401), ("logout", 404), ("logout", 200)],
+)
+def test_a_proxys_answer_is_neither_a_logout_nor_a_refused_login(path, status):
+    bed = Bed(V0_7)
+    bed.passwords.set_password("alice", CANARY)
+    bed.lldap.hooks.append(on(f"/auth/{path}", answer(Response(status))))
+    with pytest.raises(Unclassified, match="the logout of alice was not confirmed"):
+        bed.passwords.end_sessions("alice", CANARY)
+    assert bed.passwords.end_sessions("alice", CANARY)

@@ -1,6 +1,6 @@
 """The calls that were recorded on a real lldap get the recorded answers.
 
-The sandbox refreshes no tokens and logs nobody out. What else may differ, and how it is compared:
+What may differ, and how it is compared:
 
 - dates and uuids: each recorded one stands for one of the sandbox, in the same order of time
   (dates), and uuids are derived from name and creation date on both sides;
@@ -25,12 +25,7 @@ from tests.support.clock import FakeClock
 from tests.support.lldap_session import client, encoded, new_lldap, post
 
 RECORDINGS = Path(__file__).parent.parent / "data" / "lldap"
-NOT_SERVED = {"refresh ok", "refresh bad token", "logout", "graphql after logout"}
-RECORDED = [
-    recorded
-    for recorded in json.loads((RECORDINGS / "lldap-0.6.3-sqlite.json").read_bytes())
-    if recorded["case"] not in NOT_SERVED
-]
+RECORDED = json.loads((RECORDINGS / "lldap-0.6.3-sqlite.json").read_bytes())
 BY_ALICE = {
     "createUser as a plain user",
     "users as a plain user",
@@ -75,6 +70,10 @@ class Replay:
 
     def headers(self, recorded):
         case = recorded["case"]
+        if case in {"refresh ok", "logout"}:
+            return {"refresh-token": self.tokens["refresh"]}
+        if case == "refresh bad token":
+            return {"refresh-token": "bad+admin"}
         if not recorded["request"]["auth"]:
             return {}
         if case == "graphql with a bad token":
@@ -103,6 +102,7 @@ class Replay:
         if case in {"login ok", "alice logs in"}:
             found = json.loads(answer.body)
             self.tokens["admin" if case == "login ok" else "alice"] = found["token"]
+            self.tokens.setdefault("refresh", found["refreshToken"])
         if case.endswith("start") and case.startswith("register") and answer.status == 200:
             found = json.loads(answer.body)
             self.server_data = found["server_data"]
@@ -190,7 +190,7 @@ def test_all_recorded_calls_get_the_recorded_answers():
         if (differences := list(comparison.differences(recorded, answer)))
     }
     assert not found
-    assert len(answers) == 146
+    assert len(answers) == 150
     assert verdicts == [r["password_matches"] for r in RECORDED if "password_matches" in r]
     dates = {old: new for old, new in comparison.there.items() if old.endswith("+00:00")}
     assert len(dates) > 15

@@ -1,0 +1,147 @@
+"""Reads many users, in requests that are cheap for lldap and answers of a limited size.
+
+lldap has no paging, and gives all attribute values of a user or none, photos included. So users
+are asked for by their ids, and the size of each account is remembered for the next read.
+"""
+
+import threading
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+from typing import Any
+
+from lldap import answers, documents
+from lldap.answers import ListedUser, understood
+from lldap.classify import Asked
+from lldap.errors import AnswerTooLarge
+from lldap.models import Directory, digested_size
+from lldap.session import Session
+
+PAGED_READ = 500
+"""So many known ids make a paged read: below it costs more than it saves."""
+
+NAMED_IDS = 30_000
+"""So many are named; the databases refuse more values in one statement (SQLite above 32,766)."""
+
+USERS_TOGETHER = 10_000
+"""So many are asked for at once. Each page waits for a connection of lldap to its database, for
+30 s at most; nor does lldap hand any out while it puts a long list together: that one comes alone.
+"""
+
+BATCH_BYTES = 6 * 2**20
+"""Of long values in one answer, as planned. An answer of twice the size is dropped unread."""
+
+_USER_BYTES = 2**11  # allowed on top for each user that is expected
+_LARGE_ACCOUNT = 2**19  # bytes of long values
+_PAGE = 100
+
+_Filter = dict[str, Any] | None
+
+
+class BulkReader:
+    """Lists users with digests for their long values. Ids are in lower case. Any thread."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
+        self._large_read = threading.Lock()
+
+    def lock_if_large(self, user_id: str) -> AbstractContextManager[object]:
+        """Hold it to read one user: not every thread is to have a photo in memory at once."""
+        is_large = self._sizes.get(user_id, 0) > _LARGE_ACCOUNT
+        return self._large_read if is_large else nullcontext()
+
+    def directory(self, known: set[str]) -> Directory:
+        """Everything. `known` are users that are probably there."""
+        sizes = self._sizes.copy()
+        large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
+        others = known - large if len(known) >= PAGED_READ else set()
+        named = [*sorted(large), *sorted(others)][:NAMED_IDS]
+        rest: _Filter = {"not": {"any": [*_pages(named).values()]}} if named else None
+        apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
+        users = list(self.users(apart))
+        lists, data = {**_pages(along), "rest": rest}, None
+        try:
+            data, found = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
+        except AnswerTooLarge:
+            listed = self._session.graphql(documents.ALL_IDS, {"filters": rest}, Asked("directory"))
+            ids = understood("directory", answers.ids, listed.get("users"))
+            found = list(self._list_in_growing_batches([*along, *ids]))
+        if apart or data is None:
+            data, _ = self._list({}, None, users_alone=False)
+        users += found
+        for gone in sizes.keys() - {user.id for user, _ in users}:
+            self._sizes.pop(gone, None)
+        return understood("directory", lambda raw: answers.directory(raw, users), data)
+
+    def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
+        """Those of the users that exist."""
+        for batch in self._batches(ids):
+            found = self._list_if_small(batch)
+            yield from self._list_in_growing_batches(batch) if found is None else found
+
+    def _batches(self, ids: Iterable[str]) -> Iterator[list[str]]:
+        batch: list[str] = []
+        total = 0
+        for user_id in ids:
+            size = self._sizes.get(user_id, 0)
+            if batch and (total + size > BATCH_BYTES or len(batch) == USERS_TOGETHER):
+                yield batch
+                batch, total = [], 0
+            batch.append(user_id)
+            total += size
+        if batch:
+            yield batch
+
+    def _list_in_growing_batches(self, ids: Sequence[str]) -> Iterator[ListedUser]:
+        """For users of unknown size. Halving would make lldap encode each photo many times."""
+        done, count = 0, 1
+        while batch := ids[done : done + count]:
+            found = self._list_if_small(batch)
+            if found is None:
+                count = 1
+                continue
+            yield from found
+            done += count
+            size = sum(self._sizes.get(user_id, 0) for user_id in batch)
+            fitting = count * BATCH_BYTES // max(size, 1)
+            count = max(1, min(fitting, 2 * count, _PAGE))
+
+    def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
+        """None if fewer have to be asked for."""
+        is_single = len(ids) == 1
+        try:
+            return self._list(_pages(ids), None if is_single else len(ids), users_alone=True)[1]
+        except AnswerTooLarge:
+            if not is_single:
+                return None
+        raise AnswerTooLarge(
+            f"the account {ids[0]} has more than {documents.DIRECTORY_MAX_BYTES // 2**20} MiB of "
+            "photos and other values: remove some of them in lldap"
+        )
+
+    def _list(
+        self, lists: dict[str, _Filter], expected: int | None, *, users_alone: bool
+    ) -> tuple[dict[str, Any], list[ListedUser]]:
+        """One request, for about `expected` users; None if it cannot be made smaller."""
+        document = documents.directory(lists, users_alone=users_alone)
+        if expected is not None:
+            document = replace(document, max_bytes=2 * BATCH_BYTES + expected * _USER_BYTES)
+        data = self._session.graphql(document, lists, Asked("directory"))
+        found = understood("directory", lambda raw: answers.listed_users(raw, lists), data)
+        for user, _ in found:
+            if size := digested_size(user.attributes):
+                self._sizes[user.id] = size
+            else:
+                self._sizes.pop(user.id, None)
+        return data, found
+
+
+def _pages(ids: Sequence[str]) -> dict[str, _Filter]:
+    """For one list, lldap takes time that grows with the square of its attribute values."""
+    return {
+        f"page{begin // _PAGE}": {
+            "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + _PAGE]]
+        }
+        for begin in range(0, len(ids), _PAGE)
+    }

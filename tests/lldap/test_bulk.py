@@ -1,0 +1,101 @@
+"""However many photos lldap has, no answer that is read holds more than a few."""
+
+import pytest
+
+from lldap import AnswerTooLarge, Client, Credentials, Session, bulk, documents
+from lldap.models import Digest
+from sandbox.lldap.transport import InProcessTransport
+from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
+
+PHOTO = 100_000
+
+
+def photo(name):
+    return name.ljust(PHOTO, "A")
+
+
+class Bed(InProcessTransport):
+    """`sizes` are those of the answers that were read."""
+
+    def __init__(self, users, with_photo=slice(0)):
+        self.lldap = new_lldap()
+        super().__init__(self.lldap)
+        self.ids = [f"u{number:05}" for number in range(users)]
+        self.sizes = []
+        with self.lldap.database() as store:
+            for name in self.ids:
+                store.create_user(name, f"{name}@example.org")
+                store.add_member(name, 3)
+        self.upload(with_photo)
+        own = Credentials("admin", ADMIN_PASSWORD)
+        session = Session(self, lambda: own, clock=self.lldap.clock, call_seconds=8.0)
+        session.login()
+        self.client = Client(session)
+        self.requests()
+
+    def send(self, *arguments, **options):
+        answer = super().send(*arguments, **options)
+        self.sizes.append(len(answer.body))
+        return answer
+
+    def upload(self, which):
+        with self.lldap.database() as store:
+            for name in self.ids[which]:
+                store.state.users.rows[name].attributes["avatar"] = [photo(name)]
+
+    def requests(self):
+        """How many answers were read and how many dropped, since the last look."""
+        found = len(self.sizes), len(self.lldap.log) - len(self.sizes)
+        self.sizes.clear()
+        self.lldap.log.clear()
+        return found
+
+
+@pytest.fixture(autouse=True)
+def three_photos_a_batch(monkeypatch):
+    monkeypatch.setattr(bulk, "BATCH_BYTES", 3 * PHOTO)
+
+
+@pytest.mark.parametrize("known", [0, 550])
+@pytest.mark.parametrize("with_photo", [slice(60), slice(-60, None), slice(0, None, 10)], ids=str)
+def test_a_directory_with_photos_is_read_whole_in_small_answers(known, with_photo):
+    bed = Bed(600, with_photo)
+    for _ in range(2):
+        bed.requests()
+        found = bed.client.read_directory(bed.ids[:known])
+        assert sorted(user.id for user in found.users) == ["admin", *bed.ids]
+        assert found.groups[2].members == set(bed.ids)
+        assert {u.id: u.attributes["avatar"] for u in found.users if "avatar" in u.attributes} == {
+            name: (Digest.of(photo(name)),) for name in bed.ids[with_photo]
+        }
+        assert max(bed.sizes) < 9 * PHOTO
+    assert bed.requests() == (22, 0), "the second read knows the sizes"
+
+
+def test_a_directory_is_one_request_again_when_the_photos_are_gone():
+    bed = Bed(20, slice(None))
+    bed.client.read_directory()
+    for name in bed.ids[:10]:
+        bed.client.delete_user(name)
+    for name in bed.ids[10:]:
+        bed.client.update_user(name, remove=["avatar"])
+    bed.client.read_directory()
+    bed.requests()
+    assert len(bed.client.read_directory().users) == 11
+    assert bed.requests() == (1, 0)
+
+
+def test_account_states_take_one_request_unless_there_are_photos():
+    bed = Bed(1000)
+    assert bed.client.account_states([]) == {}
+    states = bed.client.account_states([*bed.ids, "nobody"])
+    assert (list(states), bed.requests()) == (bed.ids, (1, 0))
+    bed.upload(slice(300, 400))
+    assert bed.client.account_states(bed.ids) == states
+    assert max(bed.sizes) < 9 * PHOTO
+
+
+def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
+    monkeypatch.setattr(documents, "DIRECTORY_MAX_BYTES", PHOTO)
+    with pytest.raises(AnswerTooLarge, match=r"account u00000 has more than .* photos"):
+        Bed(1, slice(None)).client.account_states(["u00000"])

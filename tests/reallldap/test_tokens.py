@@ -1,0 +1,118 @@
+"""What a logout does to a user's tokens: the same on the sandbox's lldap and on real ones."""
+
+import json
+import os
+import subprocess
+from contextlib import ExitStack, closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+
+from lldap import AccountState, Client, Credentials, HttpTransport, Session, SystemClock
+from lldap.opaque import Argon2, ClientV07, ClientV40, Version
+from lldap.passwords import OwnCredentials, Passwords
+from sandbox.controlplane import free_ports
+from sandbox.lldap.opaque import cheap_stretching
+from sandbox.lldap.transport import InProcessTransport
+from tests.reallldap.bed import RealLldap
+from tests.reallldap.test_reallldap import FOLDER, VERSIONS, answers
+from tests.support import lldap_session
+from tests.support.envtest import wait_until
+from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
+
+PASSWORD = "grüne Wiese 42"
+
+
+class Server:
+    """An lldap that can be restarted, and the operator's clients of it."""
+
+    def __init__(self, version, folder, stack):
+        self.version = version
+        if version == "sandbox":
+            self.lldap, self.stretch = new_lldap(), cheap_stretching
+            transport, self.restart = InProcessTransport(self.lldap), self.lldap.restart
+        else:
+            ports = [str(port) for port in free_ports(2)]
+            self._url = url = f"http://127.0.0.1:{ports[0]}"
+            self._command = [FOLDER / "run", version, folder, *ports]
+            self._running = stack.enter_context(ExitStack())
+            self.restart()
+            self.lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
+            self.stretch = Argon2(permits=1)
+            transport = stack.enter_context(closing(HttpTransport(url, clock=SystemClock())))
+        own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
+        session = Session(transport, own, clock=SystemClock(), call_seconds=60.0)
+        clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
+        self.client, self.passwords = Client(session), Passwords(session, own, clients)
+
+    def restart(self):
+        self._running.close()
+        process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
+        self._running.enter_context(process)
+        self._running.callback(process.kill)
+        wait_until(lambda: answers(self._url), "lldap answers")
+
+    def new_admin(self, name):
+        """Token and refresh token of its login."""
+        self.client.create_user(name, f"{name}@example.org")
+        self.client.add_user_to_group(name, 1)
+        self.passwords.set_password(name, PASSWORD.encode())
+        found = json.loads(simple_login(self.lldap, name, PASSWORD).body)
+        return found["token"], found["refreshToken"]
+
+    def refresh(self, refresh_token):
+        answer = self.lldap.handle("GET", "/auth/refresh", {"refresh-token": refresh_token}, b"")
+        return None if answer.status == 401 else json.loads(answer.body)["token"]
+
+    def rights(self, token):
+        answer = lldap_session.Session(self.lldap, token).send("{users {id}}")
+        if answer.status == 401:
+            return "none"
+        return "own" if "errors" in json.loads(answer.body) else "admin"
+
+
+@pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in VERSIONS)])
+def server(request):
+    memory = "/dev/shm" if Path("/dev/shm").is_dir() else None  # where SQLite waits for no disk
+    with TemporaryDirectory(dir=memory) as folder, ExitStack() as stack:
+        yield Server(request.param, folder, stack)
+
+
+def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(server):
+    token, refresh_token = server.new_admin("bob")
+    tokens = [token, server.refresh(refresh_token)]
+    server.client.remove_user_from_group("bob", 1)
+    assert not server.passwords.end_sessions("bob", b"another password")
+    assert not server.passwords.end_sessions("nobody", PASSWORD.encode())
+    assert [server.rights(each) for each in tokens] == ["admin", "admin"]
+    assert server.passwords.end_sessions("Bob", PASSWORD.encode())
+    assert [server.rights(each) for each in tokens] == ["none", "none"]
+
+    before = server.client.account_states(["BOB", "nobody", "admin"])
+    bob = lldap_session.Session(server.lldap, server.refresh(refresh_token))
+    assert server.rights(bob.token) == "own"
+    speaks = Version.V4_0 if server.version == "opaque4" else Version.V0_7
+    assert bob.register("bob", "back again", speaks, server.stretch) == (200, 200)
+    assert simple_login(server.lldap, "bob", "back again").status == 200
+
+    assert {name: each.group_ids for name, each in before.items()} == {"admin": {1}, "bob": set()}
+    user = server.client.user("bob")
+    date = user.password_modified_date
+    assert server.client.account_states(["bob"]) == {
+        "bob": AccountState(user.uuid, "bob@example.org", date, frozenset())
+    }
+    assert (date == before["bob"].password_modified_date) == (server.version == "0.6.2")
+
+
+def test_a_restart_forgets_the_logout_of_a_user_that_was_deleted(server):
+    kept = "jörg; 100%+ "
+    logins = [server.new_admin(name) for name in (kept, "logged-out", "only-deleted")]
+    for name in (kept, "logged-out"):
+        assert server.passwords.end_sessions(name, PASSWORD.encode())
+    for name in ("logged-out", "only-deleted"):
+        server.client.delete_user(name)
+    assert [server.rights(token) for token, _ in logins] == ["none", "none", "admin"]
+    assert server.refresh(logins[2][1]) is None
+    server.restart()
+    assert [server.rights(token) for token, _ in logins] == ["none", "admin", "admin"]
