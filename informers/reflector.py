@@ -153,6 +153,8 @@ class Reflector:
         self.last_sync_rv = ""
         """The version of the last list, event or bookmark."""
         self.has_listed = False
+        self.last_contact: float | None = None
+        """When (clock.monotonic) the server last sent something that was understood."""
         self._listwatch = listwatch
         self._target = target
         self._clock = clock
@@ -229,6 +231,7 @@ class Reflector:
                 objects, limit, token = [], 0, ""
                 continue
             _check(page)
+            self.last_contact = self._clock.monotonic()
             objects += self._target.receive(page.items)
             token = page.continue_token
             if not token:
@@ -249,7 +252,7 @@ class Reflector:
             stopping = self._stopping
         if stopping:  # whoever stopped it found no stream to close, and may call no further step
             return self._halt()
-        self._opened = self._clock.monotonic()
+        self._opened = self.last_contact = self._clock.monotonic()
         self._silent = True
         self.last_error = None
         self.state = State.WATCHING
@@ -274,6 +277,7 @@ class Reflector:
         if event.type == "ERROR":
             return self._ended(status_error_of(event.object))
         self._silent = False
+        self.last_contact = self._clock.monotonic()
         self._apply(event)
         return 0.0
 

@@ -1,6 +1,6 @@
 """The one place where answers of lldap become errors.
 
-`TEXTS` is read from above; the first row whose text fits decides. The texts are lldap's own and
+`TABLE` is read from above; the first row whose text fits decides. The texts are lldap's own and
 those of its three databases (SQLite, PostgreSQL, MariaDB/MySQL). A pattern starts at the beginning
 of the text, because further on a text can hold what people wrote. Where no text is known the HTTP
 status decides: try again, and conclude nothing.
@@ -17,6 +17,7 @@ from lldap.transport import Answer
 
 LOGIN = "/auth/simple/login"
 LOGOUT = "/auth/logout"
+REGISTER_START = "/auth/opaque/register/start"
 
 MAX_TEXT = 400  # characters of an answer that are looked at
 
@@ -32,6 +33,25 @@ class Asked:
 
 
 _Make = Callable[[Asked, re.Match[str]], errors.LldapError | None]
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """One row: `make` gives the error, or None if the text speaks of something else."""
+
+    statuses: Container[int]
+    pattern: re.Pattern[str]
+    make: _Make
+    operations: frozenset[str] | None = None
+
+    def error(self, asked: Asked, status: int, text: str) -> errors.LldapError | None:
+        """The error, if this row fits."""
+        if status not in self.statuses:
+            return None
+        if self.operations is not None and asked.operation not in self.operations:
+            return None
+        found = self.pattern.match(text)
+        return self.make(asked, found) if found else None
 
 
 def graphql_error(asked: Asked, status: int, messages: Iterable[str]) -> errors.LldapError:
@@ -64,18 +84,11 @@ def logout_error(asked: Asked, answer: Answer) -> errors.LldapError:
 
 
 def _first(asked: Asked, status: int, text: str) -> errors.LldapError:
-    if status in _SPEAKING:
-        for pattern, make in TEXTS:
-            found = re.match(pattern, text, re.DOTALL)
-            error = make(asked, found) if found else None
-            if error is not None:
-                return error
-    if status == 401 and asked.operation == LOGIN:
-        return errors.LoginRefused(f"{LOGIN}: user name or password is wrong")
-    kind, message = next(
-        (kind, message) for statuses, kind, message in _STATUSES if status in statuses
-    )
-    return kind(f"{asked.operation}: {message}", server_text=text)
+    for row in TABLE:
+        error = row.error(asked, status, text)
+        if error is not None:
+            return error
+    raise AssertionError("the last row of the table takes everything")
 
 
 def _finality(error: errors.LldapError) -> int:
@@ -260,4 +273,13 @@ _STATUSES: tuple[tuple[Container[int], type[errors.LldapError], str], ...] = (
     ((404, 405), errors.BadAnswer, "lldap is not at this URL (HTTP 404)"),
     (range(500, 600), errors.BadAnswer, "a server error (HTTP 5xx)"),
     (range(1000), errors.BadAnswer, "no answer of lldap"),
+)
+
+_ANY_TEXT = re.compile("")
+_WRONG_PASSWORD = _error(errors.LoginRefused, "user name or password is wrong")
+
+TABLE = (
+    *(Row(_SPEAKING, re.compile(pattern, re.DOTALL), make) for pattern, make in TEXTS),
+    Row((401,), _ANY_TEXT, _WRONG_PASSWORD, frozenset({LOGIN})),
+    *(Row(statuses, _ANY_TEXT, _error(kind, message)) for statuses, kind, message in _STATUSES),
 )

@@ -11,6 +11,9 @@ class Clock(Protocol):
     def monotonic(self) -> float:
         """Seconds on a clock that never goes back."""
 
+    def wait(self, condition: threading.Condition, timeout: float | None) -> None:
+        """Wait on `condition`, held by the caller. This package works with a clock without it."""
+
 
 class SystemClock:
     """The machine's own clock. Any thread."""

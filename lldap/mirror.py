@@ -17,7 +17,7 @@ from lldap.models import (
     User,
     digested,
 )
-from lldap.names import LLDAP_ADMIN, attribute_key, group_key, user_key
+from lldap.names import LLDAP_ADMIN, attribute_key, email_key, group_key, user_key
 from lldap.operations import Client
 from lldap.picture import Index, Picture
 
@@ -185,6 +185,12 @@ class Mirror:
         with self._lock:
             found = self._picture.group_ids_by_name.get(key)
             return None if found is None else self._picture.groups[found]
+
+    def email_owner(self, email: str) -> str | None:
+        """The id of the user with that e-mail."""
+        key = email_key(email)
+        with self._lock:
+            return self._picture.user_ids_by_email.get(key)
 
     def groups_of(self, user_id: str) -> frozenset[int]:
         """The ids of the groups that the user is in."""

@@ -42,3 +42,8 @@ def group_key(display_name: str) -> str:
     alone are different here and the same in lldap, which then refuses the second.
     """
     return display_name.lower()
+
+
+def email_key(email: str) -> str:
+    """What lldap takes for the same e-mail: Unicode lower case, as for `group_key`."""
+    return email.lower()

@@ -10,9 +10,11 @@
 
 import base64
 import enum
-from collections.abc import Callable, Iterable
-from typing import Any
+import itertools
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Protocol, TypeVar
 
+from lldap.classify import REGISTER_START
 from lldap.errors import Conflict, LldapError, Unsupported
 from lldap.names import user_key
 from lldap.opaque import Client, InvalidMessage, KeptKey, Version
@@ -21,6 +23,7 @@ from lldap.session import Credentials, Session
 MAX_BYTES = 4096
 ADVISED_CHARACTERS = 8
 
+_T = TypeVar("_T")
 _ATTEMPTS = 2
 _OLD_RECORD_CODE = "opaque_v07_version"
 
@@ -72,15 +75,56 @@ def _text(value: bytes) -> str | None:
         return None
 
 
+class AuthEndpoints(Protocol):
+    """lldap's HTTP endpoints, as the session serves them. Any thread."""
+
+    def post(
+        self, path: str, body: Mapping[str, Any], *, authenticated: bool, write: bool
+    ) -> dict[str, Any]:
+        """The JSON of an answer 200, {} when that has no body; all else is an error.
+
+        HTTP 409 is Conflict with lldap's error code.
+        """
+
+
+class Logins(Protocol):
+    """The session's logins. Any thread."""
+
+    def login(self) -> object:
+        """The login in force, made if there is none."""
+
+    def renew(self) -> object:
+        """A new login, with the password file read again."""
+
+
+class PasswordSession(AuthEndpoints, Logins, Protocol):
+    """What registering and proving passwords needs of a session."""
+
+
+def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _T:
+    """An argument that has a default only because an argument has two names."""
+    value = by_other_name if value is None else value
+    if value is None:
+        raise TypeError(f"the argument {name} is missing")
+    return value
+
+
 class PasswordExchange:
     """Registers and proves passwords in the version that the caller names. Any thread.
 
     Raises InvalidMessage for an answer that is none of the protocol, and what the session raises.
     """
 
-    def __init__(self, session: Session, clients: Iterable[Client]) -> None:
-        self._session = session
-        self._clients = {client.version: client for client in clients}
+    def __init__(
+        self,
+        session: AuthEndpoints | None = None,
+        clients: Iterable[Client] | None = None,
+        *,
+        endpoints: AuthEndpoints | None = None,
+    ) -> None:
+        """`endpoints` is another name for `session`."""
+        self._session = _required("session", session, endpoints)
+        self._clients = {client.version: client for client in _required("clients", clients)}
 
     def register(self, username: str, password: bytes, version: Version, kept: KeptKey) -> None:
         """Register `password`. The server takes it in either version: prove it afterwards.
@@ -92,8 +136,7 @@ class PasswordExchange:
             "username": user_key(username),
             "registration_start_request": _encoded(registration.request),
         }
-        path = "/auth/opaque/register/start"
-        answer = self._session.post(path, start, authenticated=True, write=False)
+        answer = self._session.post(REGISTER_START, start, authenticated=True, write=False)
         upload = registration.finish(_decoded(answer, "registration_response"))
         finish = {
             "server_data": _field(answer, "server_data"),
@@ -192,17 +235,36 @@ class ServerVersion:
     """
 
     def __init__(
-        self, session: Session, credentials: OwnCredentials, exchange: PasswordExchange
+        self,
+        session: Logins | None = None,
+        credentials: OwnCredentials | None = None,
+        exchange: PasswordExchange | None = None,
+        *,
+        logins: Logins | None = None,
     ) -> None:
-        self._session = session
-        self._credentials = credentials
-        self._exchange = exchange
+        """`logins` is another name for `session`."""
+        self._session = _required("session", session, logins)
+        self._credentials = _required("credentials", credentials)
+        self._exchange = _required("exchange", exchange)
+        self._moments = itertools.count(1)
+        self._last_proof: tuple[int, Version] | None = None  # when it began, and what it found
         self._last_found: Version | None = None
         self._kept = KeptKey()
 
     def current(self) -> Version:
         """The version that was found last; looks for it the first time. Raises as `find`."""
         return self._last_found or self.find()
+
+    def moment(self) -> int:
+        """Now, in the order of moments: what happened before is over."""
+        return next(self._moments)
+
+    def found_after(self, moment: int) -> Version:
+        """The version, by an own proof that began after `moment`. Raises as `find`."""
+        proof = self._last_proof
+        if proof is None or proof[0] < moment:
+            proof = self._last_proof = (self.moment(), self.find())
+        return proof[1]
 
     def find(self) -> Version:
         """The version, by an own proof that begins now.
@@ -238,7 +300,7 @@ class Passwords:
     """
 
     def __init__(
-        self, session: Session, credentials: OwnCredentials, clients: Iterable[Client]
+        self, session: PasswordSession, credentials: OwnCredentials, clients: Iterable[Client]
     ) -> None:
         """`credentials` are those that `session` logs in with."""
         self._session = session
@@ -247,12 +309,14 @@ class Passwords:
 
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
-    ) -> None:
+    ) -> Version:
         """Register `password`, so that it is shown that the user can log in with it.
 
         It counts only after a proof of it and a proof of the operator's own password that began
         after the registration, both in the version used: a server may be upgraded at any time.
         Else the version is found anew and the password is registered once more.
+
+        Returns the version that it was registered in.
 
         `registered` is called after a registration and before its proof: the date that it reads
         of the account is that of a password which then was proved.
@@ -262,13 +326,14 @@ class Passwords:
         """
         check_password(password)
 
-        def registers(version: Version) -> bool | None:
+        def registers(version: Version) -> Version | None:
             kept = KeptKey()
             self._exchange.register(username, password, version, kept)
             registered()
-            return self._exchange.prove_current(username, password, version, kept) or None
+            is_proved = self._exchange.prove_current(username, password, version, kept)
+            return version if is_proved else None
 
-        self._settled(username, registers)
+        return self._settled(username, registers)
 
     def has_password(self, username: str, password: bytes) -> bool:
         """Whether the user can log in with `password`; makes no session and changes nothing.
@@ -309,10 +374,12 @@ class Passwords:
 
         Raises Refused for the operator's own account. It is safe to repeat after any error.
         """
+        if not isinstance(self._session, Session):
+            raise TypeError("only a lldap.Session can end sessions")
         text = _text(password)
         return text is not None and self._session.log_out_user(Credentials(user_id, text))
 
-    def _settled(self, username: str, ask: Callable[[Version], bool | None]) -> bool:
+    def _settled(self, username: str, ask: Callable[[Version], _T | None]) -> _T:
         """What `ask` answers in the version that the server still speaks after it."""
         version = self._server.current()
         for _ in range(_ATTEMPTS):

@@ -16,7 +16,7 @@ from lldap.models import (
     User,
     compact,
 )
-from lldap.names import group_key
+from lldap.names import email_key, group_key
 
 Index = Callable[[Attributes], str | None]
 
@@ -38,6 +38,7 @@ class Picture:
         self.groups: dict[int, Group] = {}
         self.members: dict[int, set[str]] = {}  # of each of the groups
         self.schemas = {target: dict(schema.of(target)) for target in Target}
+        self.user_ids_by_email: dict[str, str] = {}
         self.group_ids_by_name: dict[str, int] = {}
         self.user_ids_by_index: dict[str, tuple[str, ...]] = {}
         self.group_ids_by_index: dict[str, tuple[int, ...]] = {}
@@ -116,6 +117,8 @@ class Picture:
         """Show `user`; its edges stay."""
         self._forget_user(user.id)
         self.users[user.id] = user
+        key = email_key(user.email)  # mostly equal to the address: keep one string, not two
+        self.user_ids_by_email[user.email if key == user.email else key] = user.id
         _add(self.user_ids_by_index, self._index(user.attributes), user.id)
 
     def _show_group(self, group: Group) -> None:
@@ -129,6 +132,9 @@ class Picture:
     def _forget_user(self, user_id: str) -> None:
         user = self.users.pop(user_id, None)
         if user is not None:
+            key = email_key(user.email)
+            if self.user_ids_by_email.get(key) == user_id:  # it may be another's by now
+                del self.user_ids_by_email[key]
             _remove(self.user_ids_by_index, self._index(user.attributes), user_id)
 
     def _forget_group(self, group_id: int) -> None:

@@ -17,6 +17,7 @@ from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused
 from lldap.clock import Clock, Deadline
 from lldap.documents import API_VERSION, Document
 from lldap.errors import BadAnswer, LoginRefused, Refused, Unavailable
+from lldap.graphql import Request
 from lldap.names import user_key
 from lldap.transport import Answer, BeforeSend, Transport
 
@@ -45,6 +46,11 @@ class Login:
     username: str
     time: float
     headers: Mapping[str, str] = field(repr=False)
+
+    @classmethod
+    def of(cls, generation: int, username: str, time: float, token: object) -> "Login":
+        """A login with `token`; BadAnswer if that is no token."""
+        return cls(generation, username, time, _bearer_headers(token))
 
 
 class Metrics(Protocol):
@@ -128,6 +134,12 @@ class Session:
         with self._lock:
             return self._newest.generation if self._newest else 0
 
+    @property
+    def login_time(self) -> float | None:
+        """When the newest login was made, on the clock's monotonic time; None before the first."""
+        with self._lock:
+            return self._newest.time if self._newest else None
+
     def renew(self) -> Login:
         """Log in anew, for instance because roles may have changed; a login under way will do."""
         deadline = Deadline(self._clock, self._call_seconds)
@@ -138,9 +150,21 @@ class Session:
         return self._login_after(0, Deadline(self._clock, self._call_seconds))
 
     def graphql(
-        self, document: Document, variables: Mapping[str, Any], asked: Asked
+        self,
+        document: Document | Request | None = None,
+        variables: Mapping[str, Any] | None = None,
+        asked: Asked | None = None,
+        *,
+        request: Request | None = None,
+        write: bool | None = None,
     ) -> dict[str, Any]:
-        """The `data` of the answer."""
+        """The `data` of the answer, to `(document, variables, asked)` or `(request, write=)`."""
+        request = document if isinstance(document, Request) else request
+        if request is not None and write is not None:
+            own, variables, asked = request.document, request.variables, request.asked
+            document = Document(own.name, own.text, write, own.read, own.max_bytes, own.min_seconds)
+        if not isinstance(document, Document) or variables is None or asked is None:
+            raise TypeError("graphql() takes document, variables and asked, or request and write")
         body = document.body(variables)
         call = _Call(asked, _GRAPHQL, body, document.max_bytes, document.is_write)
         deadline = Deadline(self._clock, max(self._call_seconds, document.min_seconds))
@@ -190,7 +214,7 @@ class Session:
             expect(200, answer)
             tokens = json_object(asked, answer.body)
             expect(200, send(LOGOUT, None, _refresh_cookie(tokens)))
-            expect(401, send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens)))
+            expect(401, send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token"))))
             return True
 
     def _authenticated(self, call: _Call, deadline: Deadline) -> Answer:
@@ -265,9 +289,9 @@ class Session:
         with self._observed(self._observe_login, LOGIN):
             credentials = self._credentials()
             call = _Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
-            headers = _bearer_headers(_object(call.asked, self._send(call, _JSON, deadline)))
+            token = _object(call.asked, self._send(call, _JSON, deadline)).get("token")
             now = self._clock.monotonic()
-            return Login(self.generation + 1, credentials.username, now, headers)
+            return Login.of(self.generation + 1, credentials.username, now, token)
 
     @contextmanager
     def _observed(self, tell: Callable[[str, str, float], None], operation: str) -> Iterator[None]:
@@ -299,8 +323,7 @@ def _login_body(credentials: Credentials) -> bytes:
     return orjson.dumps({"username": credentials.username, "password": credentials.password})
 
 
-def _bearer_headers(tokens: Mapping[str, Any]) -> dict[str, str]:
-    token = tokens.get("token")
+def _bearer_headers(token: object) -> dict[str, str]:
     if not isinstance(token, str) or not _TOKEN.fullmatch(token):
         raise BadAnswer("the answer to the login has no token")
     return {**_JSON, "Authorization": f"Bearer {token}"}

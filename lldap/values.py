@@ -10,17 +10,44 @@ import binascii
 import datetime
 import re
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from lldap.errors import InvalidValue
 from lldap.models import AttributeSchema, AttributeType, Digest, short
 
+_FIRST_DAY = datetime.datetime.min.replace(tzinfo=datetime.UTC)
+_DAY = 86_400  # seconds
 
-class Instant(NamedTuple):
-    """A second in UTC, and nanoseconds in it (from 10⁹ on: the leap second after it)."""
 
+class _Instant(NamedTuple):
     second: datetime.datetime
     nanoseconds: int
+
+
+class Instant(_Instant):
+    """A second in UTC, and nanoseconds in it (from 10⁹ on: the leap second after it)."""
+
+    __slots__ = ()
+
+    def __new__(
+        cls,
+        second: datetime.datetime | int | None = None,
+        nanoseconds: int = 0,
+        *,
+        seconds: int | None = None,
+    ) -> Self:
+        """The second is a datetime, or a number like the property `seconds`."""
+        second = seconds if second is None else second
+        if second is None:
+            raise TypeError("Instant() needs second or seconds")
+        if isinstance(second, int):
+            second = _FIRST_DAY + datetime.timedelta(seconds=second - _DAY)
+        return super().__new__(cls, second, nanoseconds)
+
+    @property
+    def seconds(self) -> int:
+        """The date's ordinal times 86,400, plus the seconds of the day."""
+        return (self.second - _FIRST_DAY) // datetime.timedelta(seconds=1) + _DAY
 
 
 Scalar = str | int | Instant | bytes
@@ -54,6 +81,12 @@ def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
     except ValueError as error:
         reason = str(error)
     raise InvalidValue(schema.name, reason)
+
+
+def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
+    """`value` as lldap prints it; the value must be one of `parse` with the same schema."""
+    print_one = _PRINTERS[schema.attribute_type]
+    return tuple([print_one(scalar) for scalar in value])
 
 
 def equal(
@@ -120,9 +153,36 @@ def _parse_photo(text: str) -> bytes:
     return photo
 
 
+def _print_date_time(instant: Instant) -> str:
+    leap, nanoseconds = divmod(instant.nanoseconds, _SECOND)
+    minute = instant.second.replace(tzinfo=None).isoformat(timespec="minutes")
+    return f"{minute}:{instant.second.second + leap:02}{_fraction(nanoseconds)}+00:00"
+
+
+def _fraction(nanoseconds: int) -> str:
+    """In groups of three digits, as many as are needed."""
+    if not nanoseconds:
+        return ""
+    digits = f"{nanoseconds:09}"
+    while digits.endswith("000"):
+        digits = digits[:-3]
+    return f".{digits}"
+
+
+def _print_photo(photo: bytes) -> str:
+    return base64.b64encode(photo).decode()
+
+
 _PARSERS: dict[AttributeType, Callable[[str], Scalar]] = {
     AttributeType.STRING: _parse_string,
     AttributeType.INTEGER: _parse_integer,
     AttributeType.DATE_TIME: _parse_date_time,
     AttributeType.JPEG_PHOTO: _parse_photo,
+}
+# Each gets what the parser of the same type made.
+_PRINTERS: dict[AttributeType, Callable[..., str]] = {
+    AttributeType.STRING: str,
+    AttributeType.INTEGER: str,
+    AttributeType.DATE_TIME: _print_date_time,
+    AttributeType.JPEG_PHOTO: _print_photo,
 }

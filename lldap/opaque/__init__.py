@@ -12,11 +12,10 @@
   below allows it.
 """
 
+from lldap.opaque.client import Client, Proof, Registration
 from lldap.opaque.messages import InvalidMessage, Version
 from lldap.opaque.v07 import Argon2, ClientV07, KeptKey, KeyStretching
 from lldap.opaque.v40 import ClientV40
-
-Client = ClientV07 | ClientV40
 
 __all__ = [
     "Argon2",
@@ -26,5 +25,7 @@ __all__ = [
     "InvalidMessage",
     "KeptKey",
     "KeyStretching",
+    "Proof",
+    "Registration",
     "Version",
 ]

@@ -26,6 +26,7 @@ class Response(NamedTuple):
     status: int
     headers: Headers = ()
     body: bytes = b""
+    seconds_per_byte: float = 0.0
 
     @classmethod
     def of_json(cls, status: int, value: object) -> "Response":

@@ -86,3 +86,12 @@ def garble(change: Callable[[bytes], bytes]) -> Hook:
         return response._replace(body=change(response.body))
 
     return hook
+
+
+def drip(seconds_per_byte: float) -> Hook:
+    """Send the answer byte by byte; only a real socket can show it."""
+
+    def hook(call: Call, forward: Forward) -> Response:
+        return forward(call)._replace(seconds_per_byte=seconds_per_byte)
+
+    return hook

@@ -26,7 +26,7 @@ class Lldap:
 
     It knows the admin `admin` with `admin_password`. Dates have whole seconds with
     `whole_seconds`, as on MariaDB. `stretch` is the key stretching of OPAQUE 0.7, and must be the
-    clients' too.
+    clients' too. `prefix` is the path that it is served under.
 
     Transports and servers `send`: every call goes into `log`, in the order of sending, and then
     through `hooks`, the first one first. A hook runs in the thread of the call, with no lock held.
@@ -39,6 +39,7 @@ class Lldap:
         admin_password: str,
         speaks: Version = Version.V0_7,
         whole_seconds: bool = False,
+        prefix: str = "",
         rng: random.Random | None = None,
         stretch: KeyStretching | None = None,
     ) -> None:
@@ -47,6 +48,7 @@ class Lldap:
         self.log: list[Entry] = []
         self._admin_password = admin_password
         self._whole_seconds = whole_seconds
+        self._prefix = prefix
         self._rng = rng or random.SystemRandom()
         self._stretch = stretch or Argon2(permits=2)
         self._lock = threading.Lock()  # guards the database
@@ -74,8 +76,9 @@ class Lldap:
         return self._answer(Call("", method, path, lowered, body))
 
     def _answer(self, call: Call) -> Response:
-        handler = self._routes.get((call.method, call.path.partition("?")[0]))
-        if handler is None:
+        path = call.path.partition("?")[0]
+        handler = self._routes.get((call.method, path.removeprefix(self._prefix)))
+        if handler is None or not path.startswith(self._prefix):
             return NOT_FOUND
         try:
             return handler(call)

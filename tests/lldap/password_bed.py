@@ -28,6 +28,7 @@ class Bed:
         own = OwnCredentials(lambda: Credentials("admin", self.file))
         transport = InProcessTransport(self.lldap)
         session = Session(transport, own, clock=clock, call_seconds=8.0, **options)
+        self.session, self.own = session, own
         self.passwords = Passwords(session, own, self.clients)
 
     def can_log_in(self, password, user="alice"):

@@ -4,7 +4,7 @@
 answers, given the same setup and randomness.
 """
 
-from sandbox.lldap.opaque.messages import LoginStart
+from sandbox.lldap.opaque.messages import LoginStart, setup_from_seed
 from sandbox.lldap.opaque.password_server import (
     CountedStretching,
     OldRecordError,
@@ -12,7 +12,9 @@ from sandbox.lldap.opaque.password_server import (
     PasswordServer,
     cheap_stretching,
 )
+from sandbox.lldap.opaque.server import Server
 from sandbox.lldap.opaque.v07 import ServerV07
+from sandbox.lldap.opaque.v40 import ServerV40
 
 __all__ = [
     "CountedStretching",
@@ -20,6 +22,9 @@ __all__ = [
     "OldRecordError",
     "PasswordRecord",
     "PasswordServer",
+    "Server",
     "ServerV07",
+    "ServerV40",
     "cheap_stretching",
+    "setup_from_seed",
 ]

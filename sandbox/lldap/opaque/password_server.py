@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from lldap.opaque import KeyStretching, Version
 from sandbox.lldap.opaque.messages import LoginStart, setup_from_seed
+from sandbox.lldap.opaque.server import Server
 from sandbox.lldap.opaque.v07 import ServerV07
 from sandbox.lldap.opaque.v40 import ServerV40
 
@@ -49,7 +50,7 @@ class PasswordServer:
         self.speaks = Version.V4_0
 
     @property
-    def _server(self) -> ServerV07 | ServerV40:
+    def _server(self) -> Server:
         return self._v07 if self.speaks is Version.V0_7 else self._v40
 
     def registration_start(self, user_id: str, request: bytes) -> bytes:

@@ -1,0 +1,104 @@
+"""What the package offers to other programs, beyond what the operator calls."""
+
+import copy
+from contextlib import closing
+from dataclasses import replace
+
+import pytest
+
+from lldap import (
+    AttributeSchema,
+    AttributeType,
+    Client,
+    Credentials,
+    HttpTransport,
+    Mirror,
+    OutcomeUnknown,
+    Session,
+    SystemClock,
+    opaque,
+)
+from lldap.classify import Asked
+from lldap.graphql import Document, Request
+from lldap.opaque import Version
+from lldap.passwords import PasswordExchange, ServerVersion
+from lldap.values import Instant, parse, to_strings
+from sandbox.lldap.faults import drip
+from sandbox.lldap.http import LldapServer
+from tests.lldap.password_bed import Bed
+from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
+
+
+def test_a_request_of_ones_own_is_answered_as_json_and_fenced_if_it_writes():
+    fenced = []
+    bed = Bed(Version.V0_7, before_write=fenced.append)
+    request = Request(Document("users", "{users {id}}"), {}, Asked("users"))
+    assert bed.session.login_time is None
+    assert bed.session.graphql(request, write=False)["users"] == [{"id": "admin"}, {"id": "alice"}]
+    assert (bed.session.login_time, fenced) == (bed.lldap.clock.monotonic(), [])
+    bed.session.graphql(request=request, write=True)
+    assert fenced == [8.0]
+    with pytest.raises(TypeError, match="write"):
+        bed.session.graphql(request)
+
+
+@pytest.mark.parametrize("names", [("session", "session"), ("endpoints", "logins")])
+def test_a_version_is_found_by_a_proof_after_the_moment(names):
+    bed = Bed(Version.V0_7)
+    assert all(isinstance(each, opaque.Client) for each in bed.clients)
+    exchange = PasswordExchange(**{names[0]: bed.session}, clients=bed.clients)
+    server = ServerVersion(**{names[1]: bed.session}, credentials=bed.own, exchange=exchange)
+    before = server.moment()
+    assert server.found_after(before) is Version.V0_7
+    bed.lldap.upgrade()
+    assert server.found_after(before) is Version.V0_7
+    assert server.found_after(server.moment()) is Version.V4_0
+    assert bed.passwords.set_password("alice", b"a password") is Version.V4_0
+
+
+def test_the_mirror_knows_who_has_an_address():
+    bed = Bed(Version.V0_7)
+    mirror = Mirror("admin", lambda _: None, clock=bed.lldap.clock)
+    mirror.refresh(Client(bed.session))
+    assert mirror.email_owner("Alice@example.com") == "alice"
+    mirror.put_user(replace(mirror.user("alice"), email="Ä@example.com"))
+    assert mirror.email_owner("alice@example.com") is None
+    assert mirror.email_owner("ä@example.com") == "alice"
+
+
+@pytest.mark.parametrize(
+    ("kind", "written", "printed"),
+    [
+        ("INTEGER", "+007", "7"),
+        ("JPEG_PHOTO", "/9j/", "/9j/"),
+        ("DATE_TIME", "0987-01-01t00:30:00.12+01:00", "0986-12-31T23:30:00.120+00:00"),
+        ("DATE_TIME", "2016-12-31T23:59:60Z", "2016-12-31T23:59:60+00:00"),
+    ],
+)
+def test_a_value_is_printed_as_lldap_does(kind, written, printed):
+    schema = AttributeSchema("a", AttributeType(kind))
+    assert to_strings(schema, parse(schema, [written])) == (printed,)
+
+
+def test_an_instant_is_made_of_a_number_or_a_datetime():
+    (found,) = parse(AttributeSchema("a", AttributeType.DATE_TIME), ["1970-01-01T00:00:05Z"])
+    assert found.seconds == 719_163 * 86_400 + 5
+    assert found == Instant(found.seconds, 0) == Instant(seconds=found.seconds, nanoseconds=0)
+    assert found == Instant(second=found.second, nanoseconds=0) == copy.copy(found)
+
+
+def test_the_sandbox_serves_under_a_prefix_and_can_drip():
+    lldap, clock, own = (
+        new_lldap(prefix="/ldap"),
+        SystemClock(),
+        Credentials("admin", ADMIN_PASSWORD),
+    )
+    assert lldap.handle("GET", "/health", {}, b"").status == 404
+    with (
+        LldapServer(lldap) as server,
+        closing(HttpTransport(f"{server.url}/ldap", clock=clock)) as http,
+    ):
+        assert Session(http, lambda: own, clock=clock, call_seconds=30.0).login().generation == 1
+        lldap.hooks.append(drip(0.02))
+        with pytest.raises(OutcomeUnknown, match="no whole answer"):
+            Session(http, lambda: own, clock=clock, call_seconds=0.3).login()
