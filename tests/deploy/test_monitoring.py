@@ -1,7 +1,6 @@
 """Alerts and dashboard: of metrics that exist, with a page each, and firing when they should."""
 
 import re
-import shutil
 import subprocess
 
 import pytest
@@ -104,7 +103,46 @@ def test_prometheus_takes_the_rules(tmp_path):
     assert f"{len(alerts())} rules found" in said
 
 
-def test_the_alerts_fire_when_they_should_and_else_not(tmp_path):
-    (tmp_path / "rules.yaml").write_text(rule_file())
-    shutil.copy(CASES, tmp_path / "alerts.yaml")
-    assert "SUCCESS" in _promtool("test", "rules", "alerts.yaml", folder=tmp_path)
+def _run_cases(cases, folder):
+    (folder / "rules.yaml").write_text(rule_file())
+    (folder / "cases.yaml").write_text(
+        yaml.safe_dump({"rule_files": ["rules.yaml"], "tests": cases})
+    )
+    return _promtool("test", "rules", "cases.yaml", folder=folder)
+
+
+def _shared_series(pod, values):
+    """Each series that other controllers have too, in the namespace and for the Lease of ours."""
+    names = set().union(*(uses(expression).series for _, expression in EXPRESSIONS))
+    labels = f'namespace="o", pod="{pod}", name="l", controller="LldapUser", code="500", le="+Inf"'
+    return [
+        {"series": f"{name}{{{labels}}}", "values": values}
+        for name in sorted(names)
+        if not name.startswith("lldap_operator_")
+    ]
+
+
+@pytest.mark.parametrize("neighbour", ["_x90", "0x90", "0+500x90"], ids=["none", "idle", "failing"])
+def test_the_alerts_fire_when_they_should_whatever_another_controller_does(tmp_path, neighbour):
+    cases = yaml.safe_load(CASES.read_text())["tests"]
+    for case in cases:
+        case["input_series"] += _shared_series("another", neighbour)
+    assert "SUCCESS" in _run_cases(cases, tmp_path)
+
+
+@pytest.mark.parametrize(("pod", "shown"), [("a", True), ("another", False)])
+def test_the_panels_show_this_operator_and_no_other_controller(tmp_path, pod, shown):
+    build_info = {"series": 'lldap_operator_build_info{namespace="o", pod="a"}', "values": "1x10"}
+    queries = [
+        {
+            "expr": f"group({text})".replace("$namespace", "o").replace("$__rate_interval", "5m"),
+            "eval_time": "10m",
+            "exp_samples": [{"labels": "{}", "value": 1}] if shown else [],
+        }
+        for _, text in panels()
+        if not all(name.startswith("lldap_operator_") for name in uses(text).series)
+    ]
+    assert len(queries) > 10
+    series = [build_info, *_shared_series(pod, "0+5x10")]
+    case = {"interval": "1m", "input_series": series, "promql_expr_test": queries}
+    assert "SUCCESS" in _run_cases([case], tmp_path)

@@ -1,3 +1,5 @@
+# Other controllers have the metrics of client-go and controller-runtime too. `and on (…)` keeps those
+# of this operator's replicas, whatever the job is called; over a range, also of replicas that are gone.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -17,7 +19,9 @@ spec:
             description: Changes in Kubernetes may not reach lldap.
             runbook: docs/operations/runbooks/LldapOperatorAbsent.md
         - alert: LldapOperatorNoLeader
-          expr: sum by (namespace, name) (leader_election_master_status) == 0
+          expr: >-
+            sum by (namespace, name) (leader_election_master_status
+            and on (job, instance, pod) lldap_operator_build_info) == 0
           for: 2m
           labels:
             severity: critical
@@ -26,7 +30,9 @@ spec:
             description: All replicas wait, none works.
             runbook: docs/operations/runbooks/LldapOperatorNoLeader.md
         - alert: LldapOperatorTwoLeaders
-          expr: sum by (namespace, name) (leader_election_master_status) > 1
+          expr: >-
+            sum by (namespace, name) (leader_election_master_status
+            and on (job, instance, pod) lldap_operator_build_info) > 1
           for: 1m
           labels:
             severity: critical
@@ -35,7 +41,9 @@ spec:
             description: They may undo each other's changes in lldap.
             runbook: docs/operations/runbooks/LldapOperatorTwoLeaders.md
         - alert: LldapOperatorLeaderChangesOften
-          expr: sum by (namespace, name) (changes(leader_election_master_status[1h])) > 6
+          expr: >-
+            sum by (namespace, name) (changes(leader_election_master_status[1h])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[1h])) > 6
           labels:
             severity: warning
           annotations:
@@ -152,7 +160,9 @@ spec:
     - name: lldap-operator-process
       rules:
         - alert: LldapOperatorPanics
-          expr: sum by (namespace, controller) (increase(controller_runtime_reconcile_panics_total[15m])) > 0
+          expr: >-
+            sum by (namespace, controller) (increase(controller_runtime_reconcile_panics_total[15m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[15m])) > 0
           labels:
             severity: warning
           annotations:
@@ -160,7 +170,9 @@ spec:
             description: This is a bug. The log has the traceback.
             runbook: docs/operations/runbooks/LldapOperatorPanics.md
         - alert: LldapOperatorWorkerStuck
-          expr: max by (namespace, pod, controller) (workqueue_longest_running_processor_seconds) > 120
+          expr: >-
+            max by (namespace, pod, controller) (workqueue_longest_running_processor_seconds
+            and on (job, instance, pod) lldap_operator_build_info) > 120
           for: 1m
           labels:
             severity: warning
@@ -169,7 +181,11 @@ spec:
             description: Calls end after seconds, so something hangs.
             runbook: docs/operations/runbooks/LldapOperatorWorkerStuck.md
         - alert: LldapOperatorQueueGrows
-          expr: sum by (namespace, pod, controller) (workqueue_depth) > 100 and sum by (namespace, pod, controller) (delta(workqueue_depth[15m])) > 0
+          expr: >-
+            sum by (namespace, pod, controller) (workqueue_depth
+            and on (job, instance, pod) lldap_operator_build_info) > 100
+            and sum by (namespace, pod, controller) (delta(workqueue_depth[15m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[15m])) > 0
           for: 15m
           labels:
             severity: warning
@@ -180,8 +196,10 @@ spec:
         - alert: LldapOperatorApiServerErrors
           # 404 and 409 are part of the work: an object that is gone, a version that is old.
           expr: >-
-            sum by (namespace, pod) (rate(rest_client_requests_total{code=~"401|403|5..|<error>"}[10m]))
-            / sum by (namespace, pod) (rate(rest_client_requests_total[10m])) > 0.1
+            sum by (namespace, pod) (rate(rest_client_requests_total{code=~"401|403|5..|<error>"}[10m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[10m]))
+            / sum by (namespace, pod) (rate(rest_client_requests_total[10m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[10m])) > 0.1
           for: 5m
           labels:
             severity: warning

@@ -59,6 +59,8 @@ tests:
   - name: the leader goes and nobody follows
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
+      - {series: 'lldap_operator_build_info{namespace="o", pod="b", version="1"}', values: 1x90}
       - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1x5 0x20}
       - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: 0x25}
     promql_expr_test:
@@ -69,6 +71,8 @@ tests:
   - name: a second leader
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
+      - {series: 'lldap_operator_build_info{namespace="o", pod="b", version="1"}', values: 1x90}
       - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1x20}
       - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: 0x5 1x15}
     promql_expr_test:
@@ -76,10 +80,11 @@ tests:
       - eval_time: 8m
         expr: 'ALERTS{alertname="LldapOperatorTwoLeaders", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorTwoLeaders", alertstate="firing", severity="critical", namespace="o", name="l"}', value: 1}]
-  - name: the Lease goes to and fro
+  - name: the Lease goes to and fro, and the replica is replaced
     interval: 1m
     input_series:
-      - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1 0 1 0 1 0 1 0 1 0 1x40}
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x10}
+      - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1 0 1 0 1 0 1 0 1 0 1}
     promql_expr_test:
       - {eval_time: 4m, expr: 'ALERTS{alertname="LldapOperatorLeaderChangesOften", alertstate="firing"}', exp_samples: []}
       - eval_time: 20m
@@ -189,6 +194,7 @@ tests:
   - name: a bug
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'controller_runtime_reconcile_panics_total{namespace="o", pod="a", controller="LldapUser"}', values: 0x10 1x30}
     promql_expr_test:
       - {eval_time: 9m, expr: 'ALERTS{alertname="LldapOperatorPanics", alertstate="firing"}', exp_samples: []}
@@ -198,6 +204,7 @@ tests:
   - name: a worker that does not come back
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'workqueue_longest_running_processor_seconds{namespace="o", pod="a", name="LldapUser", controller="LldapUser"}', values: 0+60x20}
     promql_expr_test:
       - {eval_time: 3m, expr: 'ALERTS{alertname="LldapOperatorWorkerStuck", alertstate="firing"}', exp_samples: []}
@@ -207,6 +214,7 @@ tests:
   - name: more comes in than gets done
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'workqueue_depth{namespace="o", pod="a", name="LldapUser", controller="LldapUser", priority=""}', values: 0+50x60}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="LldapOperatorQueueGrows", alertstate="firing"}', exp_samples: []}
@@ -216,6 +224,7 @@ tests:
   - name: a Role loses a right
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'rest_client_requests_total{namespace="o", pod="a", method="GET", code="200", host="h"}', values: 0+60x60}
       - {series: 'rest_client_requests_total{namespace="o", pod="a", method="GET", code="403", host="h"}', values: 0x10 0+20x15 300x35}
     promql_expr_test:
@@ -226,6 +235,7 @@ tests:
   - name: the API server stumbles
     interval: 1m
     input_series:
+      - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'rest_client_requests_total{namespace="o", pod="a", method="GET", code="200", host="h"}', values: 0+60x60}
       - {series: 'rest_client_requests_total{namespace="o", pod="a", method="GET", code="500", host="h"}', values: 0x10 0+20x15 300x35}
     promql_expr_test:
