@@ -73,6 +73,7 @@ class Process:
     clock: Clock
     close_lldap: Callable[[], None]
     close_api: Callable[[], None]
+    check_rights: Callable[[], float] | None = None
 
 
 class Manager:
@@ -156,6 +157,8 @@ class Manager:
         self._serve()
         if not self._until(lambda: process.cluster.decided) or process.cluster.value is None:
             return False
+        if process.check_rights is not None:
+            self._watching.run("rights", process.check_rights)
         self._operator = operator = process.make_operator(process.cluster.value)
         for informer in operator.all_informers:
             self._start_informer(informer)

@@ -2,10 +2,11 @@
 
 import argparse
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import replace
 from functools import partial
 
 from controller.api import KINDS, MARK_ATTRIBUTE, Kind
+from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.schema import custom_resource_definition
 from controller.commands.connections import (
     api_server,
@@ -15,7 +16,7 @@ from controller.commands.connections import (
     whole_directory,
 )
 from controller.commands.release import marked, words_of
-from controller.commands.rights import Right, needed
+from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
 from controller.configuration.config import Config, CredentialsError, load
 from controller.configuration.rules import Rules
 from controller.kubernetes.cluster import ClusterId
@@ -24,7 +25,19 @@ from controller.lifecycle.errors import explain_probe
 from controller.ownership.mark import SHAPE
 from controller.process.clock import SystemClock
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind
-from lldap import Client, Directory, Forbidden, LldapError, LoginRefused, Session, Target
+from lldap import (
+    AnswerTooLarge,
+    BadAnswer,
+    Client,
+    Directory,
+    Forbidden,
+    LldapError,
+    LoginRefused,
+    OutcomeUnknown,
+    Session,
+    Target,
+    Unavailable,
+)
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
 from lldap.opaque import InvalidMessage
 from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
@@ -39,6 +52,7 @@ POLICIES = (
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 _DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 SHOWN = 20
+_GRANTS_SHAPE = replace(SHAPE, name=GRANTS_ATTRIBUTE, is_list=True)
 
 # What is wrong when lldap cannot be read, and what to do; the first that fits.
 _AGREE = "make the Secret and lldap agree; no restart is needed"
@@ -46,10 +60,25 @@ _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
     CredentialsError: ("login", _AGREE),
     LoginRefused: ("login", _AGREE),
     Forbidden: ("rights", f"put the account into {LLDAP_ADMIN}"),
+    AnswerTooLarge: ("lldap", "remove large values, such as pictures, from accounts in lldap"),
+    BadAnswer: (
+        "LLDAP_URL",
+        (
+            "an HTTP server answers, but not as lldap does: check the path, which is usually "
+            "empty and has no /login or /api/graphql, the port, and that lldap runs behind it"
+        ),
+    ),
+    OutcomeUnknown: (
+        "LLDAP_URL",
+        (
+            "the port is open, but gives no HTTP answer: check http or https, and the port, which "
+            "is that of lldap's web page (17170), not that of LDAP (3890, 6360)"
+        ),
+    ),
     LldapError: (
         "LLDAP_URL",
         (
-            "check the name, which in a cluster is SERVICE.NAMESPACE.svc, http or https, the path, "
+            "check the name, which in a cluster is SERVICE.NAMESPACE.svc, http or https, the port, "
             "LLDAP_CA_FILE, that lldap 0.6 runs there, and network policies"
         ),
     ),
@@ -60,7 +89,7 @@ class Findings:
     """Says what was found, one line each, and what to do about it; counts what is wrong."""
 
     def __init__(self, say: Callable[[str], None]) -> None:
-        self.wrongs = 0
+        self.wrongs = self.unknowns = 0
         self._say = say
 
     def ok(self, subject: str, found: str) -> None:
@@ -78,8 +107,15 @@ class Findings:
 
     def unknown(self, subject: str, found: str) -> None:
         """It could not be looked at; that alone is no fault."""
+        self.unknowns += 1
         fix = "run doctor as an administrator of the cluster to have this checked"
         self._tell("unknown", subject, found, fix)
+
+    @property
+    def summary(self) -> str:
+        """The last line."""
+        verdict = f"{self.wrongs} wrong" if self.wrongs else "nothing is wrong"
+        return f"{verdict}; {self.unknowns} not checked" if self.unknowns else verdict
 
     def _tell(self, verdict: str, subject: str, found: str, fix: str = "") -> None:
         self._say(f"{verdict:8}{subject}: {found}")
@@ -108,7 +144,7 @@ def run_doctor(
         if directory is not None:
             _check_passwords(session, own, findings)
         ClusterChecks(config, rest, directory, findings).run()
-    say(f"{findings.wrongs} wrong" if findings.wrongs else "nothing is wrong")
+    say(findings.summary)
     return 1 if findings.wrongs else 0
 
 
@@ -122,12 +158,17 @@ def _check_lldap(config: Config, session: Session, findings: Findings) -> Direct
         directory = whole_directory(Client(session), name)
     except (LldapError, CredentialsError) as error:
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
-        findings.wrong(subject, explain_probe(error).message, fix)
+        findings.wrong(subject, _describe(error), fix)
         return None
     found = f"{len(directory.users)} users and {len(directory.groups)} groups"
     findings.ok("lldap", f"{name} can log in at {config.lldap_url}, and reads {found}")
     _check_contents(directory, findings)
     return directory
+
+
+def _describe(error: Exception) -> str:
+    """What was met. The message for objects would send the reader to this command."""
+    return str(error) if isinstance(error, Unavailable) else explain_probe(error).message
 
 
 def _check_passwords(session: Session, own: OwnCredentials, findings: Findings) -> None:
@@ -136,7 +177,7 @@ def _check_passwords(session: Session, own: OwnCredentials, findings: Findings) 
         version = ServerVersion(session, own, exchange).current()
     except (LldapError, InvalidMessage) as error:
         fix = "use releases of lldap and of the operator that know each other"
-        findings.wrong("passwords", explain_probe(error).message, fix)
+        findings.wrong("passwords", _describe(error), fix)
     else:
         findings.ok("passwords", f"lldap speaks OPAQUE {version.value}")
 
@@ -147,6 +188,9 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
         if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
             found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
             findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
+    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, _GRANTS_SHAPE) != _GRANTS_SHAPE:
+        found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
+        findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
     if missing:
         found = f"lldap has no group {', '.join(sorted(missing))}"
@@ -193,7 +237,8 @@ class ClusterChecks:
             try:
                 check(subject)
             except ApiFailure as error:
-                self._findings.unknown(subject, str(error))
+                found = "this account may not read that" if _is_forbidden(error) else str(error)
+                self._findings.unknown(subject, found)
 
     def _get(self, path: str) -> Object | None:
         """None if it is not there."""
@@ -206,7 +251,7 @@ class ClusterChecks:
 
     def _definition(self, kind: Kind, subject: str) -> None:
         live = self._get(f"{_DEFINITIONS}/{kind.crd_name}")
-        fix = "kubectl apply --server-side -k deploy/crds, of this release"
+        fix = "kubectl apply --server-side -k deploy/crds, of this release; or helm upgrade"
         if live is None:
             self._findings.wrong(subject, "the CRD is not installed", fix)
         elif "deletionTimestamp" in live["metadata"]:
@@ -223,7 +268,7 @@ class ClusterChecks:
     def _policy(self, subject: str) -> None:
         policy = self._get(f"{_ADMISSION}/validatingadmissionpolicies/{subject}")
         binding = self._get(f"{_ADMISSION}/validatingadmissionpolicybindings/{subject}")
-        fix = "kubectl apply -k deploy/policies"
+        fix = "kubectl apply -k deploy/policies, or set policies.enabled in Helm"
         if policy is None or binding is None:
             self._findings.wrong(subject, "the policy, or its binding, is not installed", fix)
         elif "Deny" not in (binding["spec"].get("validationActions") or ()):
@@ -232,22 +277,13 @@ class ClusterChecks:
             self._findings.ok(subject, "the policy is installed, and it denies")
 
     def _rights(self, subject: str) -> None:
-        rights = list(needed(self._config))
-        missing = [right for right in rights if not self._may(right)]
+        rights = [*needed(self._config), *needed_for_generated_secrets(self._config, self._rest)]
+        missing = [right for right in rights if not is_allowed(self._rest, right)]
         for right in missing:
-            fix = "apply deploy/operator of this release; in a watched namespace the RoleBinding"
-            self._findings.wrong(subject, f"may not {right}", fix)
+            purpose = ", which deletions need" if right.for_deletions else ""
+            self._findings.wrong(subject, f"may not {right}{purpose}", right.remedy)
         if not missing:
             self._findings.ok(subject, f"all {len(rights)} that are needed")
-
-    def _may(self, right: Right) -> bool:
-        body = {
-            "apiVersion": "authorization.k8s.io/v1",
-            "kind": "SelfSubjectAccessReview",
-            "spec": {"resourceAttributes": {k: v for k, v in asdict(right).items() if v}},
-        }
-        path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
-        return self._rest.post(path, body).get("status", {}).get("allowed") is True
 
     # --- objects -----------------------------------------------------------------------------
 
@@ -258,9 +294,9 @@ class ClusterChecks:
         try:
             objects = list(listed(self._rest, None))
         except ApiFailure as error:
-            if rules.namespaces is None:
+            if rules.namespaces is None or not _is_forbidden(error):
                 raise
-            self._findings.unknown("finalizers", str(error))
+            self._unwatched_owners(rules)
             objects = [each for name in rules.namespaces for each in listed(self._rest, name)]
         else:
             self._finalizers(objects, rules)
@@ -279,6 +315,18 @@ class ClusterChecks:
             found = "objects have our finalizer and no operator looks at them"
             fix = f"lldap-operator release --namespace {namespace}, or watch it"
             self._findings.wrong(f"namespace {namespace}", found, fix)
+
+    def _unwatched_owners(self, rules: Rules) -> None:
+        """Where objects cannot be listed, lldap still shows which of them were not released."""
+        found = marked(self._directory, rules.instance, {rules.cluster}) if self._directory else ()
+        for namespace in sorted({mark.namespace for _, mark in found}):
+            if not rules.watches(namespace):
+                self._findings.wrong(
+                    f"namespace {namespace}",
+                    "it is not watched, and still owns accounts or groups in lldap",
+                    f"lldap-operator release --namespace {namespace}, with LLDAP_URL and as an "
+                    "administrator of the cluster; or watch it",
+                )
 
     def _unserved(self, subject: str, objects: list[tuple[Kind, Resource]]) -> None:
         waiting = [
@@ -306,6 +354,10 @@ class ClusterChecks:
                 f"{MARK_ATTRIBUTE} in lldap, or delete the account there"
             )
             self._findings.note("marks", f"marked for objects that are gone: {_first(dead)}", fix)
+
+
+def _is_forbidden(error: ApiFailure) -> bool:
+    return isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN
 
 
 def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:

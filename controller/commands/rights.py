@@ -1,11 +1,25 @@
-"""The rights in Kubernetes that an operator needs, by its configuration."""
+"""The rights in Kubernetes that an operator needs, by its configuration, and which it lacks."""
 
+import logging
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 from controller.api import GROUP, KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, OPERATE_VERB
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
+from controller.process.loop import FOREVER
+from informers import ApiFailure, RestClient
+
+RECHECK_SECONDS = 60.0
+HOW_TO_GRANT = (
+    "bind the Roles of this release to the operator's service account, in its own namespace and "
+    "in each of WATCH_NAMESPACES"
+)
+HOW_TO_GRANT_SECRETS = (
+    "apply this release's component generated-passwords, or set generatedPasswords.enabled in Helm"
+)
+_REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+_LOG = logging.getLogger("controller.commands.rights")
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,10 +40,21 @@ class Right:
         where = f" in namespace {self.namespace}" if self.namespace else ""
         return f"{self.verb} {what}{name}{where}"
 
+    @property
+    def for_deletions(self) -> bool:
+        """Whether its lack stays unnoticed until something is to be deleted or revoked."""
+        return self.verb == "delete" or self.resource in {"namespaces", "customresourcedefinitions"}
+
+    @property
+    def remedy(self) -> str:
+        """What gives it to the operator."""
+        writes = self.resource == "secrets" and self.verb in {"patch", "delete"}
+        return HOW_TO_GRANT_SECRETS if writes else HOW_TO_GRANT
+
 
 def needed(config: Config) -> Iterator[Right]:
     """The rights that an operator of this configuration needs, each once."""
-    for namespace in sorted(Rules.of(config, "").namespaces or {""}):
+    for namespace in _watched_namespaces(config):
         yield from _watching(namespace)
     virtual = config.lldap_virtual_group_namespace
     yield Right("create", GROUP, LLDAP_GROUP.plural, namespace=virtual)
@@ -53,6 +78,10 @@ def needed(config: Config) -> Iterator[Right]:
         yield Right("create", "authorization.k8s.io", "subjectaccessreviews")
 
 
+def _watched_namespaces(config: Config) -> list[str]:
+    return sorted(Rules.of(config, "").namespaces or {""})
+
+
 def _watching(namespace: str) -> Iterator[Right]:
     for kind in KINDS:
         for verb in ("get", "list", "watch", "patch", OPERATE_VERB):
@@ -63,3 +92,46 @@ def _watching(namespace: str) -> Iterator[Right]:
     for verb in ("get", "list", "watch"):
         yield Right(verb, "", "secrets", namespace=namespace)
     yield Right("create", "events.k8s.io", "events", namespace=namespace)
+
+
+def needed_for_generated_secrets(config: Config, rest: RestClient) -> Iterator[Right]:
+    """To create Secrets is optional; where the caller may, it needs these. Raises ApiFailure."""
+    for namespace in _watched_namespaces(config):
+        if is_allowed(rest, Right("create", "", "secrets", namespace=namespace)):
+            for verb in ("patch", "delete"):
+                yield Right(verb, "", "secrets", namespace=namespace)
+
+
+def is_allowed(rest: RestClient, right: Right) -> bool:
+    """Whether the caller has the right. Raises ApiFailure."""
+    body = {
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SelfSubjectAccessReview",
+        "spec": {"resourceAttributes": {k: v for k, v in asdict(right).items() if v}},
+    }
+    return rest.post(_REVIEWS, body).get("status", {}).get("allowed") is True
+
+
+class DeletionRightsCheck:
+    """Logs at the start which rights for deletions are missing, and when they come. One thread."""
+
+    def __init__(self, config: Config, rest: RestClient) -> None:
+        self._config = config
+        self._rest = rest
+        self._missing: set[Right] = set()
+
+    def step(self) -> float:
+        """Ask the API server; returns the seconds until the next step."""
+        config, rest = self._config, self._rest
+        try:
+            rights = [*needed(config), *needed_for_generated_secrets(config, rest)]
+            missing = {r for r in rights if r.for_deletions and not is_allowed(rest, r)}
+        except ApiFailure as error:
+            _LOG.debug("the rights for deletions cannot be checked now: %s", error)
+            return RECHECK_SECONDS
+        for right in sorted(missing - self._missing, key=str):
+            _LOG.error("the operator may not %s, which deletions need: %s", right, right.remedy)
+        if self._missing and not missing:
+            _LOG.info("the operator has all rights for deletions now")
+        self._missing = missing
+        return RECHECK_SECONDS if missing else FOREVER

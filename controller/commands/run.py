@@ -17,6 +17,7 @@ from controller.commands.connections import (
     opaque_clients,
     own_credentials,
 )
+from controller.commands.rights import DeletionRightsCheck
 from controller.configuration.config import Config, ConfigError, mistaken
 from controller.configuration.rules import Rules
 from controller.configuration.values import Address, read_hash_key
@@ -97,6 +98,7 @@ class Assembly:
             clock=self._clock,
             close_lldap=self._lldap.close,
             close_api=self._api.close,
+            check_rights=DeletionRightsCheck(self._config, self._unchecked).step,
         )
         return Manager(process, self._stop)
 

@@ -1,6 +1,7 @@
 # The operator for some namespaces: no right to read Secrets or objects of any other. It looks at
 # its own namespace; each further one is named in WATCH_NAMESPACES and gets ../watched-namespace:
 #   kubectl apply -n team-a -k deploy/watched-namespace
+# An overlay with another `namespace` must set WATCH_NAMESPACES too.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

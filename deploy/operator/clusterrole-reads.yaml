@@ -15,5 +15,15 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [namespaces]
-    resourceNames: [kube-system, lldap-operator]
+    resourceNames: [kube-system, lldap-operator] # role.yaml covers a namespace of another name
+    verbs: [get]
+  # For `doctor` in the Pod.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+    resourceNames:
+      - lldap-operator-built-in
+      - lldap-operator-group-members
+      - lldap-operator-instance-label
+      - lldap-operator-status
+      - lldap-operator-user-groups
     verbs: [get]

@@ -91,9 +91,9 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 192Mi # 1,000 people with passwords: 185 MiB at most
+              memory: 192Mi
             limits:
-              memory: 512Mi # 50,000 objects: 343 MiB, and 100 more while passwords are set
+              memory: 512Mi # docs/performance.md says how much a directory takes
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -16,3 +16,7 @@ rules:
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapgroups]
     verbs: [create]
+  # Read before each deletion in lldap. In a Role this means its own namespace, whatever its name.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]

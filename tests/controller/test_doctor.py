@@ -1,12 +1,15 @@
 """`lldap-operator doctor`: each thing that can be wrong is found and named, and nothing changes."""
 
 import random
+import socketserver
+import threading
 from contextlib import ExitStack
 
 import pytest
 import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE
 from controller.commands.cli import main
 from controller.process.clock import SystemClock
 from sandbox.apiserver.app import ApiServer
@@ -24,7 +27,13 @@ MERGE = "application/merge-patch+json"
 ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 BINDINGS = f"{ADMISSION}/validatingadmissionpolicybindings"
 GROUPS = f"{DEFINITIONS}/{LLDAP_GROUP.crd_name}"
-RIGHTS = {"somebody": (Rule(verbs=("get", "list"), groups=("*",), resources=("*",)),)}
+RIGHTS = {
+    "somebody": (Rule(verbs=("get", "list"), groups=("*",), resources=("*",)),),
+    "namespaced": (
+        Rule(verbs=("get",), groups=("*",), resources=("*",)),
+        Rule(verbs=("*",), groups=("*",), resources=("*",), namespaces=("lldap-operator",)),
+    ),
+}
 
 
 class Ward:
@@ -44,6 +53,7 @@ class Ward:
         )
         self.sandbox.let_in("admin", "admin")
         self.sandbox.tokens["somebody"] = User("somebody", groups=("system:authenticated",))
+        self.sandbox.tokens["namespaced"] = User("namespaced", groups=("system:authenticated",))
         self.admin = self.sandbox.admin
         for file in sorted((ROOT / "deploy/policies").glob("*.yaml")):
             for document in yaml.safe_load_all(file.read_text()):
@@ -71,6 +81,7 @@ class Ward:
         code = main(["doctor"])
         said = self._capsys.readouterr().out
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
+        assert "lldap-operator doctor" not in said
         return code, said
 
     def user(self, name, **metadata):
@@ -127,6 +138,47 @@ def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(w
     assert "WRONG   rights: " in wrong()
 
 
+@pytest.mark.parametrize("path", ["/login", "/api/graphql"])
+def test_a_wrong_path_is_named_with_what_was_met(ward, path):
+    found, fix, *_ = ward.doctor(LLDAP_URL=ward.environ["LLDAP_URL"] + path)[1].splitlines()
+    assert "HTTP 40" in found
+    assert "check the path" in fix
+
+
+def test_a_port_that_speaks_no_http_is_named(ward):
+    class HangsUp(socketserver.BaseRequestHandler):
+        def handle(self):
+            self.request.recv(4096)
+
+    with socketserver.TCPServer(("127.0.0.1", 0), HangsUp) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            _, said = ward.doctor(LLDAP_URL=f"http://127.0.0.1:{server.server_address[1]}")
+        finally:
+            server.shutdown()
+    assert "no HTTP answer" in said
+    assert "17170" in said
+
+
+@pytest.mark.parametrize(
+    ("kind", "flags", "code"),
+    [
+        ("STRING", {}, 0),
+        ("INTEGER", {}, 1),
+        ("STRING", {"is_list": False}, 1),
+        ("STRING", {"is_visible": True}, 1),
+        ("STRING", {"is_editable": True}, 1),
+    ],
+)
+def test_the_attribute_of_grants_must_be_a_hidden_list_of_strings(ward, kind, flags, code):
+    flags = {"is_list": True, "is_visible": False, "is_editable": False, **flags}
+    with ward.lldap.lldap.database() as store:
+        grants = Attribute(GRANTS_ATTRIBUTE, kind, **flags)
+        store.state.users.add_attribute(grants, store.state.groups)
+    ended, said = ward.doctor()
+    assert ended == said.count(f"WRONG   grants: {GRANTS_ATTRIBUTE}") == code
+
+
 def test_everything_that_is_wrong_is_named_at_once(ward):
     with ward.lldap.lldap.database() as store:
         odd = Attribute(MARK_ATTRIBUTE, "STRING", is_editable=True)
@@ -177,6 +229,20 @@ def test_finalizers_where_nobody_looks_any_more(ward):
     assert "-> lldap-operator release --namespace team-a" in said
     code, said = ward.doctor(WATCH_NAMESPACES="lldap-operator,team-a")
     assert code == 0, said
+
+
+def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(ward):
+    ward.ask_as("namespaced")
+    settings = {"WATCH_NAMESPACES": "lldap-operator", "LLDAP_CLUSTER_ID": "home"}
+    assert ward.doctor(**settings)[1].endswith("nothing is wrong\n")
+    with ward.lldap.lldap.database() as store:
+        mark = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(mark, store.state.groups)
+        owner = {MARK_ATTRIBUTE: ["created home default team-a/bob uid"]}
+        store.create_user("bob", "bob@example.org", "bob", owner)
+    _, said = ward.doctor(**settings)
+    assert "WRONG   namespace team-a: it is not watched" in said
+    assert said.endswith("1 wrong\n")
 
 
 # --- what is only noted ------------------------------------------------------------------------

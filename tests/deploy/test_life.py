@@ -195,7 +195,7 @@ def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
     assert said[-1] == "nothing is wrong"
     found = "\n".join(said)
     assert "rights in Kubernetes: all " in found
-    assert "unknown lldap-operator-status" in found, "its Roles do not let it read these"
+    assert "ok      lldap-operator-status" in found
 
 
 def test_it_ends_within_its_grace_and_gives_the_lease_back(life, cluster):

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from controller.commands.doctor import POLICIES
 from controller.commands.rights import Right, needed
 from controller.configuration.config import load
 from tests.deploy.test_folders import SECURE
@@ -30,7 +31,14 @@ def granted(manifests):
         assert subject["kind"] == "ServiceAccount"
         role = roles[binding["roleRef"]["kind"], binding["roleRef"]["name"]]
         found.update(_expanded(role["rules"], binding["metadata"].get("namespace", "")))
-    return found
+    return set(map(_normalized, found))
+
+
+def _normalized(right):
+    """A Role reads its own namespace, and a ClusterRole those that it names."""
+    if right.resource != "namespaces":
+        return right
+    return replace(right, namespace="", name=right.name or right.namespace)
 
 
 def _expanded(rules, namespace):
@@ -44,10 +52,11 @@ def _expanded(rules, namespace):
 
 
 def asked(config):
-    """What the code needs, as Roles can say it: a namespace is read with a cluster's right."""
-    return {
-        replace(right, namespace="") if right.resource == "namespaces" else right
-        for right in needed(config)
+    """What the operator needs, and `doctor` in its Pod."""
+    return set(map(_normalized, needed(config))) | {
+        Right("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
+        for end in ("policies", "policybindings")
+        for name in POLICIES
     }
 
 

@@ -1,0 +1,16 @@
+# For a namespace that is not the operator's alone: the manifests then neither create, label nor
+# delete it. Put this into an overlay of ../../operator:
+#   namespace: security
+#   components: [../deploy/components/existing-namespace]
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target:
+      kind: Namespace
+      labelSelector: app.kubernetes.io/part-of=lldap-operator
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Namespace
+      metadata:
+        name: lldap-operator

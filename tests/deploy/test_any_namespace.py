@@ -1,0 +1,76 @@
+"""The operator in a namespace that others use too, on a real API server."""
+
+import logging
+from contextlib import ExitStack
+
+import pytest
+import yaml
+
+from controller.commands.connections import api_server
+from controller.commands.rights import RECHECK_SECONDS, DeletionRightsCheck
+from controller.process.clock import SystemClock
+from tests.deploy.test_life import groups_of
+from tests.deploy.test_operation import serve
+from tests.deploy.test_rights import config
+from tests.support.cluster import new_cluster
+from tests.support.envtest import wait_until
+from tests.support.kustomize import overlay
+from tests.support.people import people
+
+pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(240)]
+
+HOME = "security"
+OVERLAY = """
+namespace: security
+resources: [DEPLOY/policies, DEPLOY/operator]
+components: [DEPLOY/components/existing-namespace, DEPLOY/components/generated-passwords]
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with new_cluster() as plane:
+        plane.apply("crds")
+        plane.make_namespace(HOME)
+        yield plane
+
+
+def install(cluster, folder):
+    text = yaml.safe_dump_all(overlay(folder, OVERLAY))
+    cluster.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", text=text)
+    return cluster.account(HOME, "lldap-operator")
+
+
+def test_it_revokes_and_deletes_and_leaves_the_namespace_as_it_is(cluster, tmp_path):
+    before = cluster.kubectl("get", "namespace", HOME, "--output=yaml").stdout
+    account = install(cluster, tmp_path)
+    with ExitStack() as stack, people(cluster, "team-a") as team:
+        replica, lldap = serve(stack, cluster, account, tmp_path / "operator", POD_NAMESPACE=HOME)
+        team.group("staff")
+        for groups in (["staff"], []):
+            team.user("bob", groups=groups)
+            wait_until(lambda now=groups: groups_of("bob", lldap) == now, f"bob in {groups}", 60)
+        team.delete("LldapUser", "bob")
+        team.wait_gone("LldapUser", "bob")
+        assert "bob" not in lldap.directory()["users"]
+        assert "may not" not in replica.text()
+    assert cluster.kubectl("get", "namespace", HOME, "--output=yaml").stdout == before
+
+
+def test_rights_that_are_missing_for_deletions_are_logged_at_the_start(cluster, tmp_path, caplog):
+    account = install(cluster, tmp_path)
+    for kind, path in (("role", "/rules/-1"), ("clusterrole", "/rules/-1/verbs/-1")):
+        patch = f"--patch=[{{op: remove, path: {path}}}]"
+        cluster.kubectl("patch", "-n", HOME, kind, "lldap-operator", "--type=json", patch)
+    with ExitStack() as stack:
+        replica, _ = serve(stack, cluster, account, tmp_path / "operator", POD_NAMESPACE=HOME)
+        wait_until(lambda: "may not get namespaces security" in replica.text(), "an error", 60)
+        assert "may not delete secrets" in replica.text()
+
+    caplog.set_level(logging.INFO, "controller.commands.rights")
+    with api_server(str(cluster.write_kubeconfig(account)), 8.0, SystemClock()) as rest:
+        check = DeletionRightsCheck(config(HOME), rest)
+        assert check.step() == check.step() == RECHECK_SECONDS
+        install(cluster, tmp_path)
+        wait_until(lambda: check.step() > RECHECK_SECONDS, "all rights")
+    assert [record.levelname for record in caplog.records] == ["ERROR", "ERROR", "INFO"]
