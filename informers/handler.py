@@ -75,8 +75,7 @@ class Registration:
         self._logger = logger
         # Its own operations are atomic. None stands behind the first list.
         self._pending: deque[Notification | None] = deque()
-        self.wake: Callable[[], None] = lambda: None
-        """What `on_pending` was given."""
+        self._wake: Callable[[], None] = lambda: None
         self._synced = False
         self._stopped = False
 
@@ -94,8 +93,12 @@ class Registration:
 
         It runs in the reflector's thread and must not block.
         """
-        self.wake = wake
+        self._wake = wake
         wake()
+
+    def wake(self) -> None:
+        """Call what `on_pending` was given."""
+        self._wake()
 
     def step(self) -> float:
         """Deliver what is queued; returns inf (see `on_pending`)."""
@@ -111,9 +114,15 @@ class Registration:
         """Deliver nothing more."""
         self._stopped = True
 
-    def enqueue_locked(self, found: Iterable[Notification | None]) -> None:
-        """Queue `found`."""
-        self._pending.extend(found)
+    def enqueue_locked(self, found: Iterable[Notification | None]) -> bool:
+        """Queue `found`; True if `wake` is due, because nothing older is left to deliver."""
+        new = () if self._stopped else tuple(found)
+        self._pending.extend(new)
+        return bool(new) and len(self._pending) <= len(new)
+
+    def synced_locked(self) -> None:
+        """Mark what has been queued so far as the first list."""
+        self._pending.append(None)
 
     def _tell(self, notification: Notification) -> None:
         try:

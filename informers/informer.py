@@ -124,7 +124,7 @@ class SharedInformer:
                 Notification("on_add", obj, True) for obj in self.store.list()
             )
             if not self._unlisted:
-                registration.enqueue_locked([None])
+                registration.synced_locked()
         return registration
 
     def stop(self) -> None:

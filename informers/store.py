@@ -39,6 +39,11 @@ class Store:
         with self._lock:
             return [self._objects[key] for key in self._indexes[name].keys(value)]
 
+    def keys_by_index(self, name: str, value: str) -> list[str]:
+        """The keys of the objects that `by_index` returns."""
+        with self._lock:
+            return list(self._indexes[name].keys(value))
+
     def index_values(self, name: str) -> list[str]:
         """All values in index `name`. KeyError for an unknown index."""
         with self._lock:

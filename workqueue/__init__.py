@@ -7,6 +7,8 @@
 - If a key is delayed several times, the earliest time counts. An `add` replaces the delay.
 - Each failure of a key doubles its delay, up to a limit, until `forget`.
 - After `shut_down`, new and delayed keys are dropped; queued ones can still be taken.
+  `shut_down_with_drain` waits until they are done.
+- Nothing refers to a key that is done (and, if it failed, forgotten).
 - Clock and metrics are passed in; no thread is started.
 - All methods are thread-safe, and no callback runs under a lock.
 """

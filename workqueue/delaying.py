@@ -129,8 +129,11 @@ class RateLimitingQueue(DelayingQueue[K]):
         name: str = "",
         metrics: MetricsProvider = NOOP,
         wake: Callable[[], None] | None = None,
+        wake_on_rise: bool = True,
     ) -> None:
-        super().__init__(clock=clock, name=name, metrics=metrics, wake=wake)
+        super().__init__(
+            clock=clock, name=name, metrics=metrics, wake=wake, wake_on_rise=wake_on_rise
+        )
         self._limiter = limiter
 
     def add_rate_limited(self, key: K, priority: int = 0) -> None:

@@ -103,8 +103,9 @@ class KeyHeap(Generic[K]):
     """Keys by rank: the lowest first, and the oldest within a rank. Not thread-safe."""
 
     def __init__(self) -> None:
-        self._entries: dict[K, tuple[float, int, K]] = {}
-        self._heap: list[tuple[float, int, K]] = []  # entries, and some that are no longer valid
+        self._entries: dict[K, tuple[float, int]] = {}  # rank and sequence number
+        self._keys: dict[int, K] = {}  # by sequence number: an invalid entry keeps no key alive
+        self._heap: list[tuple[float, int]] = []  # entries, and some that are no longer valid
         self._sequence = count()
 
     def __len__(self) -> int:
@@ -115,20 +116,22 @@ class KeyHeap(Generic[K]):
 
     def put(self, key: K, rank: float) -> None:
         """Add `key`, or move it to the end of its new rank."""
-        self._entries[key] = entry = (rank, next(self._sequence), key)
+        self.remove(key)
+        self._entries[key] = entry = (rank, next(self._sequence))
+        self._keys[entry[1]] = key
         heappush(self._heap, entry)
         if len(self._heap) > 2 * len(self._entries) + _SLACK:
             self._heap = sorted(self._entries.values())
 
     def remove(self, key: K) -> None:
         """Remove `key` if it is there."""
-        self._entries.pop(key, None)
+        if entry := self._entries.pop(key, None):
+            del self._keys[entry[1]]
 
     def first(self) -> K | None:
         """The oldest key of the lowest rank."""
         while self._heap:
-            key = self._heap[0][2]
-            if self._entries.get(key) is self._heap[0]:
+            if (key := self._keys.get(self._heap[0][1])) is not None:
                 return key
             heappop(self._heap)
         return None
@@ -147,12 +150,12 @@ class Queue(Generic[K]):
 
     Low priorities can wait forever while there are higher ones.
 
-    All methods are thread-safe and only `get` blocks. Call `done` once for each item. Signal
-    handlers must not use the queue: they may interrupt a thread that has the lock.
+    All methods are thread-safe; only `get` and `shut_down_with_drain` block. Call `done` once for
+    each item. Signal handlers must not use the queue: they may interrupt a thread with the lock.
 
-    `wake` is called once for each key that becomes ready, or rises while it is, so that a pool can
-    wait for several queues. It runs without the lock, in the thread that called the queue, and must
-    not block or raise.
+    `wake` is called once for each key that becomes ready, so that a pool can wait for several
+    queues; with `wake_on_rise` also when the priority of a ready key rises. It runs without the
+    lock, in the thread that called the queue, and must not block or raise.
     """
 
     def __init__(
@@ -162,10 +165,12 @@ class Queue(Generic[K]):
         name: str = "",
         metrics: MetricsProvider = NOOP,
         wake: Callable[[], None] | None = None,
+        wake_on_rise: bool = True,
     ) -> None:
         self._clock = clock
         self._name = name
         self._wake = wake
+        self._wake_on_rise = wake_on_rise
         # Guards all fields below. A key of _wanted is delayed, ready or with a worker.
         self._lock = threading.Lock()
         self._condition = threading.Condition(self._lock)  # getters wait on it
@@ -176,6 +181,7 @@ class Queue(Generic[K]):
         self._adds = 0
         self._retries = 0
         self._shutting_down = False
+        self._draining = False
         self._observer = metrics.register(name, self.stats) if name else None
 
     def add(self, key: K, priority: int = 0, *, overtake: bool = True) -> None:
@@ -238,19 +244,39 @@ class Queue(Generic[K]):
             ready = self._is_queued_locked(key)
             if ready:
                 self._make_ready_locked(key)
+            if self._draining:
+                self._condition.notify_all()
         if self._observer is not None:
             self._observer.work_duration(seconds)
         if ready:
             self._call_wake(1)
 
     def shut_down(self) -> None:
-        """Drop delayed keys and new ones, and end waiting calls of `get`."""
+        """Drop delayed keys and new ones, and end waiting calls of `get` and of a drain."""
         with self._lock:
-            self._shutting_down = True
-            while (key := self._delayed.first()) is not None:
-                self._delayed.remove(key)
-                del self._wanted[key]
-            self._condition.notify_all()
+            self._shut_down_locked(draining=False)
+
+    def shut_down_with_drain(self, timeout: float) -> bool:
+        """Shut down and wait up to `timeout` seconds until all queued keys are done.
+
+        False if the time ran out first, or another thread called `shut_down`. Workers must go on
+        taking keys.
+        """
+        with self._lock:
+            self._shut_down_locked(draining=True)
+            deadline = self._clock.monotonic() + timeout
+            while self._draining and not self._idle_locked():
+                left = deadline - self._clock.monotonic()
+                if left <= 0:
+                    break
+                self._clock.wait(self._condition, left)
+            return self._idle_locked()
+
+    @property
+    def shutting_down(self) -> bool:
+        """Whether the queue was shut down."""
+        with self._lock:
+            return self._shutting_down
 
     def head(self) -> int | None:
         """The priority of the next key; None if no key is ready."""
@@ -266,7 +292,7 @@ class Queue(Generic[K]):
     def idle(self) -> bool:
         """Whether no key is queued, delayed or with a worker."""
         with self._lock:
-            return not self._wanted and not self._processing
+            return self._idle_locked()
 
     def stats(self) -> QueueStats:
         """A snapshot for metrics."""
@@ -293,6 +319,16 @@ class Queue(Generic[K]):
             yield now
         self._call_wake(moved)
 
+    def _shut_down_locked(self, *, draining: bool) -> None:
+        self._shutting_down, self._draining = True, draining
+        while (key := self._delayed.first()) is not None:
+            self._delayed.remove(key)
+            del self._wanted[key]
+        self._condition.notify_all()
+
+    def _idle_locked(self) -> bool:
+        return not self._wanted and not self._processing
+
     def _is_queued_locked(self, key: K) -> bool:
         """Whether `key` is to run now, or as soon as its worker is done."""
         return key in self._wanted and key not in self._delayed
@@ -315,7 +351,7 @@ class Queue(Generic[K]):
         if key in self._processing:
             return False
         self._make_ready_locked(key)
-        return True
+        return self._wake_on_rise or not queued
 
     def _make_ready_locked(self, key: K) -> None:
         self._ready.put(key, -self._wanted[key][0])

@@ -33,6 +33,7 @@ def test_a_lister_reads_the_store():
     assert lister.list("a") == [x]
     assert len(lister.list()) == len(store) == 3
     assert lister.by_index("label", "l") == [x]
+    assert store.keys_by_index("label", "l") == ["a/x"]
     assert list(lister.index_values("label")) == ["l"]
     with pytest.raises(KeyError):
         lister.by_index("x", "y")

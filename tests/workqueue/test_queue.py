@@ -144,7 +144,7 @@ def test_G05_keys_that_are_done_do_not_pile_up(clock):
         queue.done(key)
         del key
     gc.collect()
-    assert sum(ref() is not None for ref in gone) < 100
+    assert sum(ref() is not None for ref in gone) == 0
 
 
 # --- threads ---------------------------------------------------------------------------------
@@ -292,3 +292,36 @@ def test_G04_a_shutdown_at_any_instant_lets_all_threads_go(start):
         for each in running:
             each.result(SECONDS)
         assert queue.idle()
+
+
+@pytest.mark.parametrize("end", ["done", "timeout", "shut_down"])
+def test_a_drain_waits_for_queued_keys_and_those_of_workers(clock, start, end):
+    queue = new_queue(clock)
+    queue.add("a")
+    queue.try_get()
+    queue.add("a")
+    queue.add_after("delayed", 1)
+    assert not queue.shutting_down
+    drain = start(queue.shut_down_with_drain, 30)
+    eventually(lambda: clock.waiters == 1)
+    assert queue.shutting_down
+    queue.add("late")
+    if end == "done":
+        queue.done("a")
+        assert queue.try_get().key == "a"
+        assert not drain.done()
+        queue.done("a")
+    elif end == "timeout":
+        clock.advance(30)
+    else:
+        queue.shut_down()
+    assert drain.result(SECONDS) is (end == "done")
+
+
+@pytest.mark.parametrize(("on_rise", "expected"), [(True, 2), (False, 1)])
+def test_whether_a_rising_priority_wakes_is_a_choice(clock, on_rise, expected):
+    wakes = []
+    queue = new_queue(clock, wake=lambda: wakes.append(1), wake_on_rise=on_rise)
+    queue.add("a")
+    queue.add("a", 5)
+    assert (len(wakes), queue.head()) == (expected, 5)

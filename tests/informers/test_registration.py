@@ -1,0 +1,22 @@
+"""A registration that is fed by other code than the informer's."""
+
+import logging
+from types import SimpleNamespace
+
+from informers import Registration
+from informers.handler import Notification
+from informers.reflector import NoMetrics
+
+
+def test_only_the_first_of_waiting_notifications_asks_for_a_wake():
+    told, added = [], [Notification("on_add", {}, True)]
+    handler = SimpleNamespace(on_add=lambda *_: told.append(registration.has_synced()))
+    registration = Registration(handler, "users", NoMetrics(), logging.getLogger())
+    assert not registration.enqueue_locked([])
+    assert registration.enqueue_locked(added)
+    registration.synced_locked()
+    assert not registration.enqueue_locked(added)
+    registration.step()
+    assert told == [False, True]
+    registration.stop()
+    assert not registration.enqueue_locked(added)
