@@ -59,6 +59,12 @@ tools: ## promtool and libfaketime from Debian's packages, into the user's cache
 machines: ## the demo on each Python that is promised, installed in each way, and the quick tests; PYTHONS=
 	@$(PYTHON) -m tests.machines
 
+size: $(STAMP) ## lines of code of the sandbox, which is to be smaller than the product
+	$(BIN)/python -m tests.sandbox.figures
+
+sandbox: $(STAMP) ## the same, how soon the sandbox is there, and 10,000 users in it
+	$(BIN)/python -m tests.sandbox.figures --speed
+
 failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=, SEED=
 	FAILOVERS=$(or $(COUNT),200) SEED=$(or $(SEED),7) $(BIN)/python -m pytest -s tests/failover
 

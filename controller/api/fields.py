@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from controller.api.names import GROUP
+from controller.api.names import API_VERSION, GROUP
 
 # Not FieldValueDuplicate: with it the API server leaves the message out.
 Reason = Literal["FieldValueInvalid", "FieldValueForbidden", "FieldValueRequired"]
@@ -138,6 +138,11 @@ class Kind:
     def singular(self) -> str:
         """The kind in lower case."""
         return self.kind.lower()
+
+    @property
+    def api_version(self) -> str:
+        """Group and version, as objects carry them."""
+        return API_VERSION
 
     @property
     def crd_name(self) -> str:

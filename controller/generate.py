@@ -1,0 +1,8 @@
+"""`python -m controller.generate` is `python -m controller.commands.generate`."""
+
+import sys
+
+from controller.commands.generate import main
+
+if __name__ == "__main__":
+    sys.exit(main())
