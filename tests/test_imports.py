@@ -16,6 +16,8 @@ FORBIDDEN = [
     ("controller", "sandbox"),
     ("informers", "requests"),
     ("controller.api", "controller.commands"),
+    ("controller.harness", "lldap"),
+    ("controller.harness", "controller.api"),
 ]
 
 
@@ -32,6 +34,7 @@ def test_a_forbidden_import_is_found(tmp_path):
     for importer, imported in FORBIDDEN:
         with (tmp_path / importer.replace(".", "/") / "wrong.py").open("a") as file:
             file.write(f"import {imported}\n")
+    (tmp_path / "controller/harness/__init__.py").write_text("import controller.harness.wrong")
     done = subprocess.run(
         [Path(sys.executable).with_name("lint-imports"), "--no-cache", "--config", CONFIG],
         cwd=tmp_path,

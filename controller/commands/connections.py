@@ -10,6 +10,7 @@ from controller.kubernetes.client import GROUP_PATH
 from controller.kubernetes.cluster import connect
 from controller.kubernetes.resource import Resource
 from controller.process.clock import Clock
+from controller.telemetry.redaction import REDACTOR
 from controller.version import VERSION
 from informers import ListPage, ListWatch, RestClient, StatusError, StatusKind
 from lldap import Client, Credentials, Directory, HttpTransport, NotAdmin, Session, opaque
@@ -58,7 +59,14 @@ class AdminCredentials(OwnCredentials):
 
 def own_credentials(config: Config) -> AdminCredentials:
     """The operator's account of a configuration."""
-    return AdminCredentials(config.admin_passwords, config.lldap_admin_username)
+
+    def read() -> tuple[str, ...]:
+        readings = config.admin_passwords()
+        for number, password in enumerate(readings):
+            REDACTOR.register(f"admin password {number}", password)
+        return readings
+
+    return AdminCredentials(read, config.lldap_admin_username)
 
 
 @contextmanager

@@ -13,7 +13,8 @@ from controller.api.reasons import Reason, Rule
 from controller.api.reference import kind_page, metadata_page, table
 from controller.api.schema import custom_resource_definition
 from controller.configuration.config import VARIABLES, Variable, flag_of
-from controller.telemetry.events import EVENTS_A_SECOND, MAX_UNSENT, EventReason
+from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
+from controller.telemetry.events import EventReason
 from controller.telemetry.metrics import Metrics
 
 REASONS_HEAD = """# Reasons of the Ready condition
@@ -40,8 +41,9 @@ metrics. A histogram `x` is exported as `x_bucket`, `x_sum` and `x_count`."""
 
 EVENTS_HEAD = f"""# Events
 
-`kubectl describe` and `kubectl get events` show them. A repeated warning appears again after ten
-minutes.
+`kubectl describe` and `kubectl get events` show them. An event that repeats within half an hour is
+counted up; the count follows within ten minutes. If the operator's Role lacks `patch` on events, it
+appears anew instead, a warning every ten minutes.
 
 The operator sends {EVENTS_A_SECOND} events a second. Up to {MAX_UNSENT:,} wait; beyond
 that the oldest are lost, and `lldap_operator_events_total` counts them as `dropped`.

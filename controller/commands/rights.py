@@ -91,7 +91,8 @@ def _watching(namespace: str) -> Iterator[Right]:
         yield Right(verb, GROUP, LLDAP_MEMBERSHIP.plural, namespace=namespace)
     for verb in ("get", "list", "watch"):
         yield Right(verb, "", "secrets", namespace=namespace)
-    yield Right("create", "events.k8s.io", "events", namespace=namespace)
+    for verb in ("create", "patch"):
+        yield Right(verb, "events.k8s.io", "events", namespace=namespace)
 
 
 def needed_for_generated_secrets(config: Config, rest: RestClient) -> Iterator[Right]:

@@ -36,10 +36,10 @@ from controller.process.election import (
 from controller.process.httpserver import CertificateFiles, HTTPServer, TokenGuard, probe
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
+from controller.telemetry.redaction import RedactedPasswords
 from controller.version import VERSION
 from informers import RestClient
 from lldap import Session
-from lldap.passwords import Passwords
 
 SPARE_CONNECTIONS = 8  # beside the workers': informers, election, events, probe
 ARGON2_PERMITS = 2  # at once, in all threads: each takes 50 MiB and a core
@@ -147,7 +147,7 @@ class Assembly:
             rules=Rules.of(config, cluster),
             rest=self._unchecked.fenced(self._elector.check_lease),
             session=session,
-            passwords=Passwords(session, own, self._opaque),
+            passwords=RedactedPasswords(session, own, self._opaque),
             hash_key=self._hash_key,
             events=events,
             metrics=self._metrics,

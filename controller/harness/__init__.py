@@ -25,6 +25,16 @@ from controller.harness.conditions import (
     set_condition,
     timestamp,
 )
+from controller.harness.controller import (
+    Controller,
+    ControllerOptions,
+    ControllerTuning,
+    EnqueueRequests,
+    controller_options,
+    map_secret_to_requests,
+    run_informer,
+)
+from controller.harness.events import EventRecorder, SanitizingRecorder, emit_normal, emit_warning
 from controller.harness.finalizers import (
     ObjectGone,
     StaleObject,
@@ -69,6 +79,7 @@ from controller.harness.statuswriter import OnStatusWrite, StatusWriter, status_
 from controller.harness.taxonomy import Cadences, Disposition, Rule, Taxonomy
 from controller.process.clock import Clock, SystemClock
 from controller.process.errors import NotLeader
+from controller.process.loop import Loops
 
 __all__ = [
     "AT_ONCE",
@@ -84,16 +95,22 @@ __all__ = [
     "CleanupHandler",
     "Clock",
     "ConditionStyle",
+    "Controller",
+    "ControllerOptions",
+    "ControllerTuning",
     "DeleteSemantics",
     "DeletionPolicy",
     "DeletionPolicyProvider",
     "Disposition",
     "DryRunDeletion",
+    "EnqueueRequests",
+    "EventRecorder",
     "EventType",
     "Handler",
     "Harness",
     "HarnessConfig",
     "Instances",
+    "Loops",
     "MigrateHandler",
     "NotLeader",
     "Object",
@@ -109,6 +126,7 @@ __all__ = [
     "Result",
     "RetainHandler",
     "Rule",
+    "SanitizingRecorder",
     "Service",
     "StaleObject",
     "StatusObject",
@@ -116,13 +134,17 @@ __all__ = [
     "SystemClock",
     "Taxonomy",
     "bounded",
+    "controller_options",
     "converged",
+    "emit_normal",
+    "emit_warning",
     "ensure_finalizer",
     "fail",
     "fail_requeue",
     "find",
     "is_on",
     "is_ready",
+    "map_secret_to_requests",
     "mark_degraded",
     "progressing",
     "quoted",
@@ -134,6 +156,7 @@ __all__ = [
     "remove_finalizer",
     "requeue_transient_of",
     "reread",
+    "run_informer",
     "same_words",
     "seconds_since",
     "set_condition",

@@ -24,6 +24,8 @@ _QUOTATION = re.compile(r"“([^”]*)”?")
 # What differs from one answer to the next: a number, a moment, an id, an address in memory.
 _VARYING = re.compile(r"\S*(?:\d|[0-9a-f]{8})\S*", re.IGNORECASE)
 _COMPARED = 100  # characters of a quotation: where a server's text was cut depends on its ids
+# What can steer a terminal, begin a line or reverse the direction of text.
+CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 
 
 class StatusObject(Protocol):
@@ -37,12 +39,17 @@ class StatusObject(Protocol):
         ...
 
 
+def escape_controls(text: str) -> str:
+    """`text` on one line, with control characters written as Python escapes them."""
+    return CONTROL_CHARACTERS.sub(lambda found: ascii(found[0])[1:-1], text)
+
+
 def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
-    """`text` in at most `limit` bytes of UTF-8.
+    """`text` in at most `limit` bytes of UTF-8, with control characters escaped.
 
     A long message loses its middle: it begins with what it is about and ends with what to do.
     """
-    encoded = text.encode(errors="replace")  # a lone surrogate has no encoding
+    encoded = escape_controls(text).encode(errors="replace")  # a lone surrogate has no encoding
     if len(encoded) <= limit:
         return encoded.decode()
     last = limit // 3 if limit >= _SENTENCES else 0

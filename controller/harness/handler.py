@@ -47,17 +47,18 @@ class Handler(Protocol[C_contra]):
         """What `converge` would do, in words; changes and calls nothing."""
         ...
 
-    def deletion_policy(self, _resource: Resource) -> DeletionPolicy:
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
         """What deleting this object means."""
+        del resource
         return DeletionPolicy.RETAIN
 
-    def delete(self, _resource: Resource, _client: C_contra) -> None:
+    def delete(self, resource: Resource, client: C_contra) -> None:
         """Undo it; what is not there is success."""
-        return
+        del resource, client
 
-    def let_go(self, _resource: Resource) -> None:
+    def let_go(self, resource: Resource) -> None:
         """The former name of `retain`."""
-        return
+        del resource
 
     def owns(self, _resource: Resource) -> bool:
         """Whether deleting the object would delete something; calls nothing."""

@@ -54,7 +54,7 @@ class DeletionPolicyProvider(Protocol):
     Instead, a subclass of Resource may have a method `deletion_policy()`.
     """
 
-    def deletion_policy(self, resource: Resource, /) -> str:
+    def deletion_policy(self, resource: Resource) -> str:
         """A DeletionPolicy or its text. Only "Delete" deletes."""
 
 
@@ -73,7 +73,7 @@ class RetainHandler(Protocol):
 class CleanupHandler(Protocol):
     """A handler that removes what it made in Kubernetes, whatever the deletion policy."""
 
-    def cleanup(self, resource: Resource, /) -> None:
+    def cleanup(self, resource: Resource) -> None:
         """Called before the finalizer goes, except in dry-run. An error keeps the finalizer."""
 
 
@@ -81,7 +81,7 @@ class CleanupHandler(Protocol):
 class DryRunDeletion(Protocol):
     """A handler that lets an object in dry-run go if it has no external state."""
 
-    def owns(self, resource: Resource, /) -> bool:
+    def owns(self, resource: Resource) -> bool:
         """Whether `delete` would delete something."""
 
 

@@ -6,14 +6,14 @@ from typing import Any
 
 from controller.harness.conditions import (
     READY,
-    bounded,
     ready_of,
     remove_condition,
     seconds_since,
     set_condition,
 )
+from controller.harness.events import emit_normal, emit_warning
 from controller.harness.finalizers import StaleObject
-from controller.harness.harnessconfig import EventType, HarnessConfig, ObservedGenPolicy
+from controller.harness.harnessconfig import HarnessConfig, ObservedGenPolicy
 from controller.harness.outcome import DONE, LATER, Outcome, Result
 from controller.harness.reasoned import UNTIL_WOKEN, ReasonedError, fail
 from controller.harness.resource import Resource
@@ -99,7 +99,7 @@ class Reporter:
         self._set_conditions(resource, config.dry_run_reason, message, ready=True)
         result = self._write(resource, retry or Result(requeue_after=config.cadences.ready or None))
         if resource.recorded != before:
-            self._emit(resource, "Normal", config.dry_run_reason, message)
+            emit_normal(config.recorder, resource, config.dry_run_reason, message)
         return result
 
     def dry_run_failure(self, resource: Resource, error: Exception) -> Result:
@@ -124,7 +124,7 @@ class Reporter:
         unwritten = self._try_write(resource)
         still_waits = rule.seconds == UNTIL_WOKEN and resource.raw is before
         if event and not still_waits and self._is_overdue(resource, failure.reason):
-            self._emit(resource, "Warning", failure.reason, failure.message)
+            emit_warning(self._config.recorder, resource, failure.reason, failure.message)
         if unwritten is None:
             return retry
         return replace(self.failure_event(resource, unwritten), error=error)
@@ -140,7 +140,7 @@ class Reporter:
     def warn(self, resource: Resource, error: Exception) -> ReasonedError:
         """Send a Warning for the error, and return it with its reason."""
         failure = self._explain(resource, error)
-        self._emit(resource, "Warning", failure.reason, failure.message)
+        emit_warning(self._config.recorder, resource, failure.reason, failure.message)
         return failure
 
     def _explain(self, resource: Resource, error: Exception) -> ReasonedError:
@@ -208,10 +208,6 @@ class Reporter:
         if self._config.mirror_status:
             self._config.mirror_status(resource)
         return status_update_best_effort(self._status, resource)
-
-    def _emit(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
-        if self._config.recorder:
-            self._config.recorder(resource, kind, reason, bounded(note))
 
 
 def _quiet_retry(error: Exception) -> Result:

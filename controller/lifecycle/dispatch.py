@@ -9,6 +9,7 @@ from controller.api import LLDAP_GROUP, Kind
 from controller.harness import DONE, Handler, Harness, NotLeader, Resource, Result, ready_of
 from controller.lifecycle.gate import Gate
 from controller.telemetry.log import about
+from controller.telemetry.redaction import password_scope
 from informers import ApiFailure
 
 _LOG = logging.getLogger("controller.reconcile")
@@ -34,7 +35,8 @@ class Dispatcher(Generic[C]):
         resource = self.get(kind, namespace, name)
         if resource is None:
             return self._not_found(kind, key)
-        result = self.harness.run(resource, self.handler_of(resource))
+        with password_scope():
+            result = self.harness.run(resource, self.handler_of(resource))
         log_pass(resource, result)
         return result
 

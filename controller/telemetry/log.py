@@ -12,28 +12,15 @@ import threading
 from typing import Any, Final, TextIO
 
 from controller.configuration.values import LogFormat, LogLevel
-from controller.kubernetes.resource import Resource
+from controller.harness.conditions import CONTROL_CHARACTERS, escape_controls
+from controller.harness.events import about
+from controller.telemetry.redaction import REDACTOR, redact_with_passwords
+
+__all__ = ["OWN_LOGGERS", "JsonFormatter", "TextFormatter", "about", "configure"]
 
 OWN_LOGGERS: Final = ("controller", "informers", "lldap", "workqueue")
 
 _logger = logging.getLogger(__name__)
-
-# All that would let a name from lldap or an object steer the terminal or begin a line of its own.
-_ESCAPES: Final = {
-    code: f"\\x{code:02x}" for code in (*range(0x20), *range(0x7F, 0xA0)) if code not in (9, 10)
-} | {0x2028: "\\u2028", 0x2029: "\\u2029"}
-_ONE_LINE: Final = _ESCAPES | {9: "\\t", 10: "\\n"}
-
-
-def about(resource: Resource, reason: str) -> dict[str, Any]:
-    """The `extra` of a record about an object: fields that both formats show."""
-    fields = {
-        "kind": resource.kind,
-        "namespace": resource.namespace,
-        "name": resource.name,
-        "reason": reason,
-    }
-    return {"fields": fields}
 
 
 class JsonFormatter(logging.Formatter):
@@ -46,11 +33,12 @@ class JsonFormatter(logging.Formatter):
             "level": record.levelname.lower(),
             "message": _message_of(record),
             "logger": record.name,
-            **getattr(record, "fields", {}),
+            **_fields_of(record),
         }
         if record.exc_info:
-            line["stacktrace"] = self.formatException(record.exc_info)
-        return json.dumps(line, ensure_ascii=False)
+            line["stacktrace"] = redact_with_passwords(self.formatException(record.exc_info))
+        text = json.dumps(line, ensure_ascii=False)  # which escapes only those below the space
+        return CONTROL_CHARACTERS.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
 class TextFormatter(logging.Formatter):
@@ -58,18 +46,27 @@ class TextFormatter(logging.Formatter):
 
     def format(self, record: logging.LogRecord) -> str:
         """The lines, without the last one's end."""
-        fields = "".join(f" {k}={v}" for k, v in getattr(record, "fields", {}).items())
+        fields = "".join(f" {k}={v}" for k, v in _fields_of(record).items())
         head = f"{_time_of(record)} {record.levelname:<7} {_message_of(record)}{fields}"
-        trace = self.formatException(record.exc_info) if record.exc_info else ""
-        return "\n".join(filter(None, (head.translate(_ONE_LINE), trace.translate(_ESCAPES))))
+        trace = (
+            redact_with_passwords(self.formatException(record.exc_info)) if record.exc_info else ""
+        )
+        return "\n".join(escape_controls(line) for line in (head, *trace.split("\n")) if line)
 
 
 def _message_of(record: logging.LogRecord) -> str:
     """The message; what logging itself says of arguments that do not fit would quote them."""
     try:
-        return record.getMessage()
+        message = record.getMessage()
     except Exception:  # noqa: BLE001 -- any __str__ may raise anything
-        return f"{record.msg} (its arguments do not fit)"
+        message = f"{record.msg} (its arguments do not fit)"
+    is_own = record.name.partition(".")[0] in OWN_LOGGERS
+    return REDACTOR.redact(message) if is_own else redact_with_passwords(message)
+
+
+def _fields_of(record: logging.LogRecord) -> dict[str, Any]:
+    fields = getattr(record, "fields", {})
+    return {k: REDACTOR.redact(v) if isinstance(v, str) else v for k, v in fields.items()}
 
 
 def _time_of(record: logging.LogRecord) -> str:

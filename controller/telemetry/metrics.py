@@ -20,7 +20,7 @@ from controller.version import VERSION
 
 OK: Final = "ok"
 PROOFS: Final = ("holds", "fails", "error")
-EVENT_OUTCOMES: Final = ("created", "failed", "dropped")
+EVENT_OUTCOMES: Final = ("created", "updated", "failed", "dropped")
 READY: Final = ("True", "False", "Unknown")
 CALL_SECONDS: Final = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 

@@ -9,6 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from controller.api import READY
+from controller.harness.conditions import escape_controls
 from controller.kubernetes.conditions import (
     bounded,
     find,
@@ -64,7 +65,7 @@ def test_a_message_is_cut_on_a_character(text, expected):
 def test_no_text_is_longer_than_its_bound_or_another_text(text, limit):
     cut = bounded(text, limit)
     assert len(cut.encode()) <= limit
-    whole = text.encode(errors="replace").decode()
+    whole = escape_controls(text).encode(errors="replace").decode()
     splits = [(cut[:n], cut[n + 1 :]) for n, letter in enumerate(cut) if letter == "…"]
     assert cut == whole or any(whole.startswith(a) and whole.endswith(b) for a, b in splits)
 

@@ -6,10 +6,11 @@ from collections import Counter, deque
 
 import pytest
 
+from controller.harness import events
+from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.kubernetes.resource import Resource
-from controller.telemetry import events
-from controller.telemetry.events import EVENTS_A_SECOND, MAX_UNSENT, EventRecorder
-from informers import DeadlineExceeded, StatusError
+from controller.telemetry.events import EventRecorder
+from informers import ApiClientTransport, DeadlineExceeded, RestClient, StatusError
 from tests.support.clock import FakeClock
 
 
@@ -29,6 +30,7 @@ class Setting:
         self.clock = FakeClock()
         self.stored = {}
         self.calls = 0
+        self.may_patch = True
         self.faults = deque()
         self.counts = Counter()
         self.recorder = EventRecorder(
@@ -51,6 +53,20 @@ class Setting:
         if fault is not None:  # it was carried out, and the answer lost
             raise fault
         return {}
+
+    def patch(self, path, body, *, content_type):
+        self.calls += 1
+        name = path.rpartition("/")[2]
+        if self.faults:
+            raise self.faults.popleft()
+        if not self.may_patch:
+            raise refused(403, "Forbidden")
+        if name not in self.stored:
+            raise refused(404, "NotFound")
+        self.stored[name] = self.stored[name] | body
+
+    def series(self):
+        return [each.get("series", {}).get("count", 1) for each in self.stored.values()]
 
     def run(self, seconds):
         end = self.clock.monotonic() + seconds
@@ -109,11 +125,12 @@ def test_a_warning_that_repeats_itself_is_told_every_ten_minutes(s, caplog):
     assert len(caplog.records) == 5
 
 
-def test_what_was_done_is_always_told_and_makes_a_warning_news_again(s):
+def test_without_patch_what_was_done_is_always_told_and_makes_a_warning_news_again(s):
+    s.may_patch = False
     for _ in range(2):
         s.recorder.warning(user(), "Conflict", "held by another")
         s.recorder.normal(user(), "Updated", "user alice: email")
-    s.run(1)
+    s.run(11)
     assert [event["type"] for event in s.stored.values()] == ["Warning", "Normal"] * 2
 
 
@@ -190,3 +207,53 @@ def test_long_notes_are_cut(s):
     s.run(1)
     (event,) = s.stored.values()
     assert len(event["note"].encode()) <= 512
+
+
+@pytest.mark.parametrize(("may_patch", "expected"), [(True, [350]), (False, [1] * 6)])
+def test_an_hour_of_one_warning_takes_few_requests(s, may_patch, expected):
+    s.may_patch = may_patch
+    for _ in range(350):
+        s.recorder.warning(user(), "Conflict", "held")
+        s.run(9.9)
+    s.run(601)
+    assert s.series() == expected
+    assert s.calls < 15
+    assert (s.counts["updated"] > 0, s.counts["failed"]) == (may_patch, 0)
+
+
+@pytest.mark.parametrize("trouble", ["expired", "no answer"])
+def test_a_count_arrives_after_trouble(s, trouble):
+    s.recorder.normal(user(), "DriftRepaired", "email")
+    s.run(1)
+    if trouble == "expired":
+        s.stored.clear()
+    else:
+        s.faults.append(DeadlineExceeded("no answer", sent=True))
+    s.recorder.normal(user(), "DriftRepaired", "email")
+    s.run(60)
+    assert s.series() == [2]
+
+
+def test_a_series_ends_after_half_an_hour_of_silence(s):
+    for seconds in (1700, 1900, 1):
+        s.recorder.warning(user(), "Conflict", "held")
+        s.run(seconds)
+    assert s.series() == [2, 1]
+
+
+def test_the_api_server_takes_the_count_and_no_control_character(crds, namespace):
+    alice, counts = user(), []
+    alice.metadata["namespace"] = namespace
+    with crds.client(crds.admin) as client:
+        transport = ApiClientTransport(client, user_agent="test")
+        rest = RestClient(transport, call_seconds=30.0)
+        recorder = EventRecorder(
+            rest, clock=FakeClock(), rng=random.Random(1), instance="pod", count=counts.append
+        )
+        for _ in range(3):
+            recorder.warning(alice, "Conflict", "red\x1b[31m\ncrew")
+            recorder.flush(1.0)
+        (event,) = rest.get(f"/apis/events.k8s.io/v1/namespaces/{namespace}/events")["items"]
+        transport.close()
+    assert counts == ["created", "updated", "updated"]
+    assert (event["series"]["count"], event["note"]) == (3, r"red\x1b[31m\ncrew")

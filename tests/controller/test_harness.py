@@ -155,7 +155,7 @@ def test_a_failure_is_told_bounded_and_success_is_not(bed):
     bed.run(FooHandler(outcome=fail(Reason.REFUSED, "bad <tag> \n" + "ü" * 600)))
     [(kind, reason, note)] = bed.events
     assert (kind, reason) == ("Warning", "Refused")
-    assert note.startswith("bad <tag> \n")
+    assert note.startswith(r"bad <tag> \n")
     assert len(note.encode()) <= 512
 
 

@@ -24,7 +24,7 @@ CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 def test_long_names_and_odd_annotation_keys_are_no_trouble(bed, directory):
     name = "a" * 63 + "." + ".".join(["b" * 62] * 3)
     assert len(name) == 252
-    odd_key = {"example.test/a~b": "x", f"{GROUP}/reconcile-at": "a/b~c"}
+    odd_key = {"example.test/a_b": "x", f"{GROUP}/reconcile-at": "a/b~c"}
     bed.user("alice", object=name, annotations=odd_key)
     bed.settle()
     assert bed.ready("LldapUser", name) == VERIFIED

@@ -1,17 +1,29 @@
 """What the log holds, in both formats, whatever is logged."""
 
+import base64
 import gc
 import io
 import json
 import logging
 import sys
 import threading
+from urllib.parse import quote
 
 import pytest
 
+from controller.commands.connections import own_credentials
+from controller.configuration.config import load
 from controller.configuration.values import LogFormat, LogLevel
 from controller.kubernetes.resource import Resource
 from controller.telemetry.log import OWN_LOGGERS, about, configure
+from controller.telemetry.redaction import (
+    REDACTOR,
+    RedactedPasswords,
+    Redactor,
+    redact_with_passwords,
+)
+from lldap.passwords import Passwords
+from tests.support.bed import Bed
 
 SECRET = "S3cr3t-CANARY"
 ALICE = Resource({"kind": "LldapUser", "metadata": {"name": "alice", "namespace": "team-a"}})
@@ -27,6 +39,8 @@ def _untouched(monkeypatch):
     monkeypatch.setattr(threading, "excepthook", threading.excepthook)
     monkeypatch.setattr(logging, "raiseExceptions", logging.raiseExceptions)
     monkeypatch.setattr(root, "handlers", root.handlers[:])
+    monkeypatch.setattr(REDACTOR, "_values", {})
+    monkeypatch.setattr(REDACTOR, "_pattern", None)
     level = root.level
     yield
     root.setLevel(level)
@@ -91,11 +105,12 @@ def test_an_error_brings_its_traceback(line_format):
         assert "ValueError: two\nlines" in line["stacktrace"]
 
 
-def test_a_name_cannot_steer_the_terminal_or_forge_a_line():
-    stream = written(LogFormat.TEXT)
-    logger.error("user %s", "a\x1b[2J\n2030-01-01 INFO all is well\r\x9b\u2028")
+@pytest.mark.parametrize("line_format", LogFormat)
+def test_a_name_cannot_steer_the_terminal_or_forge_a_line(line_format):
+    stream = written(line_format)
+    logger.error("user %s", "a\x1b[2J\n2030-01-01 INFO all is well\r\x9b\u2028\x7f\u202e")
     assert stream.getvalue()[:-1].isprintable()
-    assert "\\x1b[2J\\n2030" in stream.getvalue()
+    assert "1b[2J\\n2030" in stream.getvalue()
 
 
 def test_what_cannot_be_formatted_or_written_prints_its_arguments_nowhere(capsys):
@@ -133,3 +148,39 @@ def test_what_nobody_catches_is_logged():
         "a thread ended by an error",
         "an error that nobody could catch",
     ]
+
+
+@pytest.mark.parametrize("line_format", LogFormat)
+def test_the_admin_password_is_redacted_however_it_is_quoted(line_format):
+    password = f'{SECRET} "ä/\\'
+    environ = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": password, "POD_NAMESPACE": "a"}
+    detected = {"leader_elect": "false", "log_format": "json", "pod_name": "p"}
+    own_credentials(load(environ, {}, detected))()
+    stream = written(line_format)
+    basic = base64.b64encode(f"root:{password}".encode()).decode()
+    forms = [password, json.dumps(password), repr(password.encode()), quote(password), basic]
+    for form in forms:
+        logger.error("%s", form, exc_info=ValueError(form), extra={"fields": {"name": form}})
+    assert stream.getvalue().count("[redacted]") == 3 * len(forms)
+    assert SECRET not in stream.getvalue()
+
+
+def test_the_last_three_values_of_a_rotated_secret_are_redacted():
+    redactor = Redactor()
+    for value in ("first", "second", "third", "fourth", "fir"):
+        redactor.register("password", value)
+    assert redactor.redact("first second fourth") == "first [redacted] [redacted]"
+
+
+@pytest.mark.parametrize("password", [SECRET, "team-a/alice"])
+def test_a_users_password_leaves_a_traceback_and_erases_no_name(monkeypatch, password):
+    monkeypatch.setattr(Passwords, "set_password", lambda *given, **_: fail(KeyError(given[2])))
+    monkeypatch.setattr("tests.support.bed.Passwords", RedactedPasswords)
+    stream, bed = written(LogFormat.JSON), Bed()
+    bed.secret("s", password.encode())
+    bed.user("alice", passwordPolicy="Manage", passwordSecretRef={"name": "s"})
+    bed.settle()
+    line = next(each for each in objects(stream) if "stacktrace" in each)
+    assert line["stacktrace"].endswith("KeyError: b'[redacted]'")
+    assert "team-a/alice" in line["message"]
+    assert redact_with_passwords(password) == password, "it is not kept"

@@ -1,0 +1,159 @@
+"""Connects an informer to the harness: which keys are queued, and the workers that take them."""
+
+import logging
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+from controller.harness.outcome import DONE, LATER, Result
+from controller.harness.resource import Object, Resource
+from controller.process.clock import Clock
+from controller.process.loop import FOREVER, Loops
+from informers import Lister, SharedInformer
+from informers.objects import key_of
+from workqueue import ItemExponential, RateLimiter, RateLimitingQueue, ShutDown
+
+_LOG = logging.getLogger(__name__)
+
+MapFunction = Callable[[Object], Iterable[str]]
+"""The keys to reconcile when this object has changed."""
+
+
+@dataclass(frozen=True, slots=True)
+class ControllerTuning:
+    """Workers and back-off, to be shared by the controllers of an operator. Delays in seconds."""
+
+    max_concurrent_reconciles: int = 1
+    base_delay: float = 0.005
+    max_delay: float = 300.0
+
+
+@dataclass(frozen=True, slots=True)
+class ControllerOptions:
+    """The same for one controller, which needs a rate limiter of its own."""
+
+    max_concurrent_reconciles: int
+    rate_limiter: RateLimiter[str]
+
+
+def controller_options(tuning: ControllerTuning | None = None) -> ControllerOptions:
+    """Options with an exponential back-off. Raises ValueError for numbers that cannot work."""
+    tuning = tuning or ControllerTuning()
+    workers = tuning.max_concurrent_reconciles
+    if workers < 1:
+        raise ValueError(f"max_concurrent_reconciles must be at least 1, got {workers}")
+    return ControllerOptions(workers, ItemExponential(tuning.base_delay, tuning.max_delay))
+
+
+def map_secret_to_requests(
+    lister: Lister, secret_names: Callable[[Resource], Iterable[str]]
+) -> MapFunction:
+    """Maps a Secret to the objects of its namespace that name it.
+
+    Each call goes through all objects. With many thousands, map by an index of the informer.
+    """
+
+    def requests(secret: Object) -> list[str]:
+        namespace, name = secret["metadata"]["namespace"], secret["metadata"]["name"]
+        return [
+            key_of(obj) for obj in lister.list(namespace) if name in secret_names(Resource(obj))
+        ]
+
+    return requests
+
+
+@dataclass(frozen=True, slots=True)
+class EnqueueRequests:
+    """A handler of an informer that queues the keys that `requests` gives for each change."""
+
+    queue: RateLimitingQueue[str]
+    requests: MapFunction
+    is_relevant: Callable[[Object, Object], bool] = lambda _old, _new: True
+
+    def on_add(self, obj: Object, initial: bool) -> None:
+        """See informers.Handler."""
+        del initial
+        self._enqueue(obj)
+
+    def on_update(self, old: Object, new: Object) -> None:
+        """See informers.Handler."""
+        if self.is_relevant(old, new):
+            self._enqueue(old, new)
+
+    def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
+        """See informers.Handler."""
+        del final_state_unknown
+        self._enqueue(obj)
+
+    def _enqueue(self, *states: Object) -> None:
+        for key in dict.fromkeys(key for state in states for key in self.requests(state)):
+            self.queue.add(key)
+
+
+class Controller:
+    """Calls `reconcile` for each object of an informer when it changes, and as the Result asks.
+
+    A change of the status alone does not count, or each write of one would cause another pass.
+    """
+
+    def __init__(
+        self,
+        informer: SharedInformer,
+        reconcile: Callable[[Resource], Result],
+        *,
+        clock: Clock,
+        options: ControllerOptions | None = None,
+    ) -> None:
+        self._informer = informer
+        self._reconcile = reconcile
+        self._options = options or controller_options()
+        self.queue = RateLimitingQueue[str](clock=clock, limiter=self._options.rate_limiter)
+        informer.add_handler(EnqueueRequests(self.queue, lambda obj: [key_of(obj)], _was_edited))
+
+    def watch(self, informer: SharedInformer, requests: MapFunction) -> None:
+        """Reconcile after changes of another kind too. Call it before `run_informer`."""
+        informer.add_handler(EnqueueRequests(self.queue, requests))
+
+    def start(self, loops: Loops) -> None:
+        """Start the workers."""
+        for number in range(self._options.max_concurrent_reconciles):
+            loops.run(f"{self._informer.name}-{number}", self.step, on_stop=self.queue.shut_down)
+
+    def step(self, timeout: float | None = None) -> float:
+        """Wait for a key and work on it; the seconds until the next step. Any thread."""
+        try:
+            item = self.queue.get(timeout)
+        except ShutDown:
+            return FOREVER
+        if item is not None:
+            self._requeue(item.key, self._process(item.key))
+            self.queue.done(item.key)
+        return 0.0
+
+    def _process(self, key: str) -> Result:
+        obj = self._informer.store.get(key)
+        try:
+            return DONE if obj is None else self._reconcile(Resource(obj))
+        except Exception:  # noqa: BLE001 - one object never ends a worker
+            _LOG.exception("%s %s: an unexpected error", self._informer.name, key)
+            return LATER
+
+    def _requeue(self, key: str, result: Result) -> None:
+        if result.rate_limited:
+            self.queue.add_rate_limited(key)
+            return
+        self.queue.forget(key)
+        if result.requeue_after is not None:
+            self.queue.add_after(key, result.requeue_after)
+
+
+def _was_edited(old: Object, new: Object) -> bool:
+    fields = ("generation", "labels", "annotations", "finalizers", "deletionTimestamp")
+    return any(old["metadata"].get(name) != new["metadata"].get(name) for name in fields)
+
+
+def run_informer(informer: SharedInformer, loops: Loops) -> None:
+    """Start the threads of an informer, and of the handlers that it has by now."""
+    for registration in informer.registrations:
+        registration.on_pending(loops.run(registration.name, registration.step).wake)
+    for reflector in informer.reflectors:
+        loops.run(informer.name, reflector.step, on_stop=reflector.stop)

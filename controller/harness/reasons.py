@@ -1,0 +1,44 @@
+"""Path and form that `controller.api.reasons` had in 0.1.0."""
+
+from dataclasses import dataclass
+
+from controller.api import KINDS, Kind
+from controller.api.reasons import Reason
+from controller.harness.taxonomy import Disposition, Rule
+from controller.lifecycle.config import CADENCES, PATIENCE, TAXONOMY
+
+__all__ = [
+    "BACKOFF",
+    "BY_REASON",
+    "CADENCES",
+    "FIXED",
+    "ORDINARY_WAIT_SECONDS",
+    "PATIENCE",
+    "TABLE",
+    "TAXONOMY",
+    "TERMINAL",
+    "Entry",
+    "Reason",
+]
+
+TERMINAL, FIXED, BACKOFF = Disposition.TERMINAL, Disposition.FIXED_REQUEUE, Disposition.BACKOFF
+ORDINARY_WAIT_SECONDS = PATIENCE[Reason.DEPENDENCY_NOT_READY]
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A row of the table. `ready` is the status of Ready that goes with the reason."""
+
+    reason: Reason
+    ready: str
+    rule: Rule | None
+    meaning: str
+    action: str
+    kinds: tuple[Kind, ...] = KINDS
+
+
+TABLE = tuple(
+    Entry(each, each.rule.ready, TAXONOMY.rules.get(each), each.meaning, each.action, each.kinds)
+    for each in Reason
+)
+BY_REASON = {entry.reason: entry for entry in TABLE}

@@ -1,0 +1,21 @@
+"""Path and signature that `controller.kubernetes.client.Kube` had in 0.1.0."""
+
+from controller.harness import Object
+from controller.kubernetes import client
+from controller.kubernetes.client import GROUP_PATH
+from controller.watching.ownwrites import OwnWrites
+from informers import RestClient
+
+__all__ = ["GROUP_PATH", "Kube"]
+
+
+class Kube(client.Kube):
+    """Notes its writes in `own_writes` too."""
+
+    def __init__(self, rest: RestClient, own_writes: OwnWrites) -> None:
+        super().__init__(rest)
+        self._own_writes = own_writes
+
+    def _written(self, answer: Object) -> Object:
+        self._own_writes.note(super()._written(answer))
+        return answer
