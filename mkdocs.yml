@@ -72,6 +72,7 @@ nav:
       - Comparison: compare.md
       - Releases: releases.md
       - Architecture: architecture.md
+      - Write your own operator: own-operator.md
       - Dependencies: dependencies.md
       - "Decision 1: leader election": adr/0001-leader-election.md
       - "Decision 2: one harness": adr/0002-harness.md

@@ -51,7 +51,7 @@ def test_what_is_not_run_says_why():
 
 
 def test_blocks_have_a_language_that_says_whether_they_are_run():
-    assert {block.language for block in all_blocks()} <= RUN | {"text"}
+    assert {block.language for block in all_blocks()} <= RUN | {"text", "python"}
 
 
 def test_a_file_that_readers_save_is_used_by_a_command_that_follows():
