@@ -339,3 +339,13 @@ def test_an_operator_that_loses_its_rights_asks_without_logging_in(bed, director
     directory.add("admin", "lldap_admin")
     bed.run(10)
     assert {bed.ready("LldapUser", name) for name in names} == {VERIFIED}
+
+
+def test_control_characters_of_a_name_reach_no_condition(bed):
+    bed.user("eva", groups=["red\x1b[31m\ncrew"])
+    bed.run(70, step=10)
+    memberships = bed.admin.get(bed.path("LldapMembership", "team-a", "").rstrip("/"))["items"]
+    objects = [bed.get("LldapUser", "eva"), *memberships]
+    said = "".join(c["message"] for each in objects for c in each["status"]["conditions"])
+    assert r"red\x1b[31m\ncrew" in said
+    assert said.isprintable()
