@@ -105,6 +105,12 @@ class SharedInformer:
         errors = (reflector.last_error for reflector in self.reflectors)
         return next((error for error in errors if error is not None), None)
 
+    @property
+    def last_contact(self) -> float | None:
+        """The oldest `last_contact` of the reflectors; None until each has one."""
+        known = [at for each in self.reflectors if (at := each.last_contact) is not None]
+        return min(known) if len(known) == len(self.reflectors) else None
+
     def has_synced(self) -> bool:
         """Whether every reflector has stored its first list.
 

@@ -123,7 +123,10 @@ def test_several_namespaces_are_synced_when_all_have_been_listed():
     rig.deliver()
     assert not rig.informer.has_synced()
     assert not rig.registration.has_synced()
+    assert rig.informer.last_contact is None
+    rig.clock.advance(1)
     second.step()
+    assert rig.informer.last_contact == first.last_contact < second.last_contact
     assert rig.informer.has_synced()
     assert not rig.registration.has_synced()
     assert rig.told == [("add", "a/x", "5", True), ("add", "b/y", "6", True)]
