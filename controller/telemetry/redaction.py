@@ -7,9 +7,10 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, Final
+from typing import Final
 from urllib.parse import quote, quote_plus
 
+from lldap.opaque import Version
 from lldap.passwords import Passwords
 
 REDACTED: Final = "[redacted]"
@@ -93,7 +94,7 @@ class RedactedPasswords(Passwords):
 
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
-    ) -> Any:  # noqa: ANN401 - that of Passwords
+    ) -> Version:
         """See Passwords."""
         register_password(password)
         return super().set_password(username, password, registered=registered)
@@ -102,6 +103,11 @@ class RedactedPasswords(Passwords):
         """See Passwords."""
         register_password(password)
         return super().has_password(username, password)
+
+    def end_sessions(self, user_id: str, password: bytes) -> bool:
+        """See Passwords."""
+        register_password(password)
+        return super().end_sessions(user_id, password)
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
         """See Passwords."""
