@@ -1,0 +1,121 @@
+"""The Python names of a tree as lines such as `workqueue:Queue.add(self, key, priority=)`."""
+
+import dis
+import enum
+import importlib
+import inspect
+import re
+import typing
+from inspect import Parameter
+from itertools import pairwise
+from pathlib import Path
+
+EXPORTING = ("workqueue", "informers", "lldap", "lldap.opaque", "lldap.passwords", "controller.api")
+DOCUMENTED = (  # modules that the manual sends people to, or that a HarnessConfig needs
+    "controller/harness/*.py",
+    "controller/clock.py",
+    "controller/kube.py",
+    "controller/kubernetes/client.py",
+    "controller/kubernetes/conditions.py",
+    "controller/kubernetes/resource.py",
+    "controller/kubernetes/updates.py",
+    "controller/reconcilers/matcher.py",
+    "controller/watching/ownwrites.py",
+    "lldap/classify.py",
+    "lldap/names.py",
+    "lldap/values.py",
+)
+PACKAGES = ("controller", "informers", "lldap", "workqueue", "tests")
+SPECIAL = {"__len__", "__contains__", "__iter__", "__getitem__", "__enter__", "__call__"}
+DEFINITION = re.compile(r"^(?:(?:def|class) ([A-Za-z]\w*)|([A-Za-z]\w*)(?::.*)? = )", re.MULTILINE)
+
+
+def offered():
+    files = [file for pattern in DOCUMENTED for file in Path().glob(pattern)]
+    paths = [".".join(file.with_suffix("").parts).removesuffix(".__init__") for file in files]
+    for path in (*EXPORTING, *paths):
+        module = importlib.import_module(path)
+        defined = map("".join, DEFINITION.findall(inspect.getsource(module)))
+        for name in getattr(module, "__all__", defined):
+            yield from described(f"{path}:{name}", getattr(module, name))
+
+
+def described(name, value):
+    yield name + arguments(value)
+    for member, each in members(value).items():
+        yield f"{name}.{member}{arguments(each)}"
+
+
+def is_ours(value):
+    return (getattr(value, "__module__", None) or "").startswith(PACKAGES)
+
+
+def members(value):
+    """Methods, properties, fields and attributes of a class, without those of Python's own."""
+    names = set()
+    for each in filter(is_ours, value.__mro__ if inspect.isclass(value) else ()):
+        names |= {*vars(each), *inspect.get_annotations(each), *getattr(each, "__members__", ())}
+        if inspect.isfunction(init := vars(each).get("__init__")):
+            for load, store in pairwise(dis.get_instructions(init)):
+                if store.opname == "STORE_ATTR" and load.argrepr.endswith("self"):
+                    names.add(store.argval)
+    public = (name for name in names if not name.startswith("_") or name in SPECIAL)
+    return {name: getattr(value, name, None) for name in public}
+
+
+def arguments(value):
+    """`=` marks an optional one. Empty for what is not called."""
+    is_class = inspect.isclass(value)
+    if not (is_class or inspect.isroutine(value)) or not is_ours(value):
+        return ""
+    if is_class and (issubclass(value, enum.Enum) or typing.Protocol in value.__bases__):
+        return "(class)"
+    try:
+        parameters = inspect.signature(value).parameters.values()
+    except ValueError:  # an exception without a constructor of its own
+        return "(class)"
+    words = []
+    for each in parameters:
+        if each.kind is Parameter.KEYWORD_ONLY and "*" not in words:
+            words.append("*")
+        if each.kind not in {Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD}:
+            unnamed = "_" if each.kind is Parameter.POSITIONAL_ONLY else ""
+            words.append(unnamed + each.name + ("" if each.default is each.empty else "="))
+    return f"({', '.join(words)})"
+
+
+def is_kept(line):
+    """Whether today's code has the name, and takes every call that the line allows."""
+    path, name, member, words = re.fullmatch(r"(.+):(\w+)\.?(\w*)(?:\((.*)\))?", line).groups()
+    try:
+        value = getattr(importlib.import_module(path), name)
+        value = members(value)[member] if member else value
+    except (ImportError, AttributeError, KeyError):
+        return False
+    if words is None:
+        return not (member and inspect.isfunction(value))  # a property must not become a method
+    if words == "class":
+        return inspect.isclass(value)
+    if not callable(value):
+        return False
+    forms = typing.get_overloads(value) if inspect.isfunction(value) else []
+    return any(takes(form, words) for form in forms or [value])
+
+
+def takes(function, words):
+    positional, _, keywords = (re.findall(r"[\w=]+", part) for part in words.partition("*"))
+    signature = inspect.signature(function)
+    unnamed = [word for word in positional if word == "self" or word.startswith("_")]
+    named = [word for word in positional + keywords if word not in unnamed]
+    calls = [(positional, keywords), (unnamed, named)]
+    calls += [[[word for word in part if "=" not in word] for part in call] for call in calls]
+    names = {word.rstrip("=") for word in named}
+    for call in calls:
+        by_place, by_name = ([word.rstrip("=") for word in part] for part in call)
+        try:
+            bound = signature.bind(*by_place, **{name: name for name in by_name})
+        except TypeError:
+            return False
+        if any(name in names and name != given for name, given in bound.arguments.items()):
+            return False  # two have changed places
+    return True
