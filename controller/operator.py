@@ -9,11 +9,19 @@ from functools import partial
 
 from controller.api import KINDS, LLDAP_GROUP
 from controller.configuration.rules import Rules
-from controller.harness import Handler, Harness
-from controller.kubernetes.cache import Cache, IndexFunction, indexes, metadata_only, stub_foreign
+from controller.harness import Harness, HarnessConfig
+from controller.kubernetes.cache import (
+    SECRET_INDEXES,
+    Cache,
+    IndexFunction,
+    indexes,
+    metadata_only,
+    stub_foreign,
+)
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Object, Resource, Service, service
+from controller.kubernetes.secrets import Secrets
 from controller.kubernetes.updates import StatusWriter
 from controller.lifecycle.config import harness_config
 from controller.lifecycle.dispatch import Dispatcher
@@ -21,19 +29,17 @@ from controller.lifecycle.errors import explain_probe
 from controller.lifecycle.gate import Connection, Gate, WorkKey
 from controller.lifecycle.instances import LabelledInstances
 from controller.ownership.deletions import Brake, UninstallGuard
-from controller.ownership.mark import MarkAttribute, owner_uid
+from controller.ownership.entries import virtual_groups
+from controller.ownership.mark import SHAPE, OperatorAttribute, owner_uid
 from controller.ownership.ownership import Ownership, moved_command
-from controller.ownership.records import Records, Sealer
+from controller.ownership.records import Records
+from controller.ownership.seal import Sealer
 from controller.process.clock import Clock
-from controller.reconcilers.attributes import AttributeDependencies
-from controller.reconcilers.attributeschema import AttributeSchemaReconciler
-from controller.reconcilers.generated import strong_password
-from controller.reconcilers.group import GroupReconciler
-from controller.reconcilers.instance import Instance
-from controller.reconcilers.membership import MembershipReconciler
+from controller.reconcilers.assembly import Reconcilers
+from controller.reconcilers.binding import strong_password
+from controller.reconcilers.directory import LiveDirectory
 from controller.reconcilers.objectclasses import add_object_classes
-from controller.reconcilers.user import UserReconciler
-from controller.reconcilers.virtualgroups import VirtualGroupReconciler, virtual_groups
+from controller.reconcilers.reporting import Reporter
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import (
@@ -45,7 +51,7 @@ from controller.watching.queues import (
 )
 from controller.watching.watching import KindHandler, SecretHandler
 from informers import ListWatch, RestClient, SharedInformer, Transform, by_namespace
-from lldap import Client, Mirror, Session
+from lldap import Client, Mirror, Session, Target
 from lldap.passwords import Passwords
 
 SECRETS = "secrets"
@@ -91,11 +97,39 @@ class Operator:
             )
             for kind in KINDS
         }
-        self.secrets = self._informer("/api/v1", SECRETS, metadata_only)
-        self.instance = self._make_instance()
-        self.gate = self.instance.gate
+        self.secrets = self._informer("/api/v1", SECRETS, metadata_only, SECRET_INDEXES)
+        listers = {name: informer.lister for name, informer in self.informers.items()}
+        self.rules = parts.rules
+        self.cache = Cache(listers, self.secrets.lister)
+        self.kube = Kube(parts.rest)
+        self.directory = self._connect()
+        self.gate, self.mirror = self.directory.gate, self.directory.mirror
+        self.records = Records(self.kube, lambda: self.mirror.server_uuid)
+        self.brake = Brake(parts.max_deletions_per_minute, parts.clock.monotonic)
+        sealer = Sealer(parts.hash_key)
+        self.ownership = Ownership(self.rules, self.cache, self.kube, sealer, self.mirror)
+        self._status = StatusWriter(self.kube, self.records.note)
+        self._guard = UninstallGuard(self.kube, parts.own_namespace)
+        self.reconcilers = Reconcilers(
+            rules=self.rules,
+            clock=parts.clock,
+            cache=self.cache,
+            kube=self.kube,
+            secrets=Secrets(parts.rest, self.kube),
+            status=self._status,
+            queues=self.queues,
+            directory=self.directory,
+            passwords=parts.passwords,
+            new_password=parts.new_password,
+            ownership=self.ownership,
+            sealer=sealer,
+            records=self.records,
+            guard=self._guard,
+            brake=self.brake,
+            reporter=Reporter(parts.events, parts.metrics, instance, self.mirror),
+        )
         self._add_handlers()
-        self.pool = WorkerPool(self.queues, self._reconcilers())
+        self.pool = WorkerPool(self.queues, self._reconcile_functions())
 
     # --- informers ---------------------------------------------------------------------------
 
@@ -142,56 +176,40 @@ class Operator:
             for registration in informer.registrations
         )
 
-    # --- the instance ------------------------------------------------------------------------
+    # --- lldap -------------------------------------------------------------------------------
 
-    def _make_instance(self) -> Instance:
+    def _connect(self) -> LiveDirectory:
         parts, rules = self._parts, self._parts.rules
         client = Client(parts.session)
         mirror = Mirror(rules.own_user, owner_uid, clock=parts.clock)
-        kube = Kube(parts.rest)
-        records = Records(kube, lambda: mirror.server_uuid)
-        listers = {name: informer.lister for name, informer in self.informers.items()}
-        cache = Cache(listers, self.secrets.lister)
         connection = Connection(
             parts.session,
             client,
             mirror,
-            cache.usernames,
+            self.cache.usernames,
             self.compare_all,
             read=lambda: add_object_classes(rules, client),
             period=parts.resync_seconds or math.inf,
             clock=parts.clock,
         )
-        sealer = Sealer(parts.hash_key)
-        return Instance(
-            rules=rules,
+
+        def check() -> None:
+            connection.check()
+            self.reconcilers.recheck.step()
+
+        gate = Gate(
+            connection.probe,
+            check,
+            explain=explain_probe,
+            opened=self._gate_opened,
+            clock=parts.clock,
+            random=parts.rng,
+        )
+        return LiveDirectory(
             client=client,
             mirror=mirror,
-            passwords=parts.passwords,
-            gate=Gate(
-                connection.probe,
-                connection.check,
-                explain=explain_probe,
-                opened=self._gate_opened,
-                clock=parts.clock,
-                random=parts.rng,
-            ),
-            cache=cache,
-            kube=kube,
-            status=StatusWriter(kube, records.note),
-            ownership=Ownership(rules, cache, kube, sealer, mirror),
-            dependencies=AttributeDependencies(
-                cache, mirror, required=rules.require_attribute_schema
-            ),
-            sealer=sealer,
-            brake=Brake(parts.max_deletions_per_minute, parts.clock.monotonic),
-            guard=UninstallGuard(kube, parts.own_namespace),
-            records=records,
-            events=parts.events,
-            metrics=parts.metrics,
-            clock=parts.clock,
-            new_password=parts.new_password,
-            prepare=MarkAttribute(client, mirror).ensure,
+            gate=gate,
+            owner_attribute=OperatorAttribute(client, mirror, SHAPE, list(Target)),
             refresh=connection.refresh,
         )
 
@@ -209,7 +227,7 @@ class Operator:
 
         This also creates the virtual groups that are missing.
         """
-        for key in virtual_groups(self.instance.rules):
+        for key in virtual_groups(self.rules):
             self.queues.add(LLDAP_GROUP.kind, key, PRIORITY_LISTED)
         for resource in self._served():
             if (resource.kind, resource.key) not in but:
@@ -218,13 +236,13 @@ class Operator:
     def _served(self) -> Iterator[Resource]:
         """The objects that concern this instance."""
         for kind in KINDS:
-            for resource in self.instance.cache.all(kind):
-                if service(resource, self.instance.rules.instance) is not Service.FOREIGN:
+            for resource in self.cache.all(kind):
+                if service(resource, self.rules.instance) is not Service.FOREIGN:
                     yield resource
 
     def is_untouched(self) -> bool:
         """Whether no operator has written any status here."""
-        cache = self.instance.cache
+        cache = self.cache
         return not any(resource.recorded for kind in KINDS for resource in cache.all(kind))
 
     def states(self) -> dict[tuple[str, str, str], int]:
@@ -238,14 +256,14 @@ class Operator:
     # --- handlers and controllers ------------------------------------------------------------
 
     def _add_handlers(self) -> None:
-        cache = self.instance.cache
+        cache = self.cache
         for kind in KINDS:
             handler = KindHandler(
                 kind,
-                self.instance.rules.instance,
+                self.rules.instance,
                 cache=cache,
                 queues=self.queues,
-                wrote=self.instance.kube.wrote,
+                wrote=self.kube.wrote,
                 gone=self._forget,
             )
             self.informers[kind.kind].add_handler(handler)
@@ -254,54 +272,38 @@ class Operator:
     def _forget(self, gone: Object) -> None:
         """The object is gone."""
         uid = gone["metadata"]["uid"]
-        self.instance.brake.forget(gone["metadata"]["namespace"], uid)
-        self.instance.records.forget(uid)
+        self.brake.forget(gone["metadata"]["namespace"], uid)
+        self.reconcilers.forget(uid)
 
-    def _harness(self) -> Harness[Instance]:
-        instance = self.instance
+    def _harness(self) -> Harness[object]:
         instances = LabelledInstances(
-            name=instance.rules.instance,
-            built_in_groups=virtual_groups(instance.rules),
-            events=instance.events,
-            metrics=instance.metrics,
-            has_mark=instance.ownership.has_any,
-            is_contested=instance.records.contested,
-            forget=instance.records.forget,
+            name=self.rules.instance,
+            built_in_groups=virtual_groups(self.rules),
+            events=self._parts.events,
+            metrics=self._parts.metrics,
+            has_mark=self.ownership.has_any,
+            is_contested=self.records.contested,
+            forget=self.reconcilers.forget,
             release_command=moved_command,
         )
-        config = harness_config(
-            client=instance,
-            kube=instance.kube,
-            status=instance.status,
-            clock=instance.clock,
-            gate=instance.gate,
-            mirror=instance.mirror,
+        config: HarnessConfig[object] = harness_config(
+            client=self.directory,
+            kube=self.kube,
+            status=self._status,
+            clock=self._parts.clock,
+            gate=self.gate,
+            mirror=self.mirror,
             instances=instances,
             failures=lambda each: self.queues[each.kind].num_requeues(each.key),
-            uninstalling=lambda each: instance.guard.uninstalling(_BY_NAME[each.kind]),
+            uninstalling=lambda each: self._guard.uninstalling(_BY_NAME[each.kind]),
             recorder=self._parts.events.record,
         )
         return Harness(config)
 
-    def _reconcilers(self) -> dict[str, Reconcile]:
+    def _reconcile_functions(self) -> dict[str, Reconcile]:
         """What the workers call, by kind."""
-        instance, harness = self.instance, self._harness()
-        virtual, keys = VirtualGroupReconciler(instance), virtual_groups(instance.rules)
-        reconcilers: dict[str, Handler[Instance]] = {
-            made.kind.kind: made(instance)
-            for made in (
-                AttributeSchemaReconciler,
-                GroupReconciler,
-                MembershipReconciler,
-                UserReconciler,
-            )
-        }
-
-        def choose(resource: Resource) -> Handler[Instance]:
-            is_virtual = resource.kind == LLDAP_GROUP.kind and resource.key in keys
-            return virtual if is_virtual else reconcilers[resource.kind]
-
-        dispatcher = Dispatcher(harness, instance.cache.get, choose, instance.gate, virtual.ensure)
+        choose, ensure = self.reconcilers.choose, self.reconcilers.built_in_group.ensure
+        dispatcher = Dispatcher(self._harness(), self.cache.get, choose, self.gate, ensure)
         measured = self._parts.metrics.reconcile.measured
         return {
             kind.kind: measured(kind.kind, partial(dispatcher.reconcile, kind)) for kind in KINDS

@@ -69,8 +69,25 @@ class Reason(enum.StrEnum):
         "BuiltIn",
         SETTLED,
         "The object shows one of lldap's three built-in groups.",
-        "Use it in memberships of its namespace. Do not change its spec.",
+        "Use it in memberships. Of its spec, set only exactMembers and allowedNamespaces.",
         (LLDAP_GROUP,),
+    )
+    DISABLED = (
+        "Disabled",
+        SETTLED,
+        (
+            "The account is in no group, and has no known password, no address and no sessions. "
+            "Its memberships rest."
+        ),
+        "Remove spec.disabled from the LldapUser to give the access back.",
+        (LLDAP_USER, LLDAP_MEMBERSHIP),
+    )
+    EXPIRED = (
+        "Expired",
+        SETTLED,
+        "spec.expiresAt has come: the account is disabled, or the membership has ended.",
+        "Set a later time to give the access back, or delete the object.",
+        (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
     DRY_RUN = (
         "DryRun",
@@ -107,7 +124,7 @@ class Reason(enum.StrEnum):
         "Deleting",
         Rule(5.0),
         "The deletion in lldap waits; the message says for what.",
-        "Do what the message says. With deletionPolicy Retain the object is deleted at once.",
+        "Do what the message says. With deletionPolicy Retain nothing is deleted in lldap.",
     )
     DEPENDENCY_NOT_READY = (
         "DependencyNotReady",
@@ -159,8 +176,8 @@ class Reason(enum.StrEnum):
             "built-in group."
         ),
         (
-            "Use an object in the namespace of the built-in groups. No object can manage the "
-            "operator's own account."
+            "Add the namespace to allowedNamespaces of the built-in group's object. No object can "
+            "manage the operator's own account."
         ),
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
@@ -172,6 +189,20 @@ class Reason(enum.StrEnum):
             "Choose another name. For members of the built-in group, create memberships in its "
             "namespace."
         ),
+        (LLDAP_GROUP,),
+    )
+    INCLUDE_CYCLE = (
+        "IncludeCycle",
+        TERMINAL,
+        "The group includes itself through others. Members still join and leave.",
+        "Remove one of the groups that the message names from spec.includeGroups.",
+        (LLDAP_GROUP,),
+    )
+    INCLUDE_TOO_DEEP = (
+        "IncludeTooDeep",
+        TERMINAL,
+        "Groups are included through too many levels. Members of the lowest do not count.",
+        "Name the groups from the message in spec.includeGroups of this one.",
         (LLDAP_GROUP,),
     )
     HELD_BY_OTHER_INSTANCE = (

@@ -165,16 +165,16 @@ class Assembly:
     # --- metrics and probes ------------------------------------------------------------------
 
     def _follow(self, operator: Operator) -> None:
-        instance, metrics = operator.instance, self._metrics
+        metrics = self._metrics
         for kind in KINDS:
             metrics.reconcile.max_concurrent.labels(kind.kind).set(self._config.workers)
         # On a replica that does not lead no work waits.
-        metrics.gate_open.set_function(lambda: self._elector.term is None or instance.gate.is_open)
+        metrics.gate_open.set_function(lambda: self._elector.term is None or operator.gate.is_open)
         metrics.mirror_age.set_function(
-            lambda: math.nan if (age := instance.mirror.age) is None else age
+            lambda: math.nan if (age := operator.mirror.age) is None else age
         )
-        metrics.dead_marks.set_function(instance.ownership.count_dead_marks)
-        metrics.deletions_waiting.set_function(lambda: instance.brake.waiting)
+        metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
+        metrics.deletions_waiting.set_function(lambda: operator.brake.waiting)
         metrics.objects.count = operator.states
 
     def _serve(self, liveness: Checks, readiness: Checks) -> list[HTTPServer]:

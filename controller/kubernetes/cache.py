@@ -17,6 +17,12 @@ from controller.api import (
     PasswordPolicy,
     Target,
 )
+from controller.api.names import (
+    ACCOUNT_ANNOTATION,
+    API_VERSION,
+    FIELD_MANAGER,
+    SUCCESSOR_ANNOTATION,
+)
 from controller.kubernetes.resource import (
     Object,
     Resource,
@@ -33,6 +39,7 @@ OUR_ANNOTATIONS: Final = (
     DRY_RUN_ANNOTATION,
     PAUSED_ANNOTATION,
     RECONCILE_AT_ANNOTATION,
+    SUCCESSOR_ANNOTATION,
 )
 
 _BALLAST: Final = frozenset({"managedFields", "annotations"})
@@ -42,7 +49,11 @@ USER = "user"  # memberships by the user that they name
 GROUP = "group"  # memberships by the group that they name
 SECRET = "secret"  # noqa: S105 - users by the Secret that they name
 ATTRIBUTE = "attribute"  # users and groups by the attributes that they name
-PAIR = "pair"  # users by the memberships that spec.groups asks for
+INCLUDED = "included"  # groups by the groups that they include
+ENDS = "ends"  # users that are disabled or expire
+ACCOUNT = "account"  # generated Secrets by `namespace/instance/username`, or their owner's uid
+
+GENERATED_LABELS: Final = {"app.kubernetes.io/managed-by": FIELD_MANAGER}
 
 IndexFunction = Callable[[Object], Iterable[str]]
 
@@ -78,9 +89,41 @@ class Cache:
         """Memberships that name the group key."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(GROUP, group)]
 
-    def users_asking_for(self, membership: str) -> list[Resource]:
-        """Users whose spec.groups asks for the claim of a membership."""
-        return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(PAIR, membership)]
+    def groups_including(self, group: str) -> list[Resource]:
+        """Groups whose spec.includeGroups names the group key."""
+        return [Resource(o) for o in self._listers[LLDAP_GROUP.kind].by_index(INCLUDED, group)]
+
+    def groups_above(self, groups: Iterable[str]) -> list[Resource]:
+        """Groups that include one of the group keys, directly or through others."""
+        found: dict[str, Resource] = {}
+        names = list(groups)
+        while names:
+            for each in self.groups_including(names.pop()):
+                if found.setdefault(each.uid, each) is each:
+                    names.extend(targets_of(LLDAP_GROUP)(each.raw))
+        return list(found.values())
+
+    def memberships_with_edge(self, user: str, group_id: int) -> list[Resource]:
+        """Memberships whose status names the user and the group."""
+        lister = self._listers[LLDAP_MEMBERSHIP.kind]
+        return [
+            Resource(o)
+            for o in lister.by_index(USER, user)
+            if (o.get("status") or {}).get("groupId") == group_id
+        ]
+
+    def users_that_end(self) -> list[Resource]:
+        """Users with spec.disabled or spec.expiresAt."""
+        return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]
+
+    def generations(self, kind: Kind) -> dict[str, int]:
+        """The generation of every object of the kind, by uid."""
+        found = (each["metadata"] for each in self._listers[kind.kind].list())
+        return {each["uid"]: each.get("generation", 0) for each in found}
+
+    def generated_secrets(self, account: str) -> list[str]:
+        """Names of the Secrets for `namespace/instance/username`, or with an owner of that uid."""
+        return sorted(each["metadata"]["name"] for each in self._secrets.by_index(ACCOUNT, account))
 
     def users_of_secret(self, key: str) -> list[Resource]:
         """Users whose password is in the Secret `namespace/name`."""
@@ -159,7 +202,23 @@ def metadata_only(obj: Object) -> Object:
     """A transform for Secrets: who and which version. Annotations can hold the values."""
     metadata = obj["metadata"]
     kept = ("name", "namespace", "uid", "resourceVersion")
-    return {"metadata": {name: metadata[name] for name in kept if name in metadata}}
+    found: Object = {"metadata": {name: metadata[name] for name in kept if name in metadata}}
+    if (metadata.get("labels") or {}).items() >= GENERATED_LABELS.items():
+        account = (metadata.get("annotations") or {}).get(ACCOUNT_ANNOTATION)
+        found[ACCOUNT] = [owner["uid"] for owner in user_owners(metadata)]
+        if account is not None:
+            found[ACCOUNT].append(f"{metadata['namespace']}/{account}")
+    return found
+
+
+def user_owners(metadata: Object) -> list[Object]:
+    """The owner references by which an LldapUser controls the object."""
+    return [
+        owner
+        for owner in metadata.get("ownerReferences") or ()
+        if owner.get("controller")
+        and (owner["apiVersion"], owner["kind"]) == (API_VERSION, LLDAP_USER.kind)
+    ]
 
 
 # --- indexes ---
@@ -220,11 +279,18 @@ def _membership(obj: Object) -> Iterable[str]:
     return () if user is None or group is None else (pair(user, group),)
 
 
-def _pairs(obj: Object) -> Iterable[str]:
-    user, groups = _text(_spec(obj).get("username")), _spec(obj).get("groups")
-    if user is None or not isinstance(groups, list):
-        return ()
-    return {pair(user, group) for group in groups if isinstance(group, str)}
+def names_in(spec: Object, field: str) -> list[str]:
+    """The texts of a list in a spec, whether the spec is valid or not."""
+    names = spec.get(field)
+    return [name for name in names if isinstance(name, str)] if isinstance(names, list) else []
+
+
+def _included(obj: Object) -> Iterable[str]:
+    return set(map(group_key, names_in(_spec(obj), "includeGroups")))
+
+
+def _ends(obj: Object) -> Iterable[str]:
+    return (ENDS,) if _spec(obj).get("disabled") or _spec(obj).get("expiresAt") else ()
 
 
 def _schema(obj: Object) -> Iterable[str]:
@@ -255,16 +321,19 @@ def _attributes(target: Target) -> IndexFunction:
     return function
 
 
+SECRET_INDEXES: Final[dict[str, IndexFunction]] = {ACCOUNT: lambda obj: obj.get(ACCOUNT, ())}
+
 _FUNCTIONS: dict[str, dict[str, IndexFunction]] = {
     LLDAP_USER.kind: {
         TARGET: _field("username", user_key),
         SECRET: _secret,
-        PAIR: _pairs,
+        ENDS: _ends,
         ATTRIBUTE: _attributes(Target.USER),
     },
     LLDAP_GROUP.kind: {
         TARGET: _field("displayName", group_key),
         ATTRIBUTE: _attributes(Target.GROUP),
+        INCLUDED: _included,
     },
     LLDAP_MEMBERSHIP.kind: {
         TARGET: _membership,

@@ -6,6 +6,7 @@ from typing import Final, TypeVar
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RECONCILING, STALLED
 from controller.api.reasons import PROGRESSING_SECONDS, Reason
+from controller.api.shared import parse_expiry
 from controller.harness import (
     Cadences,
     Clock,
@@ -20,6 +21,7 @@ from controller.harness import (
     StatusWriter,
     Taxonomy,
 )
+from controller.kubernetes.conditions import ready_of
 from controller.lifecycle.errors import closes_gate, explain, explain_probe, quiet_retries
 from controller.lifecycle.gate import Gate
 from controller.lifecycle.instances import LabelledInstances
@@ -106,7 +108,7 @@ def harness_config(
         unwanted_finalizers=instances.unwanted_finalizers,
         paused_annotation=PAUSED_ANNOTATION,
         paused_reason=Reason.PAUSED,
-        breaker=_GateBreaker(gate, mirror),
+        breaker=_GateBreaker(gate, mirror, clock),
     )
 
 
@@ -116,9 +118,12 @@ class _GateBreaker:
 
     gate: Gate
     mirror: Mirror
+    clock: Clock
 
     def defer_until_synced(self, resource: Resource) -> bool:
-        if self.mirror.loaded:
+        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
+        if self.mirror.loaded or (verified and expiry and expiry <= self.clock.now()):
             return False
         self.gate.wait((resource.kind, resource.key))
         return True

@@ -1,11 +1,13 @@
 """Deletions in lldap: whether they are meant, and how many at once."""
 
+import bisect
 import threading
+from collections import deque
 from collections.abc import Callable
 
 from controller.api import Kind
 from controller.api.reasons import Reason
-from controller.harness.handler import ReasonedError, fail
+from controller.harness import ReasonedError, fail
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Object, Resource
 from informers import ApiFailure, StatusError, StatusKind
@@ -83,9 +85,11 @@ class Brake:
     def __init__(self, per_minute: int, monotonic: Callable[[], float]) -> None:
         self._per_minute = per_minute
         self._monotonic = monotonic
-        self._lock = threading.Lock()  # guards the next two
-        self._passed: dict[str, tuple[str, float]] = {}  # in the last minute: namespace and time
-        self._waiting: dict[str, dict[str, None]] = {}  # by namespace, in the order of coming
+        self._lock = threading.Lock()  # guards all below
+        self._passed: dict[str, str] = {}  # in the last minute: the namespace by uid
+        self._recent: dict[str, deque[float]] = {}  # their times, by namespace
+        self._tickets: dict[str, int] = {}  # of those that wait, by uid
+        self._waiting: dict[str, list[int]] = {}  # the same by namespace, ascending
 
     def pass_or_wait(self, resource: Resource, words: str) -> None:
         """Go on with one deletion, or raise ReasonedError Deleting with the place in the queue."""
@@ -107,14 +111,17 @@ class Brake:
             self._forget_old_locked(now)
             if uid in self._passed:  # its deletion did not come to an end: it is still the same one
                 return 0, 0.0
-            waiting = self._waiting.get(namespace, {})
-            recent = [when for where, when in self._passed.values() if where == namespace]
+            recent = self._recent.setdefault(namespace, deque())
             if len(recent) < self._per_minute:
-                self._passed[uid] = namespace, now
+                self._passed[uid] = namespace
+                recent.append(now)
                 self._leave_locked(namespace, uid)
                 return 0, 0.0
-            place = list(waiting).index(uid) if uid in waiting else len(waiting)
-            self._waiting.setdefault(namespace, waiting)[uid] = None
+            waiting = self._waiting.setdefault(namespace, [])
+            if uid not in self._tickets:
+                self._tickets[uid] = waiting[-1] + 1 if waiting else 0
+                waiting.append(self._tickets[uid])
+            place = bisect.bisect_left(waiting, self._tickets[uid])
             rounds, slot = divmod(place, self._per_minute)
             turn = recent[slot] + (rounds + 1) * WINDOW_SECONDS
             return place + 1, max(SOON_SECONDS, turn - now)
@@ -128,17 +135,22 @@ class Brake:
     def waiting(self) -> int:
         """How many deletions wait."""
         with self._lock:
-            return sum(map(len, self._waiting.values()))
+            return len(self._tickets)
 
     def _leave_locked(self, namespace: str, uid: str) -> None:
-        waiting = self._waiting.get(namespace, {})
-        waiting.pop(uid, None)
+        if uid not in self._tickets:
+            return
+        waiting = self._waiting[namespace]
+        del waiting[bisect.bisect_left(waiting, self._tickets.pop(uid))]
         if not waiting:
-            self._waiting.pop(namespace, None)
+            del self._waiting[namespace]
 
     def _forget_old_locked(self, now: float) -> None:
         while self._passed:
-            uid, (_, when) = next(iter(self._passed.items()))
-            if when > now - WINDOW_SECONDS:
+            uid, namespace = next(iter(self._passed.items()))
+            recent = self._recent[namespace]
+            if recent[0] > now - WINDOW_SECONDS:
                 return
-            del self._passed[uid]
+            del self._passed[uid], recent[0]
+            if not recent:
+                del self._recent[namespace]

@@ -7,6 +7,7 @@ adoption, and survives the loss of any status. Its value is
 """
 
 import enum
+import functools
 import re
 import threading
 from collections.abc import Mapping, Sequence
@@ -15,7 +16,7 @@ from typing import Final
 
 from controller.api import MARK_ATTRIBUTE
 from controller.api.reasons import Reason
-from controller.harness.handler import fail
+from controller.harness import fail
 from lldap import AttributeSchema, AttributeType, Client, LldapError, Mirror, Target
 
 _WORD, _KEY = "([^/ ]+)", "([^/ ]+)/([^/ ]+)"
@@ -85,6 +86,7 @@ class UnknownMark:
 AnyMark = Mark | Invitation | UnknownMark
 
 
+@functools.lru_cache(maxsize=1024)  # a pass asks for the same few again and again
 def parse(text: str) -> AnyMark | None:
     """Read one value of the mark attribute; nothing is raised, the empty text is no mark.
 
@@ -117,12 +119,16 @@ def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
 SHAPE = AttributeSchema(name=MARK_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 
-class MarkAttribute:
-    """Makes sure that the attribute is there before anything is written. Any thread."""
+class OperatorAttribute:
+    """Makes sure that lldap's schema has an attribute of the operator's. Any thread."""
 
-    def __init__(self, client: Client, mirror: Mirror) -> None:
+    def __init__(
+        self, client: Client, mirror: Mirror, shape: AttributeSchema, targets: Sequence[Target]
+    ) -> None:
         self._client = client
         self._mirror = mirror
+        self._shape = shape
+        self._targets = targets
         self._lock = threading.Lock()  # one thread adds it, the others wait for that
 
     def ensure(self) -> None:
@@ -131,34 +137,32 @@ class MarkAttribute:
         Raises ReasonedError UnsupportedServer where one of another shape is in the way, and what
         lldap raises.
         """
-        if self._present():
+        if all(map(self._is_on, self._targets)):
             return
         with self._lock:
-            missing = [target for target in Target if not self._is_on(target)]
+            missing = [target for target in self._targets if not self._is_on(target)]
             for target in missing:
                 self._add(target)
 
-    def _present(self) -> bool:
-        return all(self._mirror.attribute(target, MARK_ATTRIBUTE) == SHAPE for target in Target)
-
     def _is_on(self, target: Target) -> bool:
         """Whether the target has it; raises UnsupportedServer for one of another shape."""
-        live = self._mirror.attribute(target, MARK_ATTRIBUTE)
-        if live not in {None, SHAPE}:
+        live = self._mirror.attribute(target, self._shape.name)
+        if live is not None and live != self._shape:
+            values = "list of Strings" if self._shape.is_list else "single String"
             raise fail(
                 Reason.UNSUPPORTED_SERVER,
-                f"lldap has an attribute {MARK_ATTRIBUTE} of {target.name.lower()}s that is not a "
-                "single String, neither visible nor editable: the operator cannot mark what it "
+                f"lldap has an attribute {live.name} of {target.name.lower()}s that is not a "
+                f"{values}, neither visible nor editable: the operator cannot record what it "
                 "manages. Delete that attribute in lldap",
             )
         return live is not None
 
     def _add(self, target: Target) -> None:
-        live = SHAPE
+        live = self._shape
         try:
-            self._client.add_attribute(target, SHAPE)
+            self._client.add_attribute(target, live)
         except LldapError:
-            found = self._client.schema().of(target).get(MARK_ATTRIBUTE)
+            found = self._client.schema().of(target).get(live.name)
             if found is None:
                 raise
             live = found

@@ -10,7 +10,7 @@ from controller.api import (
     Target,
 )
 from controller.api.reasons import Reason
-from controller.harness.handler import fail
+from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Resource
@@ -63,12 +63,14 @@ class Wanted:
 
     `schemas`: what the values were read by, since the mirror's may change during a pass.
     `missing`: with those that must wait, in words, the LldapAttributeSchema that is not Ready.
+    `invalid`: why the first value that lldap would refuse cannot be set.
     """
 
     values: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     cleared: frozenset[str] = frozenset()
     missing: Mapping[str, str] = field(default_factory=dict)
     schemas: Mapping[str, AttributeSchema] = field(default_factory=dict)
+    invalid: ReasonedError | None = None
 
     @property
     def names(self) -> frozenset[str]:
@@ -91,6 +93,11 @@ class Wanted:
         }
         dropped = self.cleared | managed.difference(self.values, self.missing)
         return insert, tuple(sorted(name for name in dropped if name in live))
+
+    def refuse_invalid(self) -> None:
+        """Raise InvalidValue if a value cannot be set."""
+        if self.invalid is not None:
+            raise self.invalid
 
     def refuse_missing(self, words: str) -> None:
         """Raise DependencyNotReady if an attribute has to wait for its schema."""
@@ -123,7 +130,13 @@ class AttributeDependencies:
         self._required = required
 
     def wanted(self, target: Target, attributes: Attributes) -> Wanted:
-        """Sort a spec's attributes; raises ReasonedError InvalidValue before any call."""
+        """Sort a spec's attributes."""
+        try:
+            return self._sorted(target, attributes)
+        except ReasonedError as error:
+            return Wanted(invalid=error)
+
+    def _sorted(self, target: Target, attributes: Attributes) -> Wanted:
         values: dict[str, tuple[str, ...]] = {}
         schemas: dict[str, AttributeSchema] = {}
         cleared: set[str] = set()
@@ -150,6 +163,10 @@ class AttributeDependencies:
             return live
         declared = (declares(each, live) for each in self._cache.schemas(target, name))
         return live if any(declared) else None
+
+    def may_have_appeared(self, wanted: Wanted) -> bool:
+        """Whether somebody may have made a missing attribute in lldap since the last read."""
+        return bool(wanted.missing) and not self._required
 
     def learn(self, target: Target, schema: Schema) -> None:
         """Update the mirror with the attributes that lldap has now."""

@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Iterable
+from dataclasses import dataclass
 
 from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,
@@ -10,17 +11,18 @@ from controller.api import (
     Target,
 )
 from controller.api.reasons import Reason
-from controller.harness.handler import Handler, Outcome, ReasonedError, converged, fail
+from controller.harness import Outcome, ReasonedError, converged, fail
+from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import Resource, can_inherit
-from controller.ownership.records import MadeAttribute
+from controller.ownership.claims import rank_claimants
+from controller.ownership.deletions import Brake, UninstallGuard
+from controller.ownership.records import MadeAttribute, Records
 from controller.reconcilers.attributes import declares, lldap_target, shape_of, type_word
-from controller.reconcilers.instance import (
-    Drift,
-    Instance,
-    attribute_lock,
-    full_pass_asked,
-    read_spec,
-)
+from controller.reconcilers.changes import Change, Create
+from controller.reconcilers.directory import LiveDirectory
+from controller.reconcilers.locks import attribute_lock
+from controller.reconcilers.reading import full_pass_asked, read_spec
+from controller.reconcilers.reporting import Drift, Reporter
 from controller.telemetry.events import EventReason
 from lldap import AttributeSchema, LldapError, NotFound
 from lldap import Target as LldapTarget
@@ -28,7 +30,8 @@ from lldap import Target as LldapTarget
 SHOWN_HOLDERS = 3
 
 
-class AttributeSchemaReconciler(Handler[Instance]):
+@dataclass(frozen=True, kw_only=True)
+class AttributeSchemaReconciler:
     """Creates the attributes that lldap lacks. Any thread, one thread an object.
 
     It never changes one: lldap cannot.
@@ -37,32 +40,37 @@ class AttributeSchemaReconciler(Handler[Instance]):
     kind = LLDAP_ATTRIBUTE_SCHEMA
     finalizer = LLDAP_ATTRIBUTE_SCHEMA.finalizer
 
-    def __init__(self, instance: Instance) -> None:
-        self._instance = instance
+    cache: Cache
+    directory: LiveDirectory
+    records: Records
+    guard: UninstallGuard
+    brake: Brake
+    reporter: Reporter
 
     # --- converge --------------------------------------------------------------------------
 
-    def converge(self, resource: Resource, instance: Instance) -> Outcome:
+    def converge(self, resource: Resource, _client: object) -> Outcome:
         """See Handler. An attribute that is there in that shape makes no call."""
         spec = self._claimed(resource)
         live = self._live(spec)
-        if live is not None and not full_pass_asked(resource):
-            return self._compared(resource, spec, live)
-        locks = [attribute_lock(target, spec.attribute_name) for target in Target]
-        with instance.writing(resource, locks):
-            self._refuse_other_type(spec)
-            known = self._read_again(spec) if live is not None else None
-            live = known or self._add(resource, spec)
-        return self._compared(resource, spec, live)
+        if _plan(spec, live) or full_pass_asked(resource):
+            locks = [attribute_lock(target, spec.attribute_name) for target in Target]
+            with self.directory.writing(resource, locks):
+                self._refuse_other_type(spec)
+                live = live and self._read_again(spec)
+                if _plan(spec, live):
+                    live = self._add(resource, spec)
+        assert live is not None
+        return self._verify(resource, spec, live)
 
     def _live(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
-        return self._instance.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
+        return self.directory.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
 
     def _claimed(self, resource: Resource) -> AttributeSchemaSpec:
         """The spec, if the object may have its attribute; raises ReasonedError."""
         spec = read_spec(AttributeSchemaSpec, resource)
-        holder = self._first([r for r in self._rivals(resource, spec) if not r.deleting], spec)
-        if holder is not None and self._first([holder, resource], spec) is holder:
+        holder = self._winner([r for r in self._rivals(resource, spec) if not r.deleting], spec)
+        if holder is not None and self._winner([holder, resource], spec) is holder:
             raise fail(
                 Reason.CONFLICT,
                 f"LldapAttributeSchema {holder.key} already declares the attribute "
@@ -73,22 +81,19 @@ class AttributeSchemaReconciler(Handler[Instance]):
 
     def _rivals(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
         """The other objects that declare it, whatever their shape."""
-        schemas = self._instance.cache.schemas(spec.target, spec.attribute_name)
+        schemas = self.cache.schemas(spec.target, spec.attribute_name)
         return [r for r in schemas if r.uid != resource.uid]
 
-    def _first(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
+    def _winner(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
         """The object that owns the attribute: one that declares what lldap has, then the oldest."""
         live = self._live(spec)
-        return min(
-            contenders,
-            key=lambda r: (live is not None and not declares(r, live), r.created, r.key),
-            default=None,
-        )
+        ranked = rank_claimants(contenders, lambda r: live is not None and declares(r, live))
+        return next(iter(ranked), None)
 
     def _refuse_other_type(self, spec: AttributeSchemaSpec) -> None:
         """Users and groups cannot have attributes of one name and two types in lldap's LDAP."""
         other = Target.GROUP if spec.target is Target.USER else Target.USER
-        twin = self._instance.mirror.attribute(lldap_target(other), spec.attribute_name)
+        twin = self.directory.mirror.attribute(lldap_target(other), spec.attribute_name)
         if twin is not None and twin.attribute_type != shape_of(spec).attribute_type:
             raise fail(
                 Reason.SCHEMA_MISMATCH,
@@ -97,7 +102,7 @@ class AttributeSchemaReconciler(Handler[Instance]):
                 "attributeName or the same type",
             )
 
-    def _compared(
+    def _verify(
         self, resource: Resource, spec: AttributeSchemaSpec, live: AttributeSchema
     ) -> Outcome:
         wanted = shape_of(spec)
@@ -108,14 +113,14 @@ class AttributeSchemaReconciler(Handler[Instance]):
                 f"{', '.join(_differences(wanted, live))}: declare what is there or choose another "
                 "attributeName; lldap cannot change an attribute",
             )
-        self._instance.record_pass(resource)
+        self.reporter.record_pass(resource)
         return converged(
             Reason.VERIFIED, f"lldap has the attribute {wanted.name} of {spec.target}s as declared"
         )
 
     def _read_again(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
         """Read the attribute from lldap, and the one of the same name for the other target."""
-        schema, mirror = self._instance.client.schema(), self._instance.mirror
+        schema, mirror = self.directory.client.schema(), self.directory.mirror
         for target in LldapTarget:
             live = schema.of(target).get(spec.attribute_name)
             if live is None:
@@ -126,109 +131,113 @@ class AttributeSchemaReconciler(Handler[Instance]):
 
     def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
         """Create it. After an error read whether lldap has it all the same."""
-        instance, target, wanted = self._instance, lldap_target(spec.target), shape_of(spec)
-        drift = Drift(resource, instance.metrics)
+        target, wanted = lldap_target(spec.target), shape_of(spec)
+        drift = Drift(resource, self.reporter.metrics)
         drift.differs()
         try:
-            instance.client.add_attribute(target, wanted)
+            self.directory.client.add_attribute(target, wanted)
         except LldapError:
             found = self._read_again(spec)
             if found is None:
                 self._refuse_other_type(spec)
                 raise
             return found
-        instance.mirror.put_attribute(target, wanted)
-        instance.records.made(resource, MadeAttribute(instance.mirror.server_uuid))
+        self.directory.mirror.put_attribute(target, wanted)
+        self.records.made(resource, MadeAttribute(self.directory.mirror.server_uuid))
         drift.repaired()
         reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
-        instance.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
+        self.reporter.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
         return wanted
 
     # --- dry run and deletion ----------------------------------------------------------------
 
-    def plan(self, resource: Resource, _instance: Instance) -> list[str]:
+    def plan(self, resource: Resource, _client: object) -> list[str]:
         """See Handler."""
+        return [change.words for change in self.changes(resource)]
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
         spec = self._claimed(resource)
         live = self._live(spec)
-        if live is None:
-            return [f"add the attribute {spec.attribute_name} of {spec.target}s"]
-        self._compared(resource, spec, live)
-        return []
+        if live is not None:
+            self._verify(resource, spec, live)
+        return _plan(spec, live)
 
     def deletion_policy(self, resource: Resource) -> DeletionPolicy:
         """See Handler: Retain, unless the spec says Delete: values go with it."""
         delete = resource.spec.get("deletionPolicy") == DeletionPolicy.DELETE
-        if delete and not self._instance.guard.seems_uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
+        if delete and not self.guard.seems_uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
             return DeletionPolicy.DELETE
         return DeletionPolicy.RETAIN
 
     def owns(self, resource: Resource) -> bool:
         """See Handler."""
-        spec = self._legible(resource)
-        if spec is None or self._heir(resource, spec) is not None:
+        spec = self._valid_spec(resource)
+        if spec is None or self._successor(resource, spec) is not None:
             return False
-        return self._has(resource, spec) and self._live(spec) == shape_of(spec)
+        return self._is_owner(resource, spec) and self._live(spec) == shape_of(spec)
 
-    def delete(self, resource: Resource, instance: Instance) -> None:
+    def delete(self, resource: Resource, _client: object) -> None:
         """See Handler: only an attribute that is this object's, and that nobody uses or claims."""
-        spec = self._legible(resource)
+        spec = self._valid_spec(resource)
         if spec is None:
             return
-        heir = self._heir(resource, spec)
-        if heir is not None:
-            note = f"{_words(spec)} was handed over from {resource.key} to {heir.key}"
-            instance.events.normal(resource, EventReason.HANDED_OVER, note)
-        elif self._has(resource, spec):
+        successor = self._successor(resource, spec)
+        if successor is not None:
+            note = f"{_words(spec)} was handed over from {resource.key} to {successor.key}"
+            self.reporter.events.normal(resource, EventReason.HANDED_OVER, note)
+        elif self._is_owner(resource, spec):
             self._delete(resource, spec)
         elif self._live(spec) is not None:
-            self._leave(resource, spec, Reason.CONFLICT, "it never was this object's")
+            self._report_left_alone(resource, spec, Reason.CONFLICT, "it never was this object's")
 
-    def _legible(self, resource: Resource) -> AttributeSchemaSpec | None:
+    def _valid_spec(self, resource: Resource) -> AttributeSchemaSpec | None:
         try:
             return read_spec(AttributeSchemaSpec, resource)
         except ReasonedError:
             return None
 
-    def _heir(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
+    def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
         """The object that takes over: the oldest that declares exactly the same."""
         shape = shape_of(spec)
         rivals = self._rivals(resource, spec)
-        return self._first([r for r in rivals if can_inherit(r) and declares(r, shape)], spec)
+        return self._winner([r for r in rivals if can_inherit(r) and declares(r, shape)], spec)
 
-    def _has(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
+    def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
         """Whether the attribute belongs to this object.
 
         Its status says that it was Ready with this lldap, and no other object comes before it. The
         status alone could be forged.
         """
-        made = MadeAttribute(self._instance.mirror.server_uuid)
-        was_made = self._instance.records.unrecorded(resource) == made
+        made = MadeAttribute(self.directory.mirror.server_uuid)
+        was_made = self.records.unrecorded(resource) == made
         if not was_made and not made.is_recorded(resource.recorded):
             return False
-        return self._first([*self._rivals(resource, spec), resource], spec) is resource
+        return self._winner([*self._rivals(resource, spec), resource], spec) is resource
 
     def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         if self._live(spec) == shape_of(spec):
             self._refuse_while_used(spec)  # as far as is known: what waits makes no calls
         lock = attribute_lock(spec.target, spec.attribute_name)
-        with self._instance.writing(resource, [lock]):
+        with self.directory.writing(resource, [lock]):
             live = self._read_again(spec)
             if live == shape_of(spec):
                 self._remove_unused(resource, spec)
             elif live is not None:
-                self._leave(resource, spec, Reason.SCHEMA_MISMATCH, "it is not as declared")
+                self._report_left_alone(
+                    resource, spec, Reason.SCHEMA_MISMATCH, "it is not as declared"
+                )
 
-    def _leave(
+    def _report_left_alone(
         self, resource: Resource, spec: AttributeSchemaSpec, reason: Reason, why: str
     ) -> None:
-        self._instance.leave(resource, reason, _words(spec), why)
+        self.reporter.report_left_alone(resource, reason, _words(spec), why)
 
     def _remove_unused(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
-        instance = self._instance
-        if instance.guard.uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
+        if self.guard.uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
             return
-        instance.brake.pass_or_wait(resource, _words(spec))
-        instance.refresh()  # somebody may have set a value since the last bulk read
+        self.brake.pass_or_wait(resource, _words(spec))
+        self.directory.refresh()  # somebody may have set a value since the last bulk read
         self._refuse_while_used(spec)
         self._remove(resource, spec)
 
@@ -242,9 +251,9 @@ class AttributeSchemaReconciler(Handler[Instance]):
             )
 
     def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
-        instance, name = self._instance, spec.attribute_name
-        named = instance.cache.naming_attribute(spec.target, name)
-        live = instance.mirror.holders(lldap_target(spec.target), name)
+        name = spec.attribute_name
+        named = self.cache.naming_attribute(spec.target, name)
+        live = self.directory.mirror.holders(lldap_target(spec.target), name)
         words = spec.target.lower()
         return [f"{r.kind} {r.key}" for r in named if not r.deleting] + [
             f"{words} {each} of lldap" for each in live
@@ -253,13 +262,17 @@ class AttributeSchemaReconciler(Handler[Instance]):
     def _remove(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         target, name = lldap_target(spec.target), spec.attribute_name
         with contextlib.suppress(NotFound):  # somebody was faster: success
-            self._instance.client.delete_attribute(target, name)
-        self._instance.mirror.drop_attribute(target, name)
-        self._instance.events.normal(
+            self.directory.client.delete_attribute(target, name)
+        self.directory.mirror.drop_attribute(target, name)
+        self.reporter.events.normal(
             resource,
             EventReason.DELETED,
             f"{_words(spec)} was deleted in lldap",
         )
+
+
+def _plan(spec: AttributeSchemaSpec, live: AttributeSchema | None) -> list[Change]:
+    return [Create(f"add the {_words(spec)}")] if live is None else []
 
 
 def _words(spec: AttributeSchemaSpec) -> str:

@@ -1,28 +1,33 @@
-"""What users and groups, the entries of lldap's directory, have in common."""
+"""The pass that users and groups share: observe, create or adopt, then plan and apply each step."""
 
-import logging
-from abc import ABC, abstractmethod
-from collections.abc import Mapping
-from typing import Any, Generic, TypeVar
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, Protocol, TypeVar
 
-from controller.api import MARK_ATTRIBUTE, DeletionPolicy, Kind, Target
+from controller.access.privileges import refuse_protected
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
+from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
-from controller.configuration.config import CredentialsError
-from controller.harness.handler import Outcome, ReasonedError, converged, fail
-from controller.kubernetes.cache import targets_of
+from controller.harness import Outcome, ReasonedError, converged
 from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StaleObject, reread
-from controller.lifecycle.errors import closes_gate, explain_probe
-from controller.ownership.mark import AnyMark, Mark, Origin
-from controller.ownership.ownership import Standing
-from controller.ownership.records import MadeAccount
-from controller.reconcilers.changes import Change, EntryPass, is_as_created
-from controller.reconcilers.instance import Instance, Key, full_pass_asked
-from controller.reconcilers.password import forget as forget_password
+from controller.kubernetes.updates import StaleObject
+from controller.ownership.adoption import AdoptionRules, Standing
+from controller.ownership.entries import Entry, describe_entry, kind_of
+from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownership import Ownership
+from controller.ownership.records import MadeAccount, Records
+from controller.ownership.transfer import Transfers
+from controller.reconcilers.attributes import AttributeDependencies
+from controller.reconcilers.changes import Adopt, Change, Create, Update
+from controller.reconcilers.directory import LiveDirectory
+from controller.reconcilers.failures import Failures
+from controller.reconcilers.locks import entry_locks
+from controller.reconcilers.passes import EntryPass
+from controller.reconcilers.password import forget_password
+from controller.reconcilers.reading import full_pass_asked
+from controller.reconcilers.reporting import Reporter
 from controller.telemetry.events import EventReason
-from lldap import Group, LldapError, Refused, UnknownAttribute, User
-
-_LOG = logging.getLogger("controller.reconcilers.entry")
+from lldap import LldapError, UnknownAttribute, User
 
 RECORD_LOST = (
     "the status is not as the operator left it, or the hash key is another: what was recorded "
@@ -30,205 +35,149 @@ RECORD_LOST = (
 )
 
 P = TypeVar("P", bound=EntryPass[Any])
-E = TypeVar("E", bound=User | Group)
+P_contra = TypeVar("P_contra", bound=EntryPass[Any], contravariant=True)
+Task = EntryPass[Any]
 
 
-class EntryReconciler(ABC, Generic[P, E]):
-    """Makes users or groups what their objects say. Any thread, one thread an object.
+@dataclass(frozen=True, slots=True)
+class Step(Generic[P_contra]):
+    """One concern of a pass.
 
-    Subclasses say how lldap is asked for it. Whatever is called `claim` is a name as lldap compares
-    it.
+    `plan` does no I/O. `apply` gets what it returned, under the entry's lock, and returns None or
+    what to wait for. An `independent` step runs whatever has failed, and holds up no other.
     """
 
-    kind: Kind
-    target: Target
+    plan: Callable[[P_contra], Sequence[Change]]
+    apply: Callable[[P_contra, Any], Outcome | None]
+    independent: bool = False
 
-    def __init__(self, instance: Instance) -> None:
-        self._instance = instance
+
+class EntryKind(Protocol[P_contra]):
+    """What differs between users and groups."""
 
     @property
-    def finalizer(self) -> str:
-        """See Handler."""
-        return self.kind.finalizer
+    def steps(self) -> Sequence[Step[P_contra]]:
+        """What follows the creation or adoption, in order."""
 
-    # --- what differs ----------------------------------------------------------------------
+    def as_created(self, task: P_contra) -> Entry:
+        """The entry that `create` makes, as far as that is known before."""
 
-    @abstractmethod
-    def _read(self, resource: Resource) -> P:
-        """Begin a pass; raises ReasonedError if the object may not have what it names."""
-
-    @abstractmethod
-    def _named(self, claim: str) -> E | None:
-        """The entry of that name in the mirror."""
-
-    @abstractmethod
-    def _held(self, resource: Resource) -> list[E]:
-        """Those in the mirror that belong to the object, whatever they are called."""
-
-    @abstractmethod
-    def _locks(self, claim: str, entries: list[E]) -> list[Key]:
-        """What to hold while the name and these entries are changed."""
-
-    @abstractmethod
-    def _find(self, claim: str) -> E | None:
-        """Ask lldap for the entry of that name."""
-
-    @abstractmethod
-    def _reread(self, live: E) -> E | None:
-        """Ask lldap for the entry; None if it is gone."""
-
-    @abstractmethod
-    def _create(self, this: P, attributes: Mapping[str, tuple[str, ...]]) -> E:
+    def create(self, task: P_contra, attributes: Mapping[str, tuple[str, ...]]) -> Entry:
         """Send it to lldap, and put the answer into the mirror."""
 
-    @abstractmethod
-    def _update(self, live: E, change: Change) -> None:
-        """Send the change to lldap."""
-
-    @abstractmethod
-    def _delete(self, live: E) -> None:
-        """Delete it in lldap, if it is still there, and in the mirror."""
-
-    @abstractmethod
-    def _explain(self, this: P, error: LldapError) -> None:
+    def explain_refusal(self, task: P_contra, error: LldapError) -> None:
         """Raise ReasonedError if more can be said of lldap's refusal than `error` does."""
 
-    @abstractmethod
-    def _protected(self, live: E) -> tuple[Reason, str] | None:
-        """Why no object may ever delete or change it, if so."""
 
-    def _refuse_change(self, this: P, live: E) -> None:
-        """Raise ReasonedError if the object may not make the entry what it says."""
-        self._instance.refuse_privileged(this.resource, live)
+@dataclass(frozen=True, kw_only=True)
+class Entries:
+    """Any thread, one thread an object."""
 
-    def _complete(self, _this: P, _live: E) -> Outcome | None:
-        """Do what comes after the update; None, or what to wait for."""
-        return None
+    directory: LiveDirectory
+    ownership: Ownership
+    adoption: AdoptionRules
+    transfers: Transfers
+    dependencies: AttributeDependencies
+    records: Records
+    reporter: Reporter
 
-    def _planned(self, _this: P, _live: E | None) -> list[str]:
-        """The same in words, for a dry run."""
-        return []
-
-    def _let_stay(self, resource: Resource) -> None:
-        """Called when the object may go and the entry stays."""
-
-    # --- converge --------------------------------------------------------------------------
-
-    def _converge(self, this: P) -> Outcome:
-        """Make it so. What needs no call to lldap makes none, and takes no lock."""
-        seen = self._meant(this)
-        if seen is not None and self._is_settled(this, seen):
-            self._record(this, seen)
-            return self._verified(this)
-        locks = self._locks(this.claim, [] if seen is None else [seen])
-        with self._instance.writing(this.resource, locks):
-            if self._may_have_appeared(this):
-                self._learn_attributes(this)
+    def converge(self, task: P, kind: EntryKind[P]) -> Outcome:
+        """Make lldap what the spec says. What needs no call makes none, and takes no lock."""
+        task.live = self._look_up(task.resource)
+        if self._is_settled(task, kind):
+            self._record_entry(task)
+            return self._verify(task)
+        locks = entry_locks(task.resource, [task.live] if task.live else [])
+        with self.directory.writing(task.resource, locks):
+            if self.dependencies.may_have_appeared(task.wanted):
+                self._reread_schema(task)
             try:
-                return self._bring_about(this, seen)
+                return self._apply(task, kind)
             except UnknownAttribute:  # deleted since the last read: again without it
-                self._learn_attributes(this)
-                return self._bring_about(this, seen)
+                self._reread_schema(task)
+                return self._apply(task, kind)
 
-    def _claim(self, resource: Resource) -> str:
-        """What the object names, whether its spec is valid or not."""
-        return next(iter(targets_of(self.kind)(resource.raw)), "")
+    def changes(self, task: P, kind: EntryKind[P]) -> list[Change]:
+        """What `converge` would apply, by the mirror."""
+        task.live = self._look_up(task.resource)
+        changes = _plan_ownership(task, self.adoption.standing(task.resource, task.live))
+        if task.live is None:
+            task.live, task.created = kind.as_created(task), True
+        elif changes and not self.ownership.is_ours(task.resource, task.live):
+            task.resource.status.pop("managed", None)
+        self._load_record(task)
+        changes += [change for step in kind.steps for change in step.plan(task)]
+        if task.wanted.missing:
+            changes.append(Change(f"wait for a schema of {', '.join(task.wanted.missing)}"))
+        return changes
 
-    def _meant(self, this: P) -> E | None:
-        """What the object is about, as the mirror has it."""
-        return self._named(this.claim)
+    def _apply(self, task: P, kind: EntryKind[P]) -> Outcome:
+        self._create_or_adopt(task, kind)
+        self._load_record(task)
+        self._record_entry(task)
+        independent, dependent, waiting = Failures(), Failures(), None
+        for step in kind.steps:
+            if step.independent or dependent.first is None:
+                with (independent if step.independent else dependent).deferred():
+                    if changes := step.plan(task):
+                        waiting = step.apply(task, changes) or waiting
+        if dependent.first is None:
+            task.resource.status["managed"] = sorted(task.owned)
+        independent.raise_first()
+        dependent.raise_first()
+        return waiting or self._verify(task)
 
-    def _is_settled(self, this: P, live: E) -> bool:
+    # --- observing -------------------------------------------------------------------------
+
+    def _look_up(self, resource: Resource) -> Entry | None:
+        """What belongs to the object, whatever its name, else what has the name in its spec."""
+        named, owned = self.directory.named_by(resource), self.ownership.entries(resource)
+        return named if not owned or named in owned else owned[0]
+
+    def _is_settled(self, task: P, kind: EntryKind[P]) -> bool:
         """Whether the mirror shows nothing to do."""
-        if not self._instance.ownership.marked_ours(this.resource, self._instance.target(live)):
+        if task.live is None:
+            task.wanted.refuse_invalid()
+        if task.live is None or not self.ownership.marked_ours(task.resource, task.live):
             return False
-        self._remember(this, live)
-        return (
-            not full_pass_asked(this.resource)
-            and not self._may_have_appeared(this)
-            and this.before == this.owned
-            and not self._difference(this, live)
-        )
+        self._load_record(task)
+        if any(step.plan(task) for step in kind.steps if step.independent):
+            return False
+        task.wanted.refuse_invalid()
+        if full_pass_asked(task.resource) or self.dependencies.may_have_appeared(task.wanted):
+            return False
+        try:
+            planned = any(step.plan(task) for step in kind.steps if not step.independent)
+        except ReasonedError:
+            return False  # a refusal counts only by what lldap has now
+        return task.before == task.owned and not planned
 
-    def _remember(self, this: P, live: E) -> None:
-        """Read the record, which counts for this very entry of this very lldap alone."""
-        recorded, status = this.resource.recorded, this.resource.status
-        other = recorded.get("uuid") not in {None, live.uuid}
-        if other or recorded.get("server") not in {None, self._instance.mirror.server_uuid}:
-            forget_password(status)
-            status.pop("managed", None)
-        managed = None if this.created else status.get("managed")
-        this.before = None if managed is None else frozenset(managed)
+    def _reread_schema(self, task: Task) -> None:
+        target = Target.USER if kind_of(task.resource) is LLDAP_USER else Target.GROUP
+        self.dependencies.learn(target, self.directory.client.schema())
+        self.directory.owner_attribute.ensure()
+        task.wanted = self.dependencies.wanted(target, task.spec.attributes)
 
-    def _record(self, this: P, live: E) -> None:
-        """Write into the status which entry the object has, and seal it."""
-        resource, ownership = this.resource, self._instance.ownership
-        if ownership.sealed(resource) is False:
-            self._instance.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
-        status = resource.status
-        status["instance"] = self._instance.rules.instance
-        status["server"] = self._instance.mirror.server_uuid
-        status["userId" if isinstance(live, User) else "groupId"] = live.id
-        status["uuid"] = live.uuid
-        origin = ownership.origin(resource, self._instance.target(live))
-        if origin is not None:
-            status["origin"] = origin.recorded
-        # None, without a key, is left out when it is written.
-        status["seal"] = ownership.seal(resource, live.uuid, origin)
+    # --- creating and adopting -------------------------------------------------------------
 
-    def _verified(self, this: P) -> Outcome:
-        this.drift.repaired()
-        this.wanted.refuse_missing(this.words)
-        self._instance.record_pass(this.resource)
-        warning = self._instance.ownership.warning(self.kind, this.resource, this.claim)
-        words = f"{this.words} is in lldap as declared{this.note}{warning}"
-        return converged(Reason.VERIFIED, words)
-
-    def _bring_about(self, this: P, seen: E | None) -> Outcome:
-        live = self._obtain(this, seen)
-        self._remember(this, live)
-        self._record(this, live)
-        live = self._correct(this, live)
-        waiting = self._complete(this, live)
-        this.resource.status["managed"] = sorted(this.owned)
-        return waiting or self._verified(this)
-
-    # --- having it -------------------------------------------------------------------------
-
-    def _obtain(self, this: P, seen: E | None) -> E:
-        """The entry under our mark: found, created, adopted or taken back."""
-        live = None if seen is None else self._reread(seen)
-        meant = self._meant(this)
-        if (meant and meant.id) != (live and live.id):
+    def _create_or_adopt(self, task: P, kind: EntryKind[P]) -> None:
+        task.live = task.live and self.directory.reread(task.live)
+        meant = self._look_up(task.resource)
+        if (meant and meant.id) != (task.live and task.live.id):
             raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
-        if live is not None:
-            return self._take(this, live)
-        self._standing(this, None)
-        return self._make(this)
+        for change in _plan_ownership(task, self.adoption.standing(task.resource, task.live)):
+            if isinstance(change, Adopt):
+                task.observe(self.adopt(task.resource, task.entry, change.standing))
+            else:
+                self._create(task, kind)
 
-    def _standing(self, this: P, live: E | None) -> Standing:
-        target = None if live is None else self._instance.target(live)
-        return self._instance.ownership.standing(self.kind, this.resource, this.claim, target)
-
-    def _take(self, this: P, live: E) -> E:
-        """Put our mark on it. If it was ours before, it keeps saying "created" or "adopted"."""
-        standing = self._standing(this, live)
-        if standing is Standing.OURS:
-            return live
-        resource, target = this.resource, self._instance.target(live)
-        self._instance.refuse_privileged(resource, live)
-        origin = self._instance.ownership.origin(resource, target)
-        if standing is Standing.TAKE_BACK and isinstance(target.mark, Mark):
-            origin = target.mark.origin
-        self._mark(live, resource, origin or Origin.ADOPTED)
-        self._tell_taken(resource, target.words, standing)
-        if standing is not Standing.UNMARKED:
-            # Another entry's record: what we set on it is not known.
-            resource.status.pop("managed", None)
-        return self._after_change(this, live)
-
-    def _tell_taken(self, resource: Resource, words: str, standing: Standing) -> None:
-        events = self._instance.events
+    def adopt(self, resource: Resource, entry: Entry, standing: Standing) -> Entry | None:
+        """Mark it as the object's. What was ours before keeps saying "created" or "adopted"."""
+        mark, origin = mark_of(entry.attributes), self.ownership.origin(resource, entry)
+        if standing is Standing.TAKE_BACK and isinstance(mark, Mark):
+            origin = mark.origin
+        self.set_owner_attribute(entry, resource, origin or Origin.ADOPTED)
+        events, words = self.reporter.events, describe_entry(entry)
         if standing is Standing.UNMARKED:
             note = f"somebody removed the attribute {MARK_ATTRIBUTE} from {words} in lldap"
             events.warning(resource, EventReason.MARK_RESTORED, f"{note}; it was put back")
@@ -236,238 +185,83 @@ class EntryReconciler(ABC, Generic[P, E]):
             events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
         else:
             events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")
+        if standing is not Standing.UNMARKED:
+            resource.status.pop("managed", None)  # it was about another entry
+        return self.directory.reread(entry)
 
-    def _marks(self, resource: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
-        return {MARK_ATTRIBUTE: (str(self._instance.ownership.new_mark(resource, origin)),)}
+    def set_owner_attribute(self, entry: Entry, owner: Resource, origin: Origin) -> None:
+        """Say in lldap that the entry belongs to `owner`."""
+        self.directory.update(entry, Update(insert=self._owner_attribute(owner, origin)))
 
-    def _mark(self, live: E, resource: Resource, origin: Origin) -> None:
-        self._update(live, Change({}, self._marks(resource, origin), ()))
+    def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
+        return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}
 
-    def _after_change(self, this: P, live: E) -> E:
-        now = self._reread(live)
-        if now is None:
-            words = f"{this.words} went away while it was changed in lldap: it comes back"
-            raise fail(Reason.DEPENDENCY_NOT_READY, words)
-        return now
-
-    def _make(self, this: P) -> E:
-        """Create it; a refusal or a lost answer is read back before anything else."""
-        this.wanted.refuse_missing(this.words)
-        this.drift.differs()
-        mark = self._marks(this.resource, Origin.CREATED)
+    def _create(self, task: P, kind: EntryKind[P]) -> None:
+        task.drift.differs()
+        mark = self._owner_attribute(task.resource, Origin.CREATED)
         try:
-            live = self._create(this, {**this.wanted.values, **mark})
+            task.live = kind.create(task, {**task.wanted.values, **mark})
         except LldapError as error:
-            live = self._made_all_the_same(this, error)
-        this.created = True
-        self._instance.records.made(this.resource, MadeAccount(live.uuid, this.declared))
-        note = f"{this.words} was created in lldap"
-        self._instance.events.normal(this.resource, EventReason.CREATED, note)
-        return live
+            task.live = self._recover_lost_create(task, kind, error)
+        task.created = True
+        self.records.made(task.resource, MadeAccount(task.live.uuid, task.declared))
+        note = f"{task.words} was created in lldap"
+        self.reporter.events.normal(task.resource, EventReason.CREATED, note)
 
-    def _made_all_the_same(self, this: P, error: LldapError) -> E:
+    def _recover_lost_create(self, task: P, kind: EntryKind[P], error: LldapError) -> Entry:
         """The entry, if only the answer was lost."""
-        found = self._find(this.claim)
+        found = self.directory.read_named_by(task.resource)
         if found is None:
-            self._explain(this, error)
+            kind.explain_refusal(task, error)
             raise error
-        if not self._instance.ownership.marked_ours(this.resource, self._instance.target(found)):
+        if not self.ownership.marked_ours(task.resource, found):
             raise StaleObject  # somebody was faster; the mirror knows it now
         return found
 
-    # --- fields and attributes -------------------------------------------------------------
+    # --- the status ------------------------------------------------------------------------
 
-    def _difference(self, this: P, live: E) -> Change:
-        return this.difference(live, self._applied(this, live))
+    def _load_record(self, task: Task) -> None:
+        """Read the status, which counts for this very entry of this very lldap alone."""
+        recorded, status = task.resource.recorded, task.resource.status
+        other = recorded.get("uuid") not in {None, task.entry.uuid}
+        if other or recorded.get("server") not in {None, self.directory.mirror.server_uuid}:
+            forget_password(status)
+            status.pop("managed", None)
+        managed = None if task.created else status.get("managed")
+        task.before = None if managed is None else frozenset(managed)
+        task.declarations = task.declarations.of(task.resource, task.entry)
 
-    def _applied(self, this: P, live: E) -> frozenset[str]:
-        """What this object set before.
+    def _record_entry(self, task: Task) -> None:
+        """Write into the status which entry the object has, and seal it."""
+        resource, entry, status = task.resource, task.entry, task.resource.status
+        if self.ownership.sealed(resource) is False:
+            self.reporter.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
+        self.reporter.record_server(resource)
+        status["userId" if isinstance(entry, User) else "groupId"] = entry.id
+        status["uuid"] = entry.uuid
+        origin = self.ownership.origin(resource, entry)
+        if origin is not None:
+            status["origin"] = origin.recorded
+        # None, without a key, is left out when it is written.
+        status["seal"] = self.ownership.seal(resource, entry.uuid, origin)
 
-        Without a record: what this process knows to have set, or all of an entry that we created
-        and nobody has changed since.
-        """
-        if this.before is not None:
-            return this.before
-        fact = self._instance.records.unrecorded(this.resource)
-        if isinstance(fact, MadeAccount) and fact.uuid == live.uuid:
-            return fact.names
-        origin = self._instance.ownership.origin(this.resource, self._instance.target(live))
-        ours = origin is Origin.CREATED and is_as_created(live)
-        return this.all_of(live) if ours else frozenset()
-
-    def _correct(self, this: P, live: E) -> E:
-        """Send all that differs in one call; before it, new names are recorded as ours."""
-        change = self._difference(this, live)
-        if change:
-            self._refuse_change(this, live)
-            this.drift.differs()
-            self._record_first(this.resource, self._applied(this, live) | this.begun, live.uuid)
-            try:
-                self._update(live, change)
-            except LldapError as error:
-                self._explain(this, error)
-                raise
-            reason = EventReason.DRIFT if this.drift.is_found else EventReason.UPDATED
-            words = f"{self._instance.target(live).words}: {'; '.join(this.steps(change))}"
-            self._instance.events.normal(this.resource, reason, words)
-            live = self._after_change(this, live)
-        this.resource.status["managed"] = sorted(this.begun)
-        return live
-
-    def _record_first(self, resource: Resource, names: frozenset[str], uuid: str) -> None:
-        """Write new names into the status before they are set in lldap.
-
-        Otherwise a crash in between would leave values that nobody removes.
-        """
-        if not names <= frozenset(resource.recorded.get("managed") or ()):
-            resource.status["managed"], resource.status["uuid"] = sorted(names), uuid
-            self._instance.status.persist(resource)
-
-    def _may_have_appeared(self, this: P) -> bool:
-        """Whether somebody may have made the missing attribute in lldap since the last read."""
-        return bool(this.wanted.missing) and not self._instance.rules.require_attribute_schema
-
-    def _learn_attributes(self, this: P) -> None:
-        dependencies = self._instance.dependencies
-        dependencies.learn(self.target, self._instance.client.schema())
-        self._instance.prepare()
-        this.wanted = dependencies.wanted(self.target, this.spec.attributes)
-
-    # --- dry run ---------------------------------------------------------------------------
-
-    def plan(self, resource: Resource, _instance: Instance) -> list[str]:
-        """See Handler."""
-        this = self._read(resource)
-        live = self._meant(this)
-        standing = self._standing(this, live)
-        if live is None:
-            this.wanted.refuse_missing(this.words)
-            return [f"create {this.words}", *self._planned(this, None)]
-        taking = [] if standing is Standing.OURS else [f"take over {this.words}"]
-        self._remember(this, live)
-        changes = this.steps(self._difference(this, live))
-        steps = [*taking, *changes, *self._planned(this, live)]
-        if steps:
-            self._refuse_change(this, live)
-        missing = ", ".join(this.wanted.missing)
-        return [*steps, f"wait for a schema of {missing}"] if missing else steps
-
-    # --- deletion --------------------------------------------------------------------------
-
-    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler: without a word, what we created goes and the rest stays.
-
-        In an uninstall everything is Retain.
-        """
-        held = [self._instance.target(each) for each in self._held(resource)]
-        policy = self._instance.ownership.deletion_policy(resource, held[0] if held else None)
-        if policy is DeletionPolicy.DELETE and self._instance.guard.seems_uninstalling(self.kind):
-            return DeletionPolicy.RETAIN
-        return policy
-
-    def owns(self, resource: Resource) -> bool:
-        """See Handler."""
-        return bool(self._held(resource))
-
-    def delete(self, resource: Resource, _instance: Instance) -> None:
-        """See Handler: deletes, hands over, or leaves alone what is not ours."""
-        self._give_up(resource, keep=False)
-
-    def let_go(self, resource: Resource) -> None:
-        """See Handler: hands over or takes the mark off, or logs why lldap did not allow it.
-
-        Errors that concern all of lldap stop work for it as usual.
-        """
-        self._let_stay(resource)
-        try:
-            self._give_up(resource, keep=True)
-        except (LldapError, CredentialsError, ReasonedError) as error:
-            why = explain_probe(error)
-            if closes_gate(error):
-                self._instance.gate.close(why)
-            _LOG.warning("%s %s: its mark stays: %s", resource.kind, resource.key, why.message)
-
-    def _give_up(self, resource: Resource, *, keep: bool) -> None:
-        """Hand over, release or delete what the object has. With `keep` it is never deleted."""
-        claim, held = self._claim(resource), self._held(resource)
-        locks = self._locks(claim, held)
-        with self._instance.writing(resource, locks):
-            if self._locks(claim, self._held(resource)) != locks:
-                raise StaleObject  # lldap changed meanwhile: again, with the other ones' locks
-            # None is held if the answer to its creation was lost, or if it is another's.
-            found = [self._reread(each) for each in held] or [self._find(claim)]
-            for live in found:
-                if live is not None:
-                    self._give_up_one(resource, live, keep=keep)
-
-    def _give_up_one(self, resource: Resource, live: E, *, keep: bool) -> None:
-        """Raises ReasonedError Deleting if the deletion has to wait."""
-        instance, target = self._instance, self._instance.target(live)
-        protected = self._protected(live)
-        if protected is not None or not instance.ownership.is_ours(resource, target):
-            if not keep and self._is_waited_for(resource):
-                reason, why = protected or _not_ours(target.mark)
-                instance.leave(resource, reason, target.words, why)
-        elif not instance.may_write(resource, live):
-            why = f"it {target.rights}, and this namespace may not change such an account"
-            self._let_stay(resource)
-            instance.leave(resource, Reason.PROTECTED_ACCOUNT, target.words, why)
-        elif not self._hand_over(resource, live):
-            self._retain_or_delete(resource, live, keep=keep)
-
-    def _is_waited_for(self, resource: Resource) -> bool:
-        """Whether the deletion waits for this pass still; the one before may have handed over."""
-        reread(self._instance.kube, resource)
-        return self.finalizer in resource.finalizers
-
-    def _hand_over(self, resource: Resource, live: E) -> bool:
-        """Give it to the oldest other object that claims it and may have it."""
-        instance, target = self._instance, self._instance.target(live)
-        rivals = instance.cache.claimants(self.kind, target.claim)
-        others = [each for each in rivals if each.uid != resource.uid]
-        heirs = [each for each in others if instance.ownership.may_inherit(resource, each)]
-        heir = instance.ownership.heir(self.kind, target.claim, heirs)
-        if heir is None:
-            return False
-        self._let_stay(resource)
-        self._mark(live, heir, instance.ownership.origin(resource, target) or Origin.ADOPTED)
-        if resource.recorded.get("uuid") == target.uuid:
-            names = frozenset(resource.recorded.get("managed") or ())
-            # What the heir does not declare is cleared.
-            instance.records.made(heir, MadeAccount(target.uuid, names))
-        self._reread(live)
-        note = f"{target.words} was handed over from {resource.key} to {heir.key}"
-        for each in (resource, heir):
-            instance.events.normal(each, EventReason.HANDED_OVER, note)
-        return True
-
-    def _retain_or_delete(self, resource: Resource, live: E, *, keep: bool) -> None:
-        instance, target = self._instance, self._instance.target(live)
-        policy = instance.ownership.deletion_policy(resource, target)
-        if keep or policy is DeletionPolicy.RETAIN or instance.guard.uninstalling(self.kind):
-            self._retain(resource, live)
-            return
-        instance.brake.pass_or_wait(resource, target.words)
-        try:
-            self._delete(live)
-        except Refused:
-            self._let_stay(resource)
-            instance.leave(resource, Reason.REFUSED, target.words, "lldap guards it")
-            return
-        note = f"{target.words} was deleted in lldap"
-        instance.events.normal(resource, EventReason.DELETED, note)
-
-    def _retain(self, resource: Resource, live: E) -> None:
-        target = self._instance.target(live)
-        if target.mark is not None:
-            self._let_stay(resource)
-            self._update(live, Change({}, {}, (MARK_ATTRIBUTE,)))
-            self._reread(live)
-        note = f"{target.words} stays in lldap, unmanaged"
-        self._instance.events.normal(resource, EventReason.RETAINED, note)
+    def _verify(self, task: Task) -> Outcome:
+        task.drift.repaired()
+        task.wanted.refuse_missing(task.words)
+        self.reporter.record_pass(task.resource)
+        policy = self.ownership.deletion_policy(task.resource, task.entry)
+        warning = self.transfers.warning(task.resource, task.entry, policy)
+        return converged(Reason.VERIFIED, f"{task.words} is in lldap as declared{warning}")
 
 
-def _not_ours(mark: AnyMark | None) -> tuple[Reason, str]:
-    if mark is None:
-        return Reason.NOT_ADOPTED, "nothing in lldap says that it is this object's"
-    return Reason.CONFLICT, f'it is another\'s ("{mark}")'
+def _plan_ownership(task: Task, standing: Standing) -> list[Change]:
+    if standing is Standing.OURS:
+        return []
+    if standing is Standing.FREE:
+        task.wanted.refuse_invalid()
+        task.wanted.refuse_missing(task.words)
+        return [Create(f"create {task.words}")]
+    if GRANTS_ATTRIBUTE not in task.entry.attributes and standing is Standing.ADOPT:
+        task.wanted.refuse_invalid()  # otherwise there may be something to revoke
+    refuse_protected(task.declarations, task.resource.namespace, task.entry)
+    return [Adopt(f"take over {task.words}", standing)]

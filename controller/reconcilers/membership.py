@@ -1,330 +1,294 @@
 """LldapMembership: one user in one group."""
 
-import contextlib
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
 
-from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
+from controller.access.decision import decide
+from controller.access.declarations import Declarations
+from controller.access.direct import DirectRules
+from controller.access.edge import EDGE_FIELDS, Edge
+from controller.access.plan import AccessPlan, plan_access
+from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
+from controller.access.verdict import Cause, Decision
+from controller.access.views import is_view
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy, MembershipSpec
+from controller.api.names import PENDING
 from controller.api.reasons import Reason
-from controller.harness.handler import Handler, Outcome, ReasonedError, converged, fail
-from controller.kubernetes.cache import pair, targets_of
+from controller.configuration.config import CredentialsError
+from controller.harness import Outcome, ReasonedError, converged, fail
+from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
 from controller.kubernetes.resource import Resource, in_dry_run
-from controller.kubernetes.updates import StaleObject
-from controller.reconcilers.instance import (
-    Drift,
-    Instance,
-    full_pass_asked,
-    group_lock,
-    group_name_lock,
-    user_lock,
-)
-from controller.reconcilers.resolver import Edge, Resolver
-from controller.reconcilers.usergroups import (
-    UserGroups,
-    goes_with_its_user,
-    is_kept,
-    membership_of,
-)
-from controller.reconcilers.virtualgroups import is_built_in
+from controller.kubernetes.updates import ObjectGone
+from controller.ownership.claims import rank_claimants
+from controller.ownership.deletions import UninstallGuard
+from controller.reconcilers.changes import Change, describe_changes
+from controller.reconcilers.failures import Failures
+from controller.reconcilers.matcher import MembershipValidationError
+from controller.reconcilers.members import Members, grants, revocations
+from controller.reconcilers.reading import full_pass_asked, read_spec
+from controller.reconcilers.reporting import Reporter
+from controller.reconcilers.resolver import resolve
+from controller.reconcilers.views import Views, plan_missing_views
 from controller.telemetry.events import EventReason
-from lldap import LldapError, NotFound
+from controller.watching.queues import Queues
+from lldap import Group, LldapError, User
+from lldap.names import group_key
 
 
-class MembershipReconciler(Handler[Instance]):
-    """Makes edges what memberships say. Any thread, one thread an object."""
+@dataclass(frozen=True, kw_only=True)
+class MembershipReconciler:
+    """Applies what is decided for the user and group, and reports it. One thread an object."""
 
     kind = LLDAP_MEMBERSHIP
     finalizer = LLDAP_MEMBERSHIP.finalizer
 
-    def __init__(self, instance: Instance) -> None:
-        self._instance = instance
-        self._resolver = Resolver(instance)
-        self._groups = UserGroups(instance)
+    declarations: Callable[[], Declarations]
+    members: Members
+    views: Views
+    guard: UninstallGuard
+    queues: Queues
+    reporter: Reporter
 
-    # --- converge --------------------------------------------------------------------------
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler."""
+        read_spec(MembershipSpec, resource)
+        self.queues.set_expiry_timer(resource)
+        remove_condition(resource, PENDING)
+        declared = self._apply(resource, reread=full_pass_asked(resource))
+        if is_view(resource) and not _shows_a_spec(declared, resource):
+            self.views.delete(resource)
+            raise ObjectGone
+        self._check_recorded_edge(declared, resource)
+        outcome = _resting(declared, resource) or self._verify(declared, resource)
+        self.reporter.record_pass(resource)
+        return outcome
 
-    def converge(self, resource: Resource, instance: Instance) -> Outcome:
-        """See Handler. An edge that is there makes no call."""
-        edge = self._claimed(resource)
-        former = self._former(resource, edge)
-        there = instance.mirror.member(edge.user_id, edge.group_id)
-        if there and former is None and not full_pass_asked(resource):
-            return self._verified(resource, edge)
-        edges = [edge, former] if former is not None else [edge]
-        with instance.writing(resource, self._locks(edges)):
-            if self._claimed(resource) != edge:
-                raise StaleObject  # lldap changed meanwhile: again, with the other ends' locks
-            if full_pass_asked(resource):
-                instance.read_user(edge.user_id)
-            if former is not None:
-                if self._may_remove(resource, former):
-                    self._remove(resource, former)
-                instance.records.forget(resource.uid)
-            added = self._add(resource, edge)
-        if added is not None:  # told without the locks: the next one of the group waits for them
-            instance.events.normal(resource, added, f"{_words(resource)}: added in lldap")
-        return self._verified(resource, edge)
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        return describe_changes(self.changes(resource))
 
-    def _verified(self, resource: Resource, edge: Edge) -> Outcome:
-        instance, status = self._instance, resource.status
-        edge.record(status)
-        seal = instance.sealer.seal(resource.uid, instance.rules.instance, edge.sealed_values)
-        status["seal"] = seal  # None, without a key, is left out when it is written
-        instance.record_pass(resource)
-        return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        read_spec(MembershipSpec, resource)
+        declared = self.declarations().of(resource)
+        remove_condition(resource, PENDING)
+        if not (resource.deleting or _resting(declared, resource)):
+            _claim(declared, resource)
+        plan = _plan(declared, resource)
+        return [] if plan is None else [*revocations(plan), *grants(plan)]
 
-    # --- claims ------------------------------------------------------------------------------
+    def _apply(self, resource: Resource, *, reread: bool = False) -> Declarations:
+        declared, failures = self.declarations().of(resource), Failures()
+        ends = not is_view(resource) and (resource.deleting or has_expired(resource, declared.now))
+        for decision in _decisions(declared, resource) if ends else ():
+            if decision.cause is Cause.UNADMITTED and (user := decision.source) is not None:
+                # spec.groups takes over if admission agrees. A refusal is the user's to report.
+                missing = plan_missing_views(declared, user)
+                declared = self.views.create(declared, user, missing, failures)
+        groups = _groups(declared, resource)
+        self.members.converge(declared, user_id_of(resource), groups, reread=reread)
+        if not isinstance(failures.first, ReasonedError):
+            failures.raise_first()
+        return declared
 
-    def _claimed(self, resource: Resource) -> Edge:
-        """The edge that the object means and nobody else has; raises ReasonedError."""
-        rivals = [r for r in self._meaning_the_same(resource) if not r.deleting]
-        holder = self._first(rivals, resource)
-        if holder is None:
-            return self._resolver.edge(resource)
-        self._resolver.refuse(resource)
-        raise fail(
-            Reason.CONFLICT,
-            f"LldapMembership {holder.key} already stands for {_words(resource)}: delete one of "
-            "the two objects",
-        )
+    # --- the status ------------------------------------------------------------------------
 
-    def _meaning_the_same(self, resource: Resource) -> list[Resource]:
-        """The other objects that mean the same edge.
+    def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
+        user, group = _claim(declared, resource)
+        if not declared.mirror.member(user.id, group.id):
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"{_words(resource)} is not granted yet: see whether its LldapUser is paused, in "
+                "dry-run or being deleted",
+            )
+        edge = Edge.between(user, group)
+        edge.record(resource.status)
+        seal = declared.sealer.seal(resource.uid, declared.rules.instance, edge.sealed_values)
+        resource.status["seal"] = seal  # None, without a key, is left out when it is written
+        words = f"{_words(resource)}: lldap has the membership"
+        if resource.spec.get("expiresAt") and is_view(resource):
+            words += ". expiresAt has no effect here: write your own in place of spec.groups"
+        return converged(Reason.VERIFIED, words)
 
-        One that means nothing claims nothing: else whoever may write memberships somewhere
-        could keep others from theirs, or keep an edge from being removed.
-        """
-        spec = resource.spec
-        claim = pair(str(spec.get("userName")), str(spec.get("groupName")))
-        rivals = self._instance.cache.claimants(LLDAP_MEMBERSHIP, claim)
-        return [r for r in rivals if r.uid != resource.uid and self._resolver.means(r)]
-
-    def _first(self, rivals: list[Resource], resource: Resource) -> Resource | None:
-        """The rival that comes before the object.
-
-        What a person wrote comes before what is kept for spec.groups, then who has the edge by
-        record, else the older.
-        """
-        if not rivals:
-            return None
-        edge = self._resolver.means(rivals[0])
-        means = self._resolver.means(resource) is not None
-        contenders = [*rivals, resource] if means else rivals
-        first = min(
-            contenders, key=lambda r: (is_kept(r), self._sealed(r) != edge, r.created, r.key)
-        )
-        return None if first.uid == resource.uid else first
-
-    # --- the record --------------------------------------------------------------------------
-
-    def _sealed(self, resource: Resource) -> Edge | None:
-        """The recorded edge, if the seal says that this operator recorded it."""
-        status, instance = resource.recorded, self._instance
-        edge = Edge.recorded(status)
-        if edge is None or status.get("server") != instance.mirror.server_uuid:
-            return None
-        holds = instance.sealer.holds(
-            status.get("seal"), resource.uid, instance.rules.instance, edge.sealed_values
-        )
-        return edge if holds else None
-
-    def _former(self, resource: Resource, edge: Edge) -> Edge | None:
-        """The edge that the names meant before, if they mean another now."""
-        sealed = self._sealed(resource)
-        if sealed is None:
-            self._tell_lost(resource, edge)
-        before = self._made(resource) or sealed
-        return None if before == edge else before
-
-    def _made(self, resource: Resource) -> Edge | None:
-        """The edge that was added and that no status records yet."""
-        fact = self._instance.records.unrecorded(resource)
-        return fact if isinstance(fact, Edge) else None
-
-    def _tell_lost(self, resource: Resource, edge: Edge | None) -> None:
-        """A record that is not believed keeps an edge from being removed, if it is there."""
-        recorded, server = Edge.recorded(resource.recorded), resource.recorded.get("server")
-        if recorded is None or recorded == edge or server != self._instance.mirror.server_uuid:
+    def _check_recorded_edge(self, declared: Declarations, resource: Resource) -> None:
+        """Drop one that has ended, and warn of one that only an unsigned status knows."""
+        edge = Edge.recorded(resource.recorded)
+        if edge is None:
             return
-        if self._is_there(recorded):
-            self._instance.events.warning(
+        if not declared.mirror.member(edge.user_id, edge.group_id):
+            for name in (*EDGE_FIELDS, "seal"):
+                resource.status.pop(name, None)
+        elif resource.recorded.get("server") == declared.mirror.server_uuid and (
+            edge.user_id != user_id_of(resource)
+            or edge.group_id not in {each.id for each in _groups(declared, resource)}
+        ):
+            self.reporter.events.warning(
                 resource,
                 EventReason.RECORD_LOST,
                 f"{_words(resource)}: the status names another membership of lldap, but not under "
                 "this operator's seal: that one is left as it is",
             )
 
-    # --- calls -----------------------------------------------------------------------------
-
-    def _locks(self, edges: list[Edge]) -> list[tuple[str, str]]:
-        """Those of both ends; a group's are its id and its name."""
-        locks = set()
-        for edge in edges:
-            locks |= {user_lock(edge.user_id), group_lock(edge.group_id)}
-            group = self._instance.mirror.group(edge.group_id)
-            if group is not None:
-                locks.add(group_name_lock(group.display_name))
-        return sorted(locks)
-
-    def _add(self, resource: Resource, edge: Edge) -> EventReason | None:
-        """Add the edge; whatever the answer, it counts when lldap shows it. What is to be told."""
-        instance, drift = self._instance, Drift(resource, self._instance.metrics)
-        if instance.mirror.member(edge.user_id, edge.group_id):
-            return None
-        if Edge.recorded(resource.recorded) == edge:
-            drift.differs()
-        try:
-            instance.client.add_user_to_group(edge.user_id, edge.group_id)
-        except LldapError as error:
-            self._read_back(resource, edge, error)
-        instance.mirror.add_edge(edge.user_id, edge.group_id)
-        instance.records.made(resource, edge)
-        drift.repaired()
-        return EventReason.DRIFT if drift.is_found else EventReason.ADDED
-
-    def _read_back(self, resource: Resource, edge: Edge, error: LldapError) -> None:
-        """Return if the edge is there all the same; else say which end is missing."""
-        user = self._instance.read_user(edge.user_id)
-        if user is None or user.uuid != edge.user_uuid:
-            raise _gone(resource, f"account {edge.user_id}") from error
-        if self._instance.mirror.member(edge.user_id, edge.group_id):
-            return
-        group = self._instance.read_group(edge.group_id)
-        if group is None or group.uuid != edge.group_uuid:
-            raise _gone(resource, f"group {resource.spec.get('groupName')}") from error
-        raise error
-
-    def _may_remove(self, resource: Resource, edge: Edge) -> bool:
-        """Whether the edge is there, between the same two ends, and nobody else's to keep."""
-        instance = self._instance
-        instance.read_user(edge.user_id)
-        if not self._is_there(edge):
-            return False
-        group = instance.mirror.group(edge.group_id)
-        assert group is not None
-        heir = self._heir(resource, edge, group.display_name)
-        if heir is not None:
-            note = f"{edge} was handed over from {resource.key} to {heir.key}"
-            instance.events.normal(resource, EventReason.HANDED_OVER, note)
-            return False
-        if self._is_protected(resource, edge, group.display_name):
-            reason, why = Reason.PROTECTED_ACCOUNT, "it is protected from this namespace"
-            instance.leave(resource, reason, str(edge), why)
-            return False
-        return True
-
-    def _is_there(self, edge: Edge) -> bool:
-        """Whether the mirror shows the edge, between the accounts and groups of these uuids."""
-        mirror = self._instance.mirror
-        user, group = mirror.user(edge.user_id), mirror.group(edge.group_id)
-        return (
-            user is not None
-            and group is not None
-            and edge == Edge.between(user, group)
-            and mirror.member(edge.user_id, edge.group_id)
-        )
-
-    def _heir(self, resource: Resource, edge: Edge, group: str) -> Resource | None:
-        """Another object that means the edge and can have it: it takes it over in place."""
-        claim = pair(edge.user_id, group)
-        rivals = self._instance.cache.claimants(LLDAP_MEMBERSHIP, claim)
-        if not resource.deleting:
-            rivals += self._claimants_unseen(resource.namespace, claim, {r.uid for r in rivals})
-        others = [r for r in rivals if r.uid != resource.uid and self._resolver.means(r) == edge]
-        heir = self._instance.ownership.heir(LLDAP_MEMBERSHIP, claim, others)
-        return heir or self._asking(resource, edge, group)
-
-    def _asking(self, resource: Resource, edge: Edge, group: str) -> Resource | None:
-        """A user whose spec.groups asks for the edge, and gets a membership of its own for it.
-
-        If a policy refuses that one, nothing would stand for the edge. For one that was kept the
-        policies were asked.
-        """
-        users = self._instance.cache.users_asking_for(pair(edge.user_id, group))
-        made = [(user, Resource(membership_of(user, group))) for user in users]
-        asking = [user for user, membership in made if self._resolver.means(membership) == edge]
-        user = self._instance.ownership.heir(LLDAP_USER, edge.user_id, asking)
-        if user is None or is_kept(resource) or self._groups.make(user, group) is None:
-            return user
-        return None
-
-    def _claimants_unseen(self, namespace: str, claim: str, seen: set[str]) -> list[Resource]:
-        """Who claims the edge too, by the API server itself: an object's ends are in its namespace.
-
-        That a name means another group came by the watch of groups, and the one of memberships may
-        be behind. The deletion of a membership comes after all that is older than it.
-        """
-        claims = targets_of(LLDAP_MEMBERSHIP)  # whose label it has, the heir is asked for
-        objects = self._instance.kube.objects(LLDAP_MEMBERSHIP.kind, namespace)
-        found = [Resource(each) for each in objects if claim in claims(each)]
-        return [each for each in found if each.uid not in seen]
-
-    def _is_protected(self, resource: Resource, edge: Edge, group: str) -> bool:
-        rules = self._instance.rules
-        elsewhere = resource.namespace != rules.virtual_group_namespace
-        return edge.user_id == rules.own_user or (elsewhere and is_built_in(group))
-
-    def _remove(self, resource: Resource, edge: Edge) -> None:
-        instance = self._instance
-        with contextlib.suppress(NotFound):  # somebody was faster: success
-            instance.client.remove_user_from_group(edge.user_id, edge.group_id)
-        instance.mirror.remove_edge(edge.user_id, edge.group_id)
-        instance.events.normal(resource, EventReason.REMOVED, f"{edge}: removed in lldap")
-
-    # --- dry run and deletion ----------------------------------------------------------------
-
-    def plan(self, resource: Resource, instance: Instance) -> list[str]:
-        """See Handler."""
-        edge = self._claimed(resource)
-        there = instance.mirror.member(edge.user_id, edge.group_id)
-        return [] if there else [f"add {_words(resource)}"]
+    # --- deletion --------------------------------------------------------------------------
 
     def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler: Retain also if its user goes, or all is uninstalled."""
+        """See Handler. Delete means that the pass waits for lldap; `decide` says what it does."""
+        declared = self.declarations()
         retain = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
-        left = goes_with_its_user(self._instance.cache, resource)
-        if retain or left or self._instance.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
+        if is_view(resource):
+            retain = retain or not _users_beside(declared, resource)
+            if not retain and declared.mirror.loaded and not _plan(declared, resource):
+                return DeletionPolicy.DELETE  # nothing is to do, whatever is uninstalled
+        elif has_expired(resource, declared.now):
+            retain = retain and ready_of(resource.recorded).get("reason") == Reason.EXPIRED
+        if retain or self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
             return DeletionPolicy.RETAIN
         return DeletionPolicy.DELETE
 
     def owns(self, resource: Resource) -> bool:
         """See Handler."""
-        return any(self._is_there(edge) for edge in self._held(resource))
+        return not is_view(resource) and bool(_held_groups(self.declarations(), resource))
 
-    def delete(self, resource: Resource, instance: Instance) -> None:
-        """See Handler: the edge goes, unless somebody else stands for it."""
-        edges = self._held(resource)
-        if not edges:
-            return
-        with instance.writing(resource, self._locks(edges)):
-            for edge in edges:
-                if not self._may_remove(resource, edge):
-                    continue
-                if not instance.guard.uninstalling(LLDAP_MEMBERSHIP):
-                    self._remove(resource, edge)
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler: the user leaves, unless something else asks for the group."""
+        held = [] if is_view(resource) else _held_groups(self.declarations(), resource)
+        # What the mirror does not show, such as an addition that landed late, goes too.
+        declared = self._apply(
+            resource, reread=_resolves(self.declarations(), resource) and not is_view(resource)
+        )
+        self._check_recorded_edge(declared, resource)
+        for decision in _decisions(declared, resource):
+            if decision.group.id in held:
+                self._report_staying(resource, decision)
 
-    def _held(self, resource: Resource) -> list[Edge]:
-        """The edges that the object stands for.
+    def retain(self, resource: Resource) -> None:
+        """See Handler. If lldap is down, the user's next pass erases the grant."""
+        if resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN and resource.deleting:
+            with suppress(LldapError, CredentialsError, ReasonedError):
+                self._apply(resource)
 
-        The one recorded under seal, the one that was added since, and the one that it means now,
-        which a crash can have kept from the record; not while another object comes before it.
-        """
-        sealed = self._sealed(resource)
-        means = None if in_dry_run(resource) else self._resolver.means(resource)
-        if means is not None and self._first(self._meaning_the_same(resource), resource):
-            means = None
-        if sealed is None:
-            self._tell_lost(resource, means)
-        edges = dict.fromkeys((sealed, self._made(resource), means))
-        return [edge for edge in edges if edge is not None]
+    def _report_staying(self, resource: Resource, decision: Decision) -> None:
+        if decision.cause is Cause.PROTECTED:
+            reason = Reason.PROTECTED_ACCOUNT
+            self.reporter.report_left_alone(resource, reason, _words(resource), decision.cause)
+        elif decision.is_declared and decision.source is not None:
+            note = (
+                f"{_words(resource)} was handed over from {resource.key} to {decision.source.key}"
+            )
+            self.reporter.events.normal(resource, EventReason.HANDED_OVER, note)
 
 
 def _words(resource: Resource) -> str:
-    spec = resource.spec
-    return f"{spec.get('userName')} in {spec.get('groupName')}"
+    return f"{resource.spec.get('userName')} in {group_name_of(resource)}"
 
 
-def _gone(resource: Resource, what: str) -> ReasonedError:
-    return fail(
-        Reason.DEPENDENCY_NOT_READY,
-        f"{_words(resource)}: the {what} is not in lldap any more; the membership comes back with "
-        "it",
+def _groups(declared: Declarations, resource: Resource) -> list[Group]:
+    """The group that it names, and those that its name has meant before."""
+    user, name = declared.mirror.user(user_id_of(resource)), group_key(group_name_of(resource))
+    recorded = declared.account(user).grants.values() if user else ()
+    ids = {grant.group_id for grant in recorded if group_key(grant.name) == name}
+    if named := declared.mirror.group_by_name(name):
+        ids.add(named.id)
+    if resource.recorded.get("groupId") not in ids and (edge := declared.sealed_edge(resource)):
+        ids.add(edge.group_id)
+    return declared.groups(ids)
+
+
+def _plan(declared: Declarations, resource: Resource) -> AccessPlan | None:
+    user = declared.mirror.user(user_id_of(resource))
+    return None if user is None else plan_access(declared, user, _groups(declared, resource))
+
+
+def _decisions(declared: Declarations, resource: Resource) -> list[Decision]:
+    plan = _plan(declared, resource)
+    return [] if plan is None else plan.decisions
+
+
+def _held_groups(declared: Declarations, resource: Resource) -> list[int]:
+    """The ids of the groups that the membership has put its user into."""
+    user = declared.mirror.user(user_id_of(resource))
+    if user is None:
+        return []
+    account = declared.account(user)
+    return [
+        group.id
+        for group in _groups(declared, resource)
+        if group.id in account.group_ids
+        and DirectRules(declared, account, group).stands_for(resource)
+    ]
+
+
+def _resolves(declared: Declarations, resource: Resource) -> bool:
+    try:
+        resolve(declared, resource, user_id_of(resource), group_name_of(resource))
+    except ReasonedError:
+        return False
+    return True
+
+
+def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
+    """The user and group that it means, if no other object comes first. Sets Pending."""
+    try:
+        user, group = resolve(
+            declared, resource, resource.spec["userName"], group_name_of(resource)
+        )
+    except ReasonedError as error:
+        if isinstance(error.__cause__, MembershipValidationError):
+            _set_pending(declared, resource, type(error.__cause__).__name__, error.message)
+        raise
+    # One that means nothing claims nothing: else anybody could keep others from theirs.
+    rivals = [
+        each
+        for each in declared.memberships(user.id, group.display_name)
+        if each is not resource
+        and not (each.deleting or in_dry_run(each) or is_view(each))
+        and not has_expired(each, declared.now)
+        and _resolves(declared, each)
+    ]
+    if rivals and not is_view(resource):
+        stands = DirectRules(declared, declared.account(user), group).stands_for
+        first = rank_claimants([resource, *rivals], stands)[0]
+        if first is not resource:
+            raise fail(
+                Reason.CONFLICT,
+                f"LldapMembership {first.key} already stands for {_words(resource)}: delete one of "
+                "the two objects",
+            )
+    return user, group
+
+
+def _set_pending(declared: Declarations, resource: Resource, reason: str, message: str) -> None:
+    if find(resource.recorded, PENDING):  # it keeps its place and its time
+        resource.status["conditions"] = resource.recorded["conditions"]
+    set_condition(resource, PENDING, "True", reason, message, now=lambda: declared.now)
+
+
+def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
+    """Why it asks for nothing now, if so."""
+    user = declared.mirror.user(user_id_of(resource))
+    if has_expired(resource, declared.now) and not is_view(resource):
+        words = f"{_words(resource)} expired at {resource.spec['expiresAt']}"
+        named = declared.mirror.group_by_name(group_name_of(resource))
+        if user and named and _resolves(declared, resource):
+            decision = decide(declared, declared.account(user), named)
+            words += f", but the user stays: {decision.cause}" if decision.is_declared else ""
+        return converged(Reason.EXPIRED, f"{words}. Set a later spec.expiresAt to renew it")
+    account = declared.account(user) if user else None
+    if account and account.disabled and declared.may_name(resource.namespace, account):
+        words = f"{_words(resource)} rests while the user is disabled or expired"
+        return converged(Reason.DISABLED, words)
+    return None
+
+
+def _users_beside(declared: Declarations, view: Resource) -> list[Resource]:
+    users = declared.cache.rivals(LLDAP_USER, user_id_of(view))
+    return [user for user in users if user.namespace == view.namespace]
+
+
+def _shows_a_spec(declared: Declarations, view: Resource) -> bool:
+    """Whether a user names the group, or may have before it was paused or put into dry-run."""
+    return any(
+        not declared.is_active(user) or group_key(group_name_of(view)) in named_groups(user)
+        for user in _users_beside(declared, view)
     )

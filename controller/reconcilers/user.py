@@ -1,150 +1,259 @@
-"""LldapUser: an account of lldap, its fields, its attributes and its password."""
+"""LldapUser: an account of lldap, its groups, its fields and its password."""
 
-import contextlib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
 
-from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
+from controller.access.declarations import Declarations
+from controller.access.plan import AccessPlan, plan_access
+from controller.access.privileges import refuse_own_account, refuse_protected
+from controller.access.specs import disabled_address
+from controller.api import LLDAP_USER, DeletionPolicy, PasswordPolicy, Target, UserSpec
+from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
-from controller.harness.handler import Outcome, fail
+from controller.harness import Outcome, ReasonedError, fail
+from controller.kubernetes.conditions import remove_condition
 from controller.kubernetes.resource import Resource
-from controller.reconcilers.changes import Change, UserPass
-from controller.reconcilers.entry import EntryReconciler
-from controller.reconcilers.instance import Drift, Instance, Key, read_spec, user_lock
+from controller.ownership.entries import claim_of
+from controller.ownership.ownership import Ownership
+from controller.reconcilers.attributes import AttributeDependencies
+from controller.reconcilers.changes import (
+    Change,
+    CreateView,
+    DeleteView,
+    Leave,
+    OwnView,
+    describe_changes,
+)
+from controller.reconcilers.directory import LiveDirectory
+from controller.reconcilers.disabling import Disabling, with_login_state
+from controller.reconcilers.entry import Entries, Step
+from controller.reconcilers.failures import Failures
+from controller.reconcilers.fields import Fields
+from controller.reconcilers.generated import GeneratedSecrets
+from controller.reconcilers.groupsready import set_groups_ready
+from controller.reconcilers.members import Members, grants, revocations
+from controller.reconcilers.passes import UserPass
 from controller.reconcilers.password import UserPasswords, keep_by_policy, read_again_if_changed
-from controller.reconcilers.usergroups import UserGroups
-from lldap import ConstraintViolation, LldapError, NotFound, Unclassified, UniqueViolation, User
+from controller.reconcilers.reading import read_spec
+from controller.reconcilers.reporting import Drift
+from controller.reconcilers.userdeletion import UserDeletion
+from controller.reconcilers.views import (
+    Views,
+    assume_admitted,
+    plan_existing_views,
+    plan_missing_views,
+)
+from controller.telemetry.metrics import Metrics
+from controller.watching.queues import Queues
+from informers import ApiFailure
+from lldap import ConstraintViolation, LldapError, Unclassified, UniqueViolation, User
+
+MIGRATION_RETRY_SECONDS = 10.0
 
 
-class UserReconciler(EntryReconciler[UserPass, User]):
-    """Makes accounts what their objects say."""
+def begin_user_pass(
+    declarations: Callable[[], Declarations],
+    dependencies: AttributeDependencies,
+    metrics: Metrics,
+    resource: Resource,
+) -> UserPass:
+    """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
+    spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
+    refuse_own_account(declared, claim)
+    keep_by_policy(resource.status, spec.password_policy)
+    read_again_if_changed(resource)
+    return UserPass(
+        resource=resource,
+        spec=spec,
+        claim=claim,
+        words=f"user {claim}",
+        wanted=dependencies.wanted(Target.USER, spec.attributes),
+        drift=Drift(resource, metrics),
+        declarations=declared,
+    )
+
+
+@dataclass(frozen=True, kw_only=True)
+class UserReconciler:
+    """Makes accounts what their objects say. Any thread, one thread an object."""
 
     kind = LLDAP_USER
-    target = Target.USER
+    finalizer = LLDAP_USER.finalizer
 
-    def __init__(self, instance: Instance) -> None:
-        super().__init__(instance)
-        self._passwords = UserPasswords(instance)
-        self._groups = UserGroups(instance)
+    declarations: Callable[[], Declarations]
+    begin: Callable[[Resource], UserPass]
+    directory: LiveDirectory
+    ownership: Ownership
+    entries: Entries
+    members: Members
+    views: Views
+    disabling: Disabling
+    fields: Fields
+    passwords: UserPasswords
+    generated: GeneratedSecrets
+    deletion: UserDeletion
+    queues: Queues
 
-    def converge(self, resource: Resource, _instance: Instance) -> Outcome:
+    @cached_property
+    def steps(self) -> list[Step[UserPass]]:
+        """See EntryKind. What takes access away comes first."""
+        return [
+            Step(self._plan_revocations, self._revoke, independent=True),
+            Step(self.disabling.plan, self.disabling.apply, independent=True),
+            self.fields.step(_refuse_protected, self.explain_refusal),
+            Step(self.passwords.plan, self.passwords.apply),
+            Step(_plan_missing_views, self._create_views, independent=True),
+            Step(self._plan_grants, self._grant, independent=True),
+            Step(_plan_existing_views, self._update_views, independent=True),
+        ]
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
         """See Handler."""
-        this = self._read(resource)
-        read_again_if_changed(resource)
+        self.queues.set_expiry_timer(resource)
         try:
-            return self._converge(this)
-        finally:  # whatever the account lacks, such as a password
-            self._groups.keep(resource, this.spec.groups)
+            task = self.begin(resource)
+        except ReasonedError:
+            if self.owns(resource):  # an invalid spec holds up no revocation
+                self.members.converge(self.declarations().of(resource), claim_of(resource), None)
+            raise
+        try:
+            outcome = self.entries.converge(task, self)
+        finally:
+            self._record_groups(task)
+        if task.spec.password_policy is not PasswordPolicy.GENERATE:
+            self.generated.release(resource)
+        return with_login_state(task, outcome) if outcome.converged else outcome
 
-    def _read(self, resource: Resource) -> UserPass:
-        spec = read_spec(UserSpec, resource)
-        claim = self._claim(resource)
-        self._instance.refuse_own_account(claim)
-        keep_by_policy(resource.status, spec.password_policy)
-        return UserPass(
-            resource=resource,
-            spec=spec,
-            claim=claim,
-            words=f"user {claim}",
-            wanted=self._instance.dependencies.wanted(Target.USER, spec.attributes),
-            drift=Drift(resource, self._instance.metrics),
-            note="; its LldapMemberships say whether it is in its groups" * bool(spec.groups),
-        )
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        remove_condition(resource, GROUPS_READY)
+        return describe_changes(self.changes(resource))
 
-    def _is_settled(self, this: UserPass, live: User) -> bool:
-        return super()._is_settled(this, live) and self._passwords.settled(this, live)
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        task = self.begin(resource)
+        task.declarations = assume_admitted(task.declarations, resource)
+        return self.entries.changes(task, self)
 
-    def _complete(self, this: UserPass, live: User) -> Outcome | None:
-        return self._passwords.settle(this, live)
+    def migrate(self, resource: Resource) -> None:
+        """See Handler. A failure holds up only the deletion, which would cost the Secret."""
+        try:
+            self.generated.remove_owner_references(resource)
+        except ApiFailure:
+            if resource.deleting:
+                raise
+            self.queues.set_timer(resource, MIGRATION_RETRY_SECONDS)
+
+    # --- groups ----------------------------------------------------------------------------
+
+    def _plan_access(self, task: UserPass) -> AccessPlan:
+        return plan_access(task.declarations, self.members.latest(task.user))
+
+    def _plan_revocations(self, task: UserPass) -> list[Leave]:
+        return revocations(self._plan_access(task))
+
+    def _plan_grants(self, task: UserPass) -> list[Change]:
+        return grants(self._plan_access(task))
+
+    def _revoke(self, task: UserPass, changes: Sequence[Leave]) -> None:
+        self.members.revoke(task.declarations, self.members.latest(task.user), changes)
+
+    def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
+        self.members.grant(task.declarations, self.members.latest(task.user), changes)
+
+    def _create_views(self, task: UserPass, changes: Sequence[CreateView]) -> None:
+        failures = Failures()
+        task.declarations = self.views.create(task.declarations, task.resource, changes, failures)
+        if failures.first is not None:  # a refused name keeps the account in no group
+            self._revoke(task, self._plan_revocations(task))
+        failures.raise_first()
+
+    def _update_views(self, task: UserPass, changes: Sequence[OwnView | DeleteView]) -> None:
+        self.views.update(task.resource, changes)
+
+    def _record_groups(self, task: UserPass) -> None:
+        declared, plan = task.declarations, None
+        if declared.subject is not None and self.owns(task.resource):
+            plan = self._plan_access(task)
+            self.members.set_timer(declared, plan)
+            declared.records.copy_to_status(plan.account.user, task.resource)
+        set_groups_ready(declared, task.resource, plan)
 
     # --- the account -----------------------------------------------------------------------
 
-    def _named(self, claim: str) -> User | None:
-        return self._instance.mirror.user(claim)
+    def as_created(self, task: UserPass) -> User:
+        """See EntryKind."""
+        spec = task.spec
+        email = disabled_address(task.claim) if task.disabled else spec.email
+        names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
+        return User(task.claim, email, *names, "", "", task.wanted.values)
 
-    def _held(self, resource: Resource) -> list[User]:
-        """An account is never renamed."""
-        user = self._named(self._claim(resource))
-        ours = user and self._instance.ownership.is_ours(resource, self._instance.target(user))
-        return [user] if user and ours else []
-
-    def _locks(self, claim: str, _entries: list[User]) -> list[Key]:
-        return [user_lock(claim)]
-
-    def _find(self, claim: str) -> User | None:
-        return self._instance.read_user(claim)
-
-    def _reread(self, live: User) -> User | None:
-        return self._instance.read_user(live.id)
-
-    def _create(self, this: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
-        user = self._instance.client.create_user(
-            this.claim,
-            email=this.spec.email,
-            display_name=this.spec.display_name or None,
-            first_name=this.spec.first_name or None,
-            last_name=this.spec.last_name or None,
+    def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
+        """See EntryKind."""
+        wanted = self.as_created(task)
+        user = self.directory.client.create_user(
+            wanted.id,
+            email=wanted.email,
+            display_name=wanted.display_name or None,
+            first_name=wanted.first_name or None,
+            last_name=wanted.last_name or None,
             attributes=attributes,
         )
-        self._instance.mirror.put_user(user)
+        self.directory.mirror.put_user(user)
         return user
 
-    def _update(self, live: User, change: Change) -> None:
-        self._instance.client.update_user(
-            live.id, **change.fields, insert=change.insert, remove=change.remove
-        )
-
-    def _delete(self, live: User) -> None:
-        with contextlib.suppress(NotFound):  # somebody was faster: success
-            self._instance.client.delete_user(live.id)
-        self._instance.mirror.drop_user(live.id)
-
-    # --- refusals --------------------------------------------------------------------------
-
-    def _protected(self, live: User) -> tuple[Reason, str] | None:
-        if live.id != self._instance.rules.own_user:
-            return None
-        return Reason.PROTECTED_ACCOUNT, "it is the operator's own account"
-
-    def _explain(self, this: UserPass, error: LldapError) -> None:
-        """By what lldap has now: the database's words do not decide."""
+    def explain_refusal(self, task: UserPass, error: LldapError) -> None:
+        """See EntryKind. By what lldap has now: the database's words do not decide."""
         if not isinstance(error, (ConstraintViolation, Unclassified)):
             return
-        other = self._instance.client.find_user_by_email(this.spec.email)
-        if other not in (None, this.claim) and not this.spec.email:
+        other = self.directory.client.find_user_by_email(task.spec.email)
+        if other not in (None, task.claim) and not task.spec.email:
             raise fail(
                 Reason.EMAIL_CONFLICT,
                 f"lldap lets one user be without an e-mail, and that is {other}: give "
-                f"{this.claim} one in spec.email",
+                f"{task.claim} one in spec.email",
             ) from error
-        if other not in (None, this.claim):
+        if other not in (None, task.claim):
             raise fail(
                 Reason.EMAIL_CONFLICT,
-                f"the e-mail of {this.claim} belongs to user {other} in lldap: change one of "
+                f"the e-mail of {task.claim} belongs to user {other} in lldap: change one of "
                 "the two; to swap two addresses, give one of the users a temporary one first",
             ) from error
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes {this.claim} or its e-mail for one that it has: choose "
+                f"lldap's database takes {task.claim} or its e-mail for one that it has: choose "
                 "another username or e-mail",
             ) from error
 
-    # --- dry run and deletion --------------------------------------------------------------
+    # --- deletion --------------------------------------------------------------------------
 
-    def plan(self, resource: Resource, instance: Instance) -> list[str]:
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
         """See Handler."""
-        groups = resource.spec.get("groups") or ()
-        return [*super().plan(resource, instance), *self._groups.plan(resource, groups)]
+        return self.deletion.deletions.policy(resource)
 
-    def _planned(self, this: UserPass, live: User | None) -> list[str]:
-        if this.spec.password_policy is PasswordPolicy.IGNORE:
-            return []
-        if live is not None and self._passwords.settled(this, live):
-            return []
-        if this.spec.password_policy is PasswordPolicy.GENERATE:
-            return ["make a password and its Secret if there is none, and set it if it differs"]
-        return ["compare the password with the Secret and set it if it differs"]
+    def owns(self, resource: Resource) -> bool:
+        """See Handler."""
+        return bool(self.ownership.entries(resource))
 
-    def _let_stay(self, resource: Resource) -> None:
-        if resource.deleting:
-            self._passwords.let_go(resource)
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler."""
+        self.queues.set_expiry_timer(resource)  # the deletion may have to wait
+        self.deletion.delete(resource)
+
+    def retain(self, resource: Resource) -> None:
+        """See Handler."""
+        self.deletion.retain(resource)
+
+
+def _refuse_protected(task: UserPass) -> None:
+    refuse_protected(task.declarations, task.resource.namespace, task.user)
+
+
+def _plan_missing_views(task: UserPass) -> list[CreateView]:
+    return plan_missing_views(task.declarations, task.resource)
+
+
+def _plan_existing_views(task: UserPass) -> list[OwnView | DeleteView]:
+    return plan_existing_views(task.declarations, task.resource)

@@ -26,7 +26,28 @@ class EventReason(enum.StrEnum):
     UPDATED = "Updated", "It was changed; the text names the fields."
     DRIFT = "DriftRepaired", "Somebody had changed it in lldap, and it was changed back."
     DELETED = "Deleted", "It was deleted in lldap."
-    RETAINED = "Retained", "The object was deleted; lldap stays as it was."
+    RETAINED = (
+        "Retained",
+        "The object was deleted; its account or group stays. A Warning for an adopted account.",
+    )
+    DISABLED = "Disabled", "An account lost its password, its address and its sessions."
+    GROUPS_LOST = (
+        "GroupsLost",
+        "A disabled account leaves groups that no manifest will bring back; the text names them.",
+        "Warning",
+    )
+    SESSIONS_ENDED = "SessionsEnded", "An account lost rights in lldap, and was logged out."
+    SESSIONS_REMAIN = (
+        "SessionsRemain",
+        "An account left a built-in group, but its open sessions keep the rights for up to a day.",
+        "Warning",
+    )
+    SECRET_DELETED = "SecretDeleted", "A generated Secret went with its account, or was renamed."
+    SECRET_LEFT = (
+        "SecretLeft",
+        "The operator may not delete a generated Secret, or not take its owner reference off.",
+        "Warning",
+    )
     LEFT_ALONE = (
         "LeftAlone",
         "The object was deleted. Its account or group stays: the operator may not delete it.",

@@ -11,21 +11,27 @@ from controller.api import (
     LLDAP_MEMBERSHIP,
     LLDAP_USER,
 )
-from controller.harness.handler import Result
+from controller.api.shared import parse_expiry
+from controller.harness import Result
+from controller.kubernetes.resource import Resource
 from controller.process.clock import Clock
-from workqueue import ItemExponential, MetricsProvider, RateLimitingQueue
+from workqueue import DelayingQueue, ItemExponential, MetricsProvider, RateLimitingQueue
 
 NAMED_FIRST = (LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, LLDAP_MEMBERSHIP)
 """The kinds in the order in which they refer to each other: who comes before what it names waits.
 """
 
+PRIORITY_DUE = 100  # access ends now
 PRIORITY_CHANGED = 0  # somebody changed something and waits for it
-PRIORITY_WAITED = -50  # changed while lldap was down: before what nobody changed
+PRIORITY_WAITED = -50  # waited for lldap or another object: before what nobody changed
 PRIORITY_LISTED = -100  # start-up lists, resyncs, and what nobody waits for
 
 RESERVE = 8  # of so many workers one takes only keys that somebody waits for
 HURRY_SECONDS = 0.5  # after such a key only one of RESERVE takes others: calls slow each other down
 IDLE_SECONDS = 60.0  # a bound on lateness, should a wake-up ever be missed
+
+LONGEST_TIMER_SECONDS = 3600.0  # then the wall clock is read again: it may have jumped
+QUICK_RETRIES = 5  # so many failures in a row keep a key's priority
 
 Reconcile = Callable[[str], Result]
 
@@ -69,6 +75,8 @@ class Queues:
             )
             for kind in NAMED_FIRST
         }
+        # Apart from the retries, whose time and priority would merge with a timer's.
+        self._timers = DelayingQueue[tuple[str, str]](clock=clock, wake=self._wake)
         self._condition = threading.Condition()  # guards all below
         self._background = 0  # keys in work that nobody waits for
         self._hurry_until = clock.monotonic()
@@ -81,6 +89,21 @@ class Queues:
     def add(self, kind: str, key: str, priority: int, *, overtake: bool = True) -> None:
         """Add `namespace/name`. Without `overtake` a key that is queued keeps its place."""
         self._queues[kind].add(key, priority, overtake=overtake)
+
+    def set_timer(self, resource: Resource, seconds: float) -> None:
+        """Reconcile the object before all others, in `seconds` at the latest.
+
+        An object has one timer, the earliest: each pass sets those that it still needs.
+        """
+        self._timers.add_after((resource.kind, resource.key), min(seconds, LONGEST_TIMER_SECONDS))
+
+    def set_expiry_timer(self, resource: Resource, *, overdue: bool = False) -> None:
+        """The same for spec.expiresAt; one that has passed counts only with `overdue`."""
+        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        if expiry is not None:
+            seconds = (expiry - self._clock.now()).total_seconds()
+            if seconds > 0 or overdue:
+                self.set_timer(resource, seconds)
 
     def get(self, *, wait: bool) -> Work | None:
         """The next key, for which `done` is called later; None if there is none.
@@ -100,17 +123,22 @@ class Queues:
 
         | result | failures | comes back |
         |---|---|---|
-        | rate limited | counted | after the queue's back-off, at the same priority |
+        | rate limited | counted | after the queue's back-off |
         | requeue after | forgotten | after that time |
         | done | forgotten | when something happens |
+
+        A failure that lasts loses its priority, so that it holds up nobody else.
         """
         queue = self._queues[work.kind]
+        is_quick = result.rate_limited and queue.num_requeues(work.key) < QUICK_RETRIES
+        lasts = result.error is not None and not is_quick
+        priority = min(work.priority, PRIORITY_WAITED) if lasts else work.priority
         if result.rate_limited:
-            queue.add_rate_limited(work.key, work.priority)
+            queue.add_rate_limited(work.key, priority)
         else:
             queue.forget(work.key)
             if result.requeue_after is not None:
-                queue.add_after(work.key, result.requeue_after, work.priority)
+                queue.add_after(work.key, result.requeue_after, priority)
         queue.done(work.key)
         with self._condition:
             self._background -= not work.urgent
@@ -122,6 +150,9 @@ class Queues:
             self._condition.notify_all()
 
     def _next(self) -> Work | None:
+        while (due := self._timers.try_get()) is not None:
+            self._timers.done(due.key)
+            self.add(*due.key, PRIORITY_DUE)
         heads = {kind: queue.head() for kind, queue in self._queues.items()}
         ready = {kind: head for kind, head in heads.items() if head is not None}
         if not ready:
@@ -148,6 +179,7 @@ class Queues:
         """Seconds until a delayed key is due, or more workers may take what nobody waits for."""
         calm = self._hurry_until - self._clock.monotonic()
         dues = [queue.next_due() for queue in self._queues.values()]
+        dues.append(self._timers.next_due())
         return min([calm if calm > 0 else IDLE_SECONDS, *(due for due in dues if due is not None)])
 
     def _wake(self) -> None:

@@ -8,10 +8,12 @@ from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,
     LLDAP_GROUP,
     LLDAP_USER,
+    PAUSED_ANNOTATION,
     Kind,
 )
+from controller.api.reasons import Reason
 from controller.kubernetes.cache import OUR_ANNOTATIONS, Cache, on_other_target, targets_of
-from controller.kubernetes.conditions import is_ready
+from controller.kubernetes.conditions import is_ready, ready_of
 from controller.kubernetes.resource import (
     Object,
     Resource,
@@ -31,7 +33,7 @@ class KindHandler:
     | somebody changes its spec, instance or one of our annotations, or deletes it | itself |
     | somebody else writes its status or its finalizers | itself, at low priority |
     | our own write comes back; nothing that counts changed | nobody |
-    | it comes, goes, changes its target, its account or whether it is Ready | rivals, dependents |
+    | it comes, goes, changes its spec, its account or what Ready says | rivals, dependents |
 
     One thread. What the operator did lets nobody overtake who has not had a turn yet, of the
     thousands of a start. `wrote` tells whether a version is our own write. `gone` is told the last
@@ -62,6 +64,7 @@ class KindHandler:
             return
         priority = PRIORITY_LISTED if initial else PRIORITY_CHANGED
         self._queues.add(self._kind.kind, _key(obj), priority)
+        self._set_timer(obj)
         if not initial:
             self._tell_others(obj)
 
@@ -75,6 +78,7 @@ class KindHandler:
         if not self._is_foreign(old, new):
             if asks:
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_CHANGED)
+                self._set_timer(new)
             elif _written(old) != _written(new) and not self._wrote(new):
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_LISTED)
         if self._shown(old) != self._shown(new):
@@ -89,6 +93,14 @@ class KindHandler:
         self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
 
+    def _set_timer(self, obj: Object) -> None:
+        """Access that ends does not queue behind other work, at a start least of all."""
+        resource = Resource(obj)
+        ended = ready_of(resource.recorded).get("reason") in {Reason.DISABLED, Reason.EXPIRED}
+        if resource.spec.get("disabled") and not ended:
+            self._queues.set_timer(resource, 0)
+        self._queues.set_expiry_timer(resource, overdue=not ended)
+
     def _is_foreign(self, *states: Object) -> bool:
         return all(service_of(state, self._instance) is Service.FOREIGN for state in states)
 
@@ -102,7 +114,11 @@ class KindHandler:
             *self._targets(obj),
             is_on(_annotation(obj, DRY_RUN_ANNOTATION)),
             "deletionTimestamp" in obj["metadata"],
+            is_on(_annotation(obj, PAUSED_ANNOTATION)),
+            obj["metadata"].get("generation"),
+            obj["metadata"].get("ownerReferences"),
             is_ready(obj),
+            ready_of(obj.get("status") or {}).get("reason"),
             (obj.get("status") or {}).get("uuid"),
             _annotation(obj, BUILT_IN_ANNOTATION),
         )
@@ -124,10 +140,10 @@ class KindHandler:
         if self._kind is LLDAP_USER:
             return self._cache.memberships_of_user(claim)
         if self._kind is LLDAP_GROUP:
-            return self._cache.memberships_of_group(claim)
+            return [*self._cache.memberships_of_group(claim), *self._cache.groups_above([claim])]
         if self._kind is LLDAP_ATTRIBUTE_SCHEMA:
             return self._cache.naming(claim)
-        return self._cache.users_asking_for(claim)  # in spec.groups
+        return self._cache.rivals(LLDAP_USER, claim.partition("\n")[0])
 
 
 class SecretHandler:

@@ -113,7 +113,7 @@ def test_who_waits_costs_nothing(bed):
     bed.run(55)
     assert bed.operations() == []
     assert bed.api_writes() == []
-    assert bed.operator.instance.brake.waiting == 7
+    assert bed.operator.brake.waiting == 7
     assert "Deleting" in bed.events.reasons()
 
 
@@ -122,6 +122,6 @@ def test_who_is_let_off_holds_up_nobody(bed, directory):
     bed.user(NAMES[5], deletionPolicy="Retain")
     bed.settle()
     assert not bed.exists("LldapUser", NAMES[5])
-    assert bed.operator.instance.brake.waiting == 6
+    assert bed.operator.brake.waiting == 6
     bed.run(121)
     assert left(directory) == [NAMES[5]]

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from controller.api import MARK_ATTRIBUTE, UserSpec
 from controller.reconcilers.attributes import Wanted
-from controller.reconcilers.changes import PASS_SECONDS, UserPass, is_as_created
+from controller.reconcilers.passes import PASS_SECONDS, UserPass, is_as_created
 from lldap import User
 
 CREATED = "2030-01-01T00:00:00.5+00:00"

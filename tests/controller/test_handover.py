@@ -99,7 +99,7 @@ def test_an_heir_that_only_the_informer_still_knows_gets_nothing():
     bed.delete("LldapUser", "second")
     bed.delete("LldapUser", "first")
     users = bed.operator.informers["LldapUser"]
-    stale = bed.operator.instance.cache.get(LLDAP_USER, "team-a", "first")
+    stale = bed.operator.cache.get(LLDAP_USER, "team-a", "first")
     assert stale is not None
     held = {**bed.get("LldapUser", "first")}
     for reflector in users.reflectors:  # the first event that comes through is the holder's

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from controller.reconcilers.instance import KeyedLocks
+from controller.reconcilers.locks import KeyedLocks
 
 KEYS = [("user", "a"), ("user", "b"), ("group", "1"), ("group", "2")]
 

@@ -41,7 +41,7 @@ def overtaken(bed, edit):
 
 def seen(bed):
     """The operator learns of what was done by hand."""
-    bed.operator.instance.refresh()
+    bed.operator.directory.refresh()
     bed.settle()
 
 

@@ -16,16 +16,16 @@ def test_the_marks_of_lost_objects_are_counted_and_nothing_is_deleted():
     bed.user("alice")
     bed.group("team")
     bed.run(5)
-    assert bed.operator.instance.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_marks() == 0
     lose(bed, "LldapUser", "alice")
     lose(bed, "LldapGroup", "team")
     bed.start()
     bed.run(700, step=50)
-    assert bed.operator.instance.ownership.count_dead_marks() == 2
+    assert bed.operator.ownership.count_dead_marks() == 2
     assert "alice" in bed.lldap.snapshot().users.rows
     bed.user("alice")
     bed.run(5)
-    assert bed.operator.instance.ownership.count_dead_marks() == 1
+    assert bed.operator.ownership.count_dead_marks() == 1
 
 
 def test_what_was_retained_leaves_no_dead_mark():
@@ -37,7 +37,7 @@ def test_what_was_retained_leaves_no_dead_mark():
     bed.delete("LldapGroup", "team")
     bed.settle()
     assert bed.events.reasons().count("Retained") == 2
-    assert bed.operator.instance.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_marks() == 0
 
 
 @pytest.mark.parametrize(
@@ -57,13 +57,13 @@ def test_only_marks_of_this_operator_or_of_clusters_that_are_gone_can_be_dead(ma
         namespaces=frozenset({"team-a", "lldap-system"}), dead_clusters=frozenset({"cluster-9"})
     )
     bed.run(1)
-    assert bed.operator.instance.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_marks() == 0
     bed.group("any")  # so that the attribute of the mark is there
     bed.run(1)
     with bed.lldap.database() as store:
         store.create_user("bob", "bob@example.org", "Bob", {"kubernetes-owner": [mark]})
     bed.run(700, step=50)
-    assert bed.operator.instance.ownership.count_dead_marks() == expected
+    assert bed.operator.ownership.count_dead_marks() == expected
 
 
 def test_objects_are_counted_by_kind_status_and_reason():

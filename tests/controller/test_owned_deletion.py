@@ -206,7 +206,7 @@ def test_a_deleted_event_alone_deletes_nothing(bed, directory):
     bed.run(700)
     assert bed.mutations() == []
     assert directory.members("devs") == {"alice"}
-    assert bed.operator.instance.cache.get(LLDAP_USER, "team-a", "alice") is None
+    assert bed.operator.cache.get(LLDAP_USER, "team-a", "alice") is None
 
 
 @pytest.mark.parametrize("fault", [lose_request, lose_answer])

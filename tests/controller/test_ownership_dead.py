@@ -41,7 +41,7 @@ def test_who_lives_by_the_api_servers_word_is_not_dead_though_no_informer_has_it
     bed.user("alice")  # and the watch does not tell of it yet
     found = parse(mark(uid(bed, "LldapUser", "alice"), "alice"))
     assert isinstance(found, Mark)
-    ownership = bed.operator.instance.ownership
+    ownership = bed.operator.ownership
     assert ownership.seems_dead(LLDAP_USER, found)
     assert not ownership.dead(LLDAP_USER, found)
     bed.delete("LldapUser", "alice")

@@ -33,7 +33,7 @@ def test_everything_is_made_again_within_seconds(keys, worked):
     directory = Directory(bed)
     assert directory.has_user("bob")
     assert directory.members("devs") == {"alice"}
-    server = bed.operator.instance.mirror.server_uuid
+    server = bed.operator.mirror.server_uuid
     for kind in ("LldapUser", "LldapGroup"):
         for name in bed.names(kind, "team-a"):
             assert bed.get(kind, name)["status"]["server"] == server

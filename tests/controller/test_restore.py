@@ -86,7 +86,7 @@ def check(bed, before):
         for name in names:
             uid = bed.get(kind, name)["metadata"]["uid"]
             origin = "adopted" if name in {"old", "hand"} else "created"
-            cluster = bed.operator.instance.rules.cluster
+            cluster = bed.operator.rules.cluster
             assert read(name) == mark(uid, name, origin=origin, cluster=cluster)
             assert bed.get(kind, name)["status"]["origin"].lower() == origin
     for name, password in LOGINS.items():

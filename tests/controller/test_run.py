@@ -86,7 +86,7 @@ def requests_of(server):
 def test_a_replica_that_does_not_lead_writes_nothing_but_events(environ, server):
     made = assembly(environ)
     operator = made._operator("cluster-1", NO_EVENTS)
-    kube = operator.instance.kube
+    kube = operator.kube
     with pytest.raises(NotLeader):
         kube.apply_status(USER, {})
     assert operator._parts.session._before_write == made._elector.check_lease
@@ -99,7 +99,7 @@ def test_a_replica_that_does_not_lead_writes_nothing_but_events(environ, server)
 
 def test_without_an_election_writes_pass_from_the_first_step_on(environ, server):
     made = assembly({**environ, "LEADER_ELECT": "false"})
-    kube = made._operator("cluster-1", NO_EVENTS).instance.kube
+    kube = made._operator("cluster-1", NO_EVENTS).kube
     assert isinstance(made._elector, NoElection)
     with pytest.raises(NotLeader):
         kube.apply_status(USER, {})

@@ -183,7 +183,7 @@ class Tenant:
         row = Directory(self.bed).group(group)
         return {
             "instance": "default",
-            "server": self.bed.operator.instance.mirror.server_uuid,
+            "server": self.bed.operator.mirror.server_uuid,
             "uuid": self._uuid(user if kind == "LldapUser" else group),
             "origin": "Created",
             "userId": user,

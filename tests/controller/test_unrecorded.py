@@ -2,10 +2,10 @@
 
 import pytest
 
+from controller.access.edge import Edge
 from controller.api import KINDS
 from controller.kubernetes.resource import Resource
 from controller.ownership.records import MadeAccount, MadeAttribute, Records
-from controller.reconcilers.resolver import Edge
 from informers import ConnectionFailed
 from tests.support.accounts import (
     FIRST,
@@ -77,7 +77,7 @@ def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
     bed.settle()
     Directory(bed).make_user("bob", "Team")
     bed.run(610, step=30)
-    records = bed.operator.instance.records
+    records = bed.operator.records
     assert [records.right_secrets, set(records.strangers)] == [
         {each["metadata"]["uid"]} for each in reversed(made)
     ]

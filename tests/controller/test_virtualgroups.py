@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import BUILT_IN_ANNOTATION, INSTANCE_LABEL, LLDAP_GROUP
-from controller.reconcilers.virtualgroups import virtual_name
+from controller.ownership.entries import virtual_name
 from informers import RawResponse
 from tests.support.bed import Bed
 from tests.support.directory import BUILT_IN, Directory

@@ -281,7 +281,7 @@ class Rights:
             yield "the rules do not allow to adopt it"
 
     def _adoptable(self, obj, row):
-        adoption = self._bed.operator.instance.rules.adoption
+        adoption = self._bed.operator.rules.adoption
         if adoption is Adoption.ALWAYS:
             return True
         rights = bool(row.links) if obj["kind"] == LLDAP_GROUP.kind else self._privileged(row)
@@ -327,7 +327,7 @@ class Rights:
         return bool(names & BUILT_IN_GROUPS)
 
     def _privilege(self, obj, row):
-        always = self._bed.operator.instance.rules.adoption is Adoption.ALWAYS
+        always = self._bed.operator.rules.adoption is Adoption.ALWAYS
         virtual = obj["metadata"]["namespace"] == "lldap-system"
         if self._privileged(row) and not (always or virtual):
             yield "a privileged account, from a namespace that may not write it"

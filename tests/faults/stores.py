@@ -4,7 +4,7 @@ import base64
 
 from controller.api import DEFAULT_INSTANCE, INSTANCE_LABEL, KINDS, MARK_ATTRIBUTE
 from controller.ownership.mark import mark_of
-from controller.ownership.records import Sealer
+from controller.ownership.seal import Sealer
 from lldap.names import group_key, user_key
 from tests.support.bed import HASH_KEY
 

@@ -2,7 +2,7 @@
 
 from contextlib import contextmanager
 
-from controller.reconcilers.instance import Key, KeyedLocks
+from controller.reconcilers.locks import Key, KeyedLocks
 
 
 class Waits:
@@ -16,7 +16,7 @@ class Waits:
         wanted = tuple(keys)
         if not self.locks:
             self.action()
-            self.bed.operator.instance.refresh()
+            self.bed.operator.directory.refresh()
         self.locks.append(wanted)
         with _HOLD(locks, wanted):
             yield

@@ -1,0 +1,43 @@
+"""One user in one group, as the status of an LldapMembership records it."""
+
+from dataclasses import dataclass
+from typing import Self
+
+from controller.kubernetes.resource import Object
+from lldap import Group, User
+
+EDGE_FIELDS = ("userId", "userUuid", "groupId", "groupUuid")
+
+
+@dataclass(frozen=True, slots=True)
+class Edge:
+    """Ids and uuids of the two ends, as lldap had them."""
+
+    user_id: str
+    user_uuid: str
+    group_id: int
+    group_uuid: str
+
+    @classmethod
+    def between(cls, user: User, group: Group) -> Self:
+        """The edge from one to the other."""
+        return cls(user.id, user.uuid, group.id, group.uuid)
+
+    @classmethod
+    def recorded(cls, status: Object) -> Self | None:
+        """What a status records, or None if anything is missing."""
+        values = [status.get(name) for name in EDGE_FIELDS]
+        match values:
+            case [str(user), str(user_uuid), int(group), str(group_uuid)]:
+                return cls(user, user_uuid, group, group_uuid)
+        return None
+
+    def record(self, status: Object) -> None:
+        """Write it into a status."""
+        status["userId"], status["userUuid"] = self.user_id, self.user_uuid
+        status["groupId"], status["groupUuid"] = self.group_id, self.group_uuid
+
+    @property
+    def sealed_values(self) -> list[object]:
+        """What the seal covers."""
+        return [self.user_uuid, self.group_id, self.group_uuid]

@@ -1,0 +1,68 @@
+"""The operator's requests for Secrets."""
+
+from urllib.parse import quote
+
+from controller.api import FIELD_MANAGER
+from controller.kubernetes.cache import GENERATED_LABELS, user_owners
+from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import Object, Resource
+from informers import PatchType, RestClient, StatusError, StatusKind
+
+
+def is_generated(secret: Resource) -> bool:
+    """Whether an operator made the Secret."""
+    return secret.labels.items() >= GENERATED_LABELS.items()
+
+
+def owners_but_users(secret: Resource) -> list[Object]:
+    """Its owner references without the one that version 0.1.0 wrote."""
+    ours = user_owners(secret.metadata)
+    return [owner for owner in secret.owners if owner not in ours]
+
+
+class Secrets:
+    """Any thread. All methods raise what the REST client raises.
+
+    A change is refused if the Secret is no longer the version that was read.
+    """
+
+    def __init__(self, rest: RestClient, kube: Kube) -> None:
+        self._rest = rest
+        self._kube = kube
+
+    def read(self, namespace: str, name: str) -> Object | None:
+        """The Secret with its values, which the caller must not keep; None if there is none."""
+        try:
+            return self._kube.secret(namespace, name)
+        except StatusError as error:
+            if error.kind is StatusKind.NOT_FOUND:
+                return None
+            raise
+
+    def create(self, secret: Object) -> None:
+        """Create it, unless the name is taken."""
+        self._kube.create_secret(secret)
+
+    def patch(self, secret: Resource, metadata: Object, data: Object | None = None) -> None:
+        """Merge these in; None takes an entry out."""
+        body = {"metadata": {**metadata, **_version(secret)}, "data": data or {}}
+        self._rest.patch(
+            _path(secret), body, content_type=PatchType.MERGE, field_manager=FIELD_MANAGER
+        )
+
+    def delete(self, secret: Resource) -> None:
+        """Delete it; one that is gone is success."""
+        try:
+            self._rest.delete(_path(secret), {"preconditions": _version(secret)})
+        except StatusError as error:
+            if error.kind is not StatusKind.NOT_FOUND:
+                raise
+
+
+def _version(secret: Resource) -> Object:
+    return {"uid": secret.uid, "resourceVersion": secret.resource_version}
+
+
+def _path(secret: Resource) -> str:
+    namespace, name = quote(secret.namespace, safe=""), quote(secret.name, safe="")
+    return f"/api/v1/namespaces/{namespace}/secrets/{name}"

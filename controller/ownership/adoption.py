@@ -1,0 +1,161 @@
+"""Whether an object may create or take over the user or group that it names."""
+
+import enum
+from collections.abc import Callable
+
+from controller.api import LLDAP_GROUP, DeletionPolicy
+from controller.api.reasons import Reason
+from controller.configuration.rules import Rules
+from controller.configuration.values import Adoption
+from controller.harness import ReasonedError, fail
+from controller.kubernetes.cache import Cache
+from controller.kubernetes.resource import Resource, in_dry_run
+from controller.ownership.claims import rank_claimants
+from controller.ownership.entries import Entry, claim_of, describe_entry, kind_of, name_of
+from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
+from controller.ownership.ownership import Ownership, moved_command
+from controller.ownership.transfer import Transfers, how_to_move
+
+NAME_FREED_SECONDS = 10.0  # for a name that its owner is about to leave: no event tells when it has
+
+
+class Standing(enum.Enum):
+    """How an object stands to its entry, when it may have it at all."""
+
+    FREE = enum.auto()  # there is no such entry: create it
+    OURS = enum.auto()  # the mark is this object's
+    UNMARKED = enum.auto()  # somebody took the mark off, the seal proves it ours: put it back
+    TAKE_BACK = enum.auto()  # the mark of this very namespace/name before it was re-created
+    ADOPT = enum.auto()  # nobody's, and the rules allow to take it over
+
+
+class AdoptionRules:
+    """Decides, and writes nothing. Any thread.
+
+    `privilege` says in words what access a namespace would gain with an entry; empty if none.
+    """
+
+    def __init__(
+        self,
+        rules: Rules,
+        cache: Cache,
+        ownership: Ownership,
+        transfers: Transfers,
+        privilege: Callable[[str, Entry], str],
+    ) -> None:
+        self._rules = rules
+        self._cache = cache
+        self._ownership = ownership
+        self._transfers = transfers
+        self._privilege = privilege
+
+    def standing(self, resource: Resource, entry: Entry | None) -> Standing:
+        """How the object stands to `entry`, which has the name that it claims.
+
+        Raises ReasonedError: Conflict naming the owner, or NotAdopted; and what the REST client
+        raises, if the API server did not say whether the owner lives.
+        """
+        if entry is None:
+            self.refuse_if_claimed(resource, None)
+            return Standing.FREE
+        if self._ownership.marked_ours(resource, entry):
+            return Standing.OURS
+        if self._ownership.is_ours(resource, entry):
+            return Standing.UNMARKED
+        self._refuse_if_marked(resource, entry)
+        self.refuse_if_claimed(resource, entry)
+        if not self._may_adopt(resource, entry):
+            raise self._not_adopted_error(resource, entry)
+        restored = isinstance(mark_of(entry.attributes), Mark) and _is_named(resource, entry)
+        return Standing.TAKE_BACK if restored else Standing.ADOPT
+
+    def refuse_if_claimed(self, resource: Resource, entry: Entry | None) -> None:
+        """Raise Conflict if another object of this instance has the better claim to the name."""
+        claim = claim_of(resource)
+        rivals = [r for r in self._cache.rivals(kind_of(resource), claim) if r.uid != resource.uid]
+        if not rivals:
+            return
+        owners = [r for r in rivals if entry and self._ownership.is_ours(r, entry)]
+        living = [resource, *(r for r in rivals if not r.deleting and not in_dry_run(r))]
+        eligible = [r for r in living if entry is None or self._may_adopt(r, entry)]
+        ranked = owners or rank_claimants(eligible, lambda r: _is_named(r, entry))
+        if ranked and ranked[0] is not resource:
+            raise fail(
+                Reason.CONFLICT,
+                f"{resource.kind} {ranked[0].key} holds {claim}: {resource.key} changes nothing. "
+                "Delete one of the two objects",
+            )
+
+    def retry_after(self, entry: Entry) -> float | None:
+        """Seconds until a conflict is looked at again, if the owner is about to free the name."""
+        owner = self._ownership.owner(entry)
+        leaving = owner is not None and (owner.deleting or claim_of(owner) != name_of(entry))
+        return NAME_FREED_SECONDS if leaving else None
+
+    def _may_adopt(self, resource: Resource, entry: Entry) -> bool:
+        return _is_named(resource, entry) or self._rules.may_adopt(
+            resource.namespace, privileged=bool(self._privilege(resource.namespace, entry))
+        )
+
+    def _refuse_if_marked(self, resource: Resource, entry: Entry) -> None:
+        """Raise Conflict unless the mark is missing or dead, or invites this very object."""
+        match mark := mark_of(entry.attributes):
+            case Mark() if not self._ownership.dead(kind_of(entry), mark):
+                raise self._owned_error(resource, entry, mark)
+            case Invitation() if (mark.instance, mark.key) != (self._rules.instance, resource.key):
+                raise fail(
+                    Reason.CONFLICT,
+                    f"{describe_entry(entry)} is kept for {mark.key} of instance {mark.instance} "
+                    f"by an invitation in lldap: {resource.key} changes nothing",
+                )
+            case UnknownMark():
+                raise fail(
+                    Reason.CONFLICT,
+                    f"{describe_entry(entry)} has an owner that this operator does not know "
+                    f'("{mark}"): {resource.key} changes nothing. If it has none, ask an lldap '
+                    "administrator to remove the attribute kubernetes-owner",
+                )
+
+    def _owned_error(self, resource: Resource, entry: Entry, mark: Mark) -> ReasonedError:
+        words, foreign = describe_entry(entry), mark.cluster != self._rules.cluster
+        if mark.key == resource.key and not foreign:  # from when another instance served it
+            return fail(
+                Reason.CONFLICT,
+                f"{words} still has the mark of instance {mark.instance} for {mark.key}: this "
+                "object changes nothing. Unless an operator of that instance still serves it, take "
+                f"the mark off, with LLDAP_URL set: {moved_command(mark.instance, resource)}",
+            )
+        advice = "Delete one of the two objects"
+        if foreign:
+            advice += "; if that cluster is gone, name it in LLDAP_DEAD_CLUSTERS"
+        owner = self._ownership.owner(entry)
+        if owner is not None and not self._transfers.may_inherit(owner, resource):
+            advice = f"To move it here, {how_to_move(resource)} on that object, then delete it"
+            if self._ownership.deletion_policy(owner, entry) is DeletionPolicy.DELETE:
+                advice += "; without that it is deleted in lldap"
+            if kind_of(entry) is LLDAP_GROUP:
+                advice += f". To share it, add {resource.namespace} to its spec.allowedNamespaces"
+        return fail(
+            Reason.CONFLICT,
+            f"{words} belongs to {resource.kind} {mark.key} of cluster {mark.cluster}, "
+            f"instance {mark.instance}: {resource.key} changes nothing. {advice}",
+            after=self.retry_after(entry),
+        )
+
+    def _not_adopted_error(self, resource: Resource, entry: Entry) -> ReasonedError:
+        rules = self._rules
+        invitation = Invitation(rules.instance, resource.namespace, resource.name)
+        cautious = rules.adoption is Adoption.IF_UNPRIVILEGED
+        why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
+        return fail(
+            Reason.NOT_ADOPTED,
+            f"{describe_entry(entry)} {why} and no object manages it: "
+            f"LLDAP_ADOPTION={rules.adoption} leaves it. Run once with LLDAP_ADOPTION=Always, or "
+            f'ask an lldap administrator to set its attribute kubernetes-owner to "{invitation}"',
+        )
+
+
+def _is_named(resource: Resource, entry: Entry | None) -> bool:
+    """Whether the entry's mark or invitation has the namespace and name of the object."""
+    mark = mark_of(entry.attributes) if entry else None
+    return isinstance(mark, (Mark, Invitation)) and mark.key == resource.key

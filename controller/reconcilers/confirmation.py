@@ -1,0 +1,91 @@
+"""Asks the API server before anybody is taken out of a group: the informers may lag."""
+
+import threading
+from typing import NamedTuple
+
+from controller.access.declarations import Account, Declarations
+from controller.access.specs import group_name_of, user_id_of
+from controller.access.verdict import Cause, Decision
+from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api.names import USER_LABEL
+from controller.kubernetes.cache import Cache, pair
+from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import Resource, in_dry_run, is_paused
+from controller.kubernetes.updates import ObjectGone, StaleObject, reread
+from controller.ownership.deletions import UninstallGuard
+from controller.process.clock import Clock
+
+LIST_SECONDS = 30.0  # so long one list serves the revocations that follow from the same edits
+
+# These do not depend on other memberships, or came by the watch of memberships itself.
+_WITHOUT_LIST = frozenset({Cause.DISABLED, Cause.NOT_ALLOWED, Cause.NOT_EXACT})
+
+
+class _Listed(NamedTuple):
+    at: float
+    generations: dict[str, int]  # of the users and groups that were known before the list
+    unseen: set[str]  # the `pair` of each written membership that the informer lacked
+
+
+class Confirmation:
+    """Any thread."""
+
+    def __init__(self, kube: Kube, cache: Cache, guard: UninstallGuard, clock: Clock) -> None:
+        self._kube = kube
+        self._cache = cache
+        self._guard = guard
+        self._clock = clock
+        self._lock = threading.Lock()  # guards _lists; one list at a time
+        self._lists: dict[str, _Listed] = {}  # by namespace
+
+    def confirm(self, declared: Declarations, account: Account, decision: Decision) -> bool:
+        """Whether to take the account out; False in an uninstall.
+
+        Raises StaleObject if the decision rests on an old version of an object, ReasonedError, and
+        what the REST client raises.
+        """
+        source = decision.source
+        group = None if decision.cause is Cause.DISABLED else declared.owner(decision.group)
+        objects = list({each.uid: each for each in (source, account.owner, group) if each}.values())
+        for each in objects:
+            self._refuse_if_changed(each)
+        if decision.cause is Cause.MEMBERSHIP_DELETED:
+            if self._guard.uninstalling(LLDAP_MEMBERSHIP):
+                return False
+            if source is not None and source.deleting:
+                return True
+        asker = account.owner or source
+        if asker is not None and decision.cause not in _WITHOUT_LIST:
+            edited = [each for each in objects if each.kind != LLDAP_MEMBERSHIP.kind]
+            claim = pair(account.user.id, decision.group.display_name)
+            self._refuse_if_unseen(asker.namespace, claim, edited)
+        return True
+
+    def _refuse_if_changed(self, cached: Resource) -> None:
+        now = Resource(cached.raw)
+        try:
+            reread(self._kube, now)
+        except ObjectGone:
+            raise StaleObject from None
+        if (is_paused(now), in_dry_run(now)) != (is_paused(cached), in_dry_run(cached)):
+            raise StaleObject
+
+    def _refuse_if_unseen(self, namespace: str, claim: str, edited: list[Resource]) -> None:
+        """A membership that was applied before the edit of a user or group may arrive after it."""
+        with self._lock:
+            oldest = self._clock.monotonic() - LIST_SECONDS
+            self._lists = {name: each for name, each in self._lists.items() if each.at > oldest}
+            listed = self._lists.get(namespace)
+            if listed is None or any(listed.generations.get(r.uid) != r.generation for r in edited):
+                listed = self._lists[namespace] = self._list(namespace)
+            if claim in listed.unseen:
+                del self._lists[namespace]
+                raise StaleObject
+
+    def _list(self, namespace: str) -> _Listed:
+        generations = self._cache.generations(LLDAP_USER) | self._cache.generations(LLDAP_GROUP)
+        known = self._cache.generations(LLDAP_MEMBERSHIP)
+        found = self._kube.objects(LLDAP_MEMBERSHIP.kind, namespace, f"!{USER_LABEL}")
+        unseen = [each for each in map(Resource, found) if each.uid not in known]
+        claims = {pair(user_id_of(each), group_name_of(each)) for each in unseen}
+        return _Listed(self._clock.monotonic(), generations, claims)
