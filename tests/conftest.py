@@ -14,6 +14,7 @@ settings.register_profile("ci", deadline=None, derandomize=True)
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 
 pytest_plugins = [
+    "tests.support.network",
     "tests.support.skips",
     "tests.support.envtest",
     "tests.support.policies",

@@ -245,7 +245,7 @@ def test_a_thread_that_dies_ends_the_process_and_gives_the_lease_back(break_it, 
         until("it ends", lambda: bed.code is not None)
         assert name in str(manager.liveness()["threads"]())
     assert bed.code == 1
-    assert bed.election.released_at is not None or not bed.election.term
+    assert bed.election.released_at is not None
     assert f"{name} ended by an error" in caplog.text
 
 
