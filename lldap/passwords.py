@@ -11,6 +11,7 @@
 import base64
 import enum
 import itertools
+import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol, TypeVar
 
@@ -24,6 +25,7 @@ MAX_BYTES = 4096
 ADVISED_CHARACTERS = 8
 
 _T = TypeVar("_T")
+_BLANK_LETTERS = ("FILLER", "VARIATION SELECTOR", "GRAPHEME JOINER", "PATTERN BLANK")
 _ATTEMPTS = 2
 _OLD_RECORD_CODE = "opaque_v07_version"
 
@@ -45,6 +47,16 @@ class PasswordWarning(enum.Enum):
 
     TRAILING_NEWLINE = "the password ends with a newline, which then is part of it"
     SHORT = f"the password has fewer than {ADVISED_CHARACTERS} characters"
+    SEVERAL_LINES = "the password has several lines, which all are part of it"
+    OUTER_SPACE = "the password begins or ends with a space, which then is part of it"
+    INVISIBLE = (
+        "the password has an invisible character, such as a tab, a no-break or zero-width space "
+        "or a byte order mark: type it anew instead of pasting it"
+    )
+    NOT_COMPOSED = (
+        "the password has a letter in another Unicode form than keyboards type (NFC), such as "
+        "a separate accent: type it anew instead of pasting it"
+    )
 
 
 def check_password(value: bytes) -> None:
@@ -60,11 +72,22 @@ def check_password(value: bytes) -> None:
 def password_warnings(value: bytes) -> tuple[PasswordWarning, ...]:
     """What is odd about a password that passes `check_password`."""
     text = _text(value) or ""
+    line = text.rstrip("\r\n")
     found = {
-        PasswordWarning.TRAILING_NEWLINE: text.endswith("\n"),
+        PasswordWarning.TRAILING_NEWLINE: line != text,
         PasswordWarning.SHORT: len(text) < ADVISED_CHARACTERS,
+        PasswordWarning.SEVERAL_LINES: "\n" in line or "\r" in line,
+        PasswordWarning.OUTER_SPACE: line != line.strip(" "),
+        PasswordWarning.INVISIBLE: any(map(_is_invisible, set(line) - set(" \r\n"))),
+        PasswordWarning.NOT_COMPOSED: not unicodedata.is_normalized("NFC", line),
     }
     return tuple(warning for warning, applies in found.items() if applies)
+
+
+def _is_invisible(character: str) -> bool:
+    if unicodedata.category(character) in {"Cc", "Cf", "Zs", "Zl", "Zp"}:
+        return True
+    return any(word in unicodedata.name(character, "") for word in _BLANK_LETTERS)
 
 
 def _text(value: bytes) -> str | None:

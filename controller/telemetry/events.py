@@ -70,7 +70,7 @@ class EventReason(enum.StrEnum):
     )
     PASSWORD_ODD = (
         "PasswordOdd",
-        "A password is short or ends with a line end. It was set all the same.",
+        "A password is short, or has characters that nobody sees. It was set all the same.",
         "Warning",
     )
     ADOPTED = "Adopted", "An existing account or group without an owner was taken over."

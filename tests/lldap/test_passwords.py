@@ -52,7 +52,16 @@ def test_a_value_that_people_cannot_type_is_rejected_and_reaches_no_server(value
         ("sieb€n7".encode(), (PasswordWarning.SHORT,)),
         (b"long enough\r\n", (PasswordWarning.TRAILING_NEWLINE,)),
         (b"s\n", (PasswordWarning.TRAILING_NEWLINE, PasswordWarning.SHORT)),
-        (b"long\nenough", ()),
+        ("grüne Wiese 42 ❄".encode(), ()),
+        (b"long enough\r", (PasswordWarning.TRAILING_NEWLINE,)),
+        (b"long\nenough", (PasswordWarning.SEVERAL_LINES,)),
+        (b" long enough", (PasswordWarning.OUTER_SPACE,)),
+        (b"long enough \n", (PasswordWarning.TRAILING_NEWLINE, PasswordWarning.OUTER_SPACE)),
+        ("gru\u0308ne Wiese".encode(), (PasswordWarning.NOT_COMPOSED,)),
+        *(
+            (f"long{each}enough".encode(), (PasswordWarning.INVISIBLE,))
+            for each in "\0\t\x1b\xa0\xad\u200b\u202e\u2028\u3164\ufe0f\ufeff"
+        ),
     ],
 )
 def test_an_odd_password_earns_a_warning(value, warnings):
