@@ -150,6 +150,17 @@ def object_classes(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
     }
 
 
+def object_classes_before_0_6_2(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
+    """The same from an lldap that tells only those that were added. Raises WRONG_SHAPE."""
+    user, group = (raw[name]["extraLdapObjectClasses"] for name in ("userSchema", "groupSchema"))
+    if type(user) is not list or type(group) is not list:
+        raise TypeError
+    return {
+        Target.USER: ["inetOrgPerson", "posixAccount", "mailAccount", "person", *map(_text, user)],
+        Target.GROUP: ["groupOfUniqueNames", *map(_text, group)],
+    }
+
+
 def _by_name(attributes: list[AttributeSchema]) -> dict[str, AttributeSchema]:
     found: dict[str, AttributeSchema] = {}
     for attribute in attributes:

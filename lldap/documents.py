@@ -127,6 +127,11 @@ def _object_classes(selector: Selector) -> None:
     selector.group_schema().ldap_object_classes().object_class()
 
 
+def _extra_object_classes(selector: Selector) -> None:
+    selector.user_schema().extra_ldap_object_classes()
+    selector.group_schema().extra_ldap_object_classes()
+
+
 def _ok(success: Selector) -> None:
     success.ok()
 
@@ -139,6 +144,7 @@ GROUP_NAMES = _document(schema.Query, "groups", _id_and_name)
 GROUP = _document(schema.Query, "group", _group_with_members)
 SCHEMA = _document(schema.Query, "schema", _schema)
 OBJECT_CLASSES = _document(schema.Query, "schema", _object_classes)
+EXTRA_OBJECT_CLASSES = _document(schema.Query, "schema", _extra_object_classes)
 
 CREATE_USER = _document(schema.Mutation, "create_user", _user)
 UPDATE_USER = _document(schema.Mutation, "update_user", _ok)

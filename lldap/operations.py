@@ -7,6 +7,7 @@ from lldap import answers, documents
 from lldap.bulk import BulkReader
 from lldap.classify import Asked
 from lldap.documents import Document
+from lldap.errors import Unsupported
 from lldap.models import (
     AccountState,
     AttributeSchema,
@@ -59,6 +60,7 @@ class Client:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._bulk = BulkReader(session)
+        self._is_before_0_6_2 = False
 
     # Queries
 
@@ -135,7 +137,12 @@ class Client:
 
     def object_classes(self) -> dict[Target, list[str]]:
         """The LDAP object classes that all users and all groups have."""
-        return self._call(documents.OBJECT_CLASSES, {}, answers.object_classes)
+        if not self._is_before_0_6_2:
+            try:
+                return self._call(documents.OBJECT_CLASSES, {}, answers.object_classes)
+            except Unsupported:
+                self._is_before_0_6_2 = True  # later versions answer the other query too
+        return self._call(documents.EXTRA_OBJECT_CLASSES, {}, answers.object_classes_before_0_6_2)
 
     # Users
 

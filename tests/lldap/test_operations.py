@@ -27,7 +27,7 @@ from tests.lldap.answer_bodies import (
     user_json,
 )
 from tests.lldap.recordings import DATABASES, exchange
-from tests.lldap.session_bed import ScriptedTransport, data, session_of
+from tests.lldap.session_bed import ScriptedTransport, data, failed, session_of
 from tests.support.clock import FakeClock
 
 
@@ -253,3 +253,18 @@ def test_a_change_is_confirmed_by_true_and_nothing_else(field):
         client, _ = client_of({field: answer})
         with pytest.raises(BadAnswer):
             CHANGES[field](client)
+
+
+def test_object_classes_are_read_from_an_lldap_before_0_6_2():
+    added = {"userSchema": [], "groupSchema": ["posixGroup"]}
+
+    def reply(sent):
+        if "ldapObjectClasses" in sent.json["query"]:
+            return failed('Unknown field "ldapObjectClasses" on type "AttributeList"', status=400)
+        return data({"schema": {key: {"extraLdapObjectClasses": added[key]} for key in added}})
+
+    transport = ScriptedTransport(reply)
+    client = Client(session_of(transport))
+    assert client.object_classes()[Target.GROUP] == ["groupOfUniqueNames", "posixGroup"]
+    assert "posixAccount" in client.object_classes()[Target.USER]
+    assert len(transport.calls) == 3
