@@ -117,7 +117,8 @@ class Reflector:
     A `limit` together with any other resourceVersion would return exactly that old version. Before
     each watch the reflector asks for the server's current version. If it is lower than the last
     known one, etcd was restored from a backup: a watch would stay silent, so the reflector lists
-    everything again.
+    everything again. It also lists after the server was unreachable or silent, since a restored
+    one may have passed that version by then.
 
     After a failure it waits as long as the server asks for, else 0.8 s and twice as long after each
     further one, up to 10 s, times a random factor in [1, 2). This starts over after two minutes
@@ -246,7 +247,7 @@ class Reflector:
             self._check_version()
             stream = self._listwatch.watch(self.last_sync_rv, seconds)
         except ApiFailure as error:
-            return self._failed(error, relist=not _keeps_version(error))
+            return self._failed(error, relist=kind_of(error) is not StatusKind.TOO_MANY_REQUESTS)
         with self._lock:
             self._stream = stream
             stopping = self._stopping
@@ -373,7 +374,7 @@ def _keeps_version(error: ApiFailure) -> bool:
     Listing again would add load to a server that already refuses requests.
     """
     return (
-        isinstance(error, EndOfStream | ConnectionFailed | DeadlineExceeded)
+        isinstance(error, EndOfStream | ConnectionFailed)
         or kind_of(error) is StatusKind.TOO_MANY_REQUESTS
     )
 

@@ -63,8 +63,9 @@ LISTING = {
     ),
 }
 OPENING = {
-    "reset": (RESET, WATCH, BACKOFF),
-    "deadline": (LATE, WATCH, BACKOFF),
+    "refused: etcd may be restored meanwhile": (REFUSED, LIST, BACKOFF),
+    "reset": (RESET, LIST, BACKOFF),
+    "deadline": (LATE, LIST, BACKOFF),
     "429 with Retry-After": (THROTTLED, WATCH, AS_ASKED),
     "403": (FORBIDDEN, LIST, BACKOFF),
     "410": (EXPIRED, LIST, BACKOFF),
@@ -75,7 +76,8 @@ STREAMS = {
     "one a second": ([bookmark(7), 0.4, END], WATCH, (1, 1)),
     "closed at once, and it brought nothing": ([0.5, END], LIST, (1.3, 2.1)),
     "reset at once, and it brought nothing": ([0.5, RESET], LIST, (1.3, 2.1)),
-    "silent for too long": ([300, LATE], WATCH, (300, 300)),
+    "silent for too long": ([300, LATE], LIST, (300.8, 301.6)),
+    "reset by a load balancer": ([300, RESET], WATCH, (300, 300)),
     "garbage": ([bookmark(7), GarbledStream("x")], LIST, BACKOFF),
     "closed by somebody else": ([bookmark(7), StreamClosed("x")], LIST, BACKOFF),
     "410": ([error_event(410, "Expired")], LIST, BACKOFF),
@@ -125,7 +127,7 @@ def test_after_a_watch_that_ended(name, caplog):
     assert wait[0] <= round(waits(source)[1], 6) <= wait[1]
     assert source.streams[0].closed
     assert rig.told == [("add", "a/a", "5", True)]
-    assert ("the watch broke" in caplog.text) is (name == "silent for too long")
+    assert ("the watch broke" in caplog.text) is (name == "reset by a load balancer")
 
 
 def test_events_and_bookmarks_move_the_version():
@@ -295,7 +297,7 @@ def test_watches_that_a_proxy_cuts_are_no_failures():
 
 
 def test_what_an_outage_built_up_does_not_hold_up_a_server_that_answers():
-    source = ScriptedListWatch([page(7), page(9)], [*[REFUSED] * 9, EXPIRED])
+    source = ScriptedListWatch([page(7), *[REFUSED] * 8, EXPIRED, page(9)], [REFUSED])
     Rig(source).settle(seconds=200)
     assert source.versions[-2:] == [LIST, ("WATCH", "9")]
     assert waits(source)[-3] > 10
