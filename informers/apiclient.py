@@ -1,18 +1,15 @@
-"""Requests to an API server with the settings of the `kubernetes` package."""
+"""Requests to an API server over HTTP."""
 
 import contextlib
-import http.client
-import socket
-import ssl
+import http
 import threading
 import time
 import urllib.parse
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import TYPE_CHECKING, Final, TypeVar, cast
 
-from urllib3.connection import HTTPConnection
-
-from informers.connection import ERRORS, Server, loaded
+from httppool import CallFailedError, Pool, Request, Response, TooLargeError, deadline
+from informers.connection import Server
 from informers.errors import (
     AnswerTooLarge,
     ApiFailure,
@@ -28,8 +25,7 @@ if TYPE_CHECKING:
 MAX_BYTES: Final = 512 * 1024 * 1024
 """The largest accepted answer: a list of 100,000 large objects stays below it."""
 
-PIECE_BYTES: Final = 64 * 1024
-"""Bytes read at once."""
+_T = TypeVar("_T")
 
 
 class ApiClientTransport:
@@ -42,31 +38,27 @@ class ApiClientTransport:
 
     def __init__(
         self,
-        api_client: "ApiClient",
+        api_client: "ApiClient | Server",
         *,
         user_agent: str,
         pool_size: int = 8,
         max_bytes: int = MAX_BYTES,
         monotonic: Callable[[], float] = time.monotonic,
-        renew: "Callable[[], ApiClient] | None" = None,
+        renew: "Callable[[], ApiClient | Server] | None" = None,
     ) -> None:
         """`pool_size`: how many connections to keep alive. Raises ValueError for a SOCKS proxy."""
         self._user_agent = user_agent
-        self._pool_size = pool_size
+        self._pool = Pool(pool_size, monotonic)
         self._max_bytes = max_bytes
         self._monotonic = monotonic
         self._renew = renew
         self._loading = threading.Lock()  # held for seconds if a plugin gives the credentials
-        self._server = Server(api_client, user_agent)
-        self._lock = threading.Lock()  # guards the three below
-        self._idle: list[tuple[Server, HTTPConnection]] = []
-        self._in_use: set[socket.socket] = set()
-        self._closed = False
+        self._server = Server.of(api_client)
 
     @property
     def host(self) -> str:
         """Host and port of the server, as a label for metrics."""
-        return self._server.host
+        return self._server.route.host
 
     def request(
         self,
@@ -80,10 +72,17 @@ class ApiClientTransport:
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
         """See Transport."""
-        left = self._deadline(timeout)
-        answer = self._call(_Request(method, path, query, headers, body, left, before_send))
-        with contextlib.closing(answer):
-            return RawResponse(answer.status, answer.headers, answer.whole(self._max_bytes))
+        left = deadline(timeout, self._monotonic)
+        request = Request(method, _target(path, query), headers.items(), body, left, before_send)
+        with contextlib.closing(self._call(request)) as response:
+            try:
+                content = response.read_all(self._max_bytes)
+            except TooLargeError:
+                why = f"{request}: the answer is longer than {self._max_bytes} bytes"
+                raise AnswerTooLarge(why) from None
+            except CallFailedError as error:
+                raise _failure(str(request), error) from None
+        return RawResponse(response.status, cast("Mapping[str, str]", response.headers), content)
 
     def stream(
         self,
@@ -95,221 +94,98 @@ class ApiClientTransport:
         read_timeout: float,
     ) -> "HTTPStream":
         """GET; an answer other than 200 must come whole within `timeout`."""
-        left = self._deadline(timeout)
-        answer = self._call(_Request("GET", path, query, headers, None, left, None))
-        if answer.status == http.HTTPStatus.OK:
-            answer.left = lambda: read_timeout
-        return answer
+        left = deadline(timeout, self._monotonic)
+        request = Request("GET", _target(path, query), headers.items(), None, left)
+        response = self._call(request)
+        if response.status == http.HTTPStatus.OK:
+            response.set_deadline(lambda: read_timeout)
+        return HTTPStream(str(request), response)
 
     def close(self) -> None:
         """Refuse new calls and end those in progress."""
-        with self._lock:
-            self._closed = True
-            idle, self._idle = self._idle, []
-            in_use = list(self._in_use)
-        for _, connection in idle:
-            connection.close()
-        for sock in in_use:
-            _end(sock)
+        self._pool.abort()
 
-    def _deadline(self, seconds: float) -> Callable[[], float]:
-        ends = self._monotonic() + seconds
-
-        def left() -> float:
-            left = ends - self._monotonic()
-            if left <= 0:
-                raise TimeoutError("the time of the call is over")
-            return left
-
-        return left
-
-    def _call(self, request: "_Request") -> "HTTPStream":
+    def _call(self, request: Request) -> Response:
         server = self._server
-        answer = self._send(server, request)
-        if answer.status == http.HTTPStatus.UNAUTHORIZED and self._renew is not None:
-            answer.close()
-            self._renew_credentials(server, self._renew)
-            answer = self._send(self._server, request)
-        return answer
+        if server.is_expired():
+            server = self._renew_credentials(server)
+        response = self._send(server, request)
+        if response.status == http.HTTPStatus.UNAUTHORIZED and self._renew is not None:
+            response.close()
+            response = self._send(self._renew_credentials(server), request)
+        return response
 
-    def _send(self, server: "Server", request: "_Request") -> "HTTPStream":
+    def _send(self, server: Server, request: Request) -> Response:
         """Send a request and read the head of its answer."""
+        headers = {"User-Agent": self._user_agent, **dict(request.headers)}
         with self._loading:
-            headers = server.headers_with(request.headers)
-        connection = self._connection(server, request)
-        sock = connection.sock
+            token = (_loaded(server.authorization) or "").strip()  # files end with a newline
+        if not (token.isascii() and token.isprintable()):
+            raise ConnectionFailed("the token holds characters that no header can", sent=False)
+        if token:
+            headers["Authorization"] = token
+        replaced = {"accept-encoding", *map(str.lower, headers)}
+        defaults = [each for each in server.headers if each[0].lower() not in replaced]
         try:
-            connection.timeout = request.left()
-            if request.before_send is not None:
-                request.before_send(connection.timeout)
-            connection.request(
-                request.method,
-                server.prefix + request.target(),
-                request.body,
-                headers,
+            return self._pool.send(
+                server.route, request._replace(headers=[*defaults, *headers.items()])
             )
-            sock.settimeout(request.left())
-            # That of urllib3 checks the headers again, for a quarter of the call's CPU time.
-            response = http.client.HTTPConnection.getresponse(connection)
-        except BaseException as error:
-            connection.close()
-            self._let_go(server, connection, sock)
-            if isinstance(error, ERRORS):
-                raise _failure(str(request), error) from error
-            raise
-        answer = HTTPStream(
-            str(request),
-            response,
-            sock,
-            request.left,
-            lambda: self._let_go(server, connection, sock),
-        )
-        if answer.status < http.HTTPStatus.OK:  # the final answer would follow
-            answer.close()
-            raise ConnectionFailed(f"{request}: answered {answer.status}", sent=True)
-        return answer
+        except CallFailedError as error:
+            what = str(request) if error.sent else f"no connection to {server.route.dialled}"
+            failure = _failure(what, error)
+        raise failure  # outside of the handler, whose context may quote a header
 
-    def _connection(self, server: "Server", request: "_Request") -> HTTPConnection:
-        """An open connection, kept alive or new. Nothing has been sent if this raises."""
-        connection = self._idle_connection(server)
-        if connection is None and not self._closed:
-            connection = server.connect(request.left)
-        with self._lock:
-            if connection is not None and not self._closed:
-                self._in_use.add(connection.sock)
-                return connection
-        if connection is not None:
-            connection.close()
-        raise ConnectionFailed(f"{request}: the transport is closed", sent=False)
-
-    def _idle_connection(self, server: "Server") -> HTTPConnection | None:
-        with self._lock:
-            while self._idle:
-                owner, connection = self._idle.pop()
-                if owner is server and _reusable(connection):
-                    return connection
-                connection.close()
-        return None
-
-    def _let_go(self, server: "Server", connection: HTTPConnection, sock: socket.socket) -> None:
-        with self._lock:
-            self._in_use.discard(sock)
-            room = not self._closed and len(self._idle) < self._pool_size
-            if room and _reusable(connection):
-                self._idle.append((server, connection))
-                return
-        connection.close()
-
-    def _renew_credentials(self, refused: "Server", renew: "Callable[[], ApiClient]") -> None:
+    def _renew_credentials(self, old: Server) -> Server:
         """Load the credentials again, unless another thread has done so meanwhile."""
         with self._loading:
-            if self._server is refused:
-                self._server = loaded(lambda: Server(renew(), self._user_agent))
-
-
-class _Request(NamedTuple):
-    method: str
-    path: str
-    query: Query
-    headers: Mapping[str, str]
-    body: bytes | None
-    left: Callable[[], float]
-    """Seconds left for the call. Raises TimeoutError at the deadline."""
-    before_send: BeforeSend | None
-
-    def __str__(self) -> str:
-        return f"{self.method} {self.path}"
-
-    def target(self) -> str:
-        return f"{self.path}?{urllib.parse.urlencode(self.query)}" if self.query else self.path
+            if self._server is old and (renew := self._renew):
+                self._server = _loaded(lambda: Server.of(renew()))
+            return self._server
 
 
 class HTTPStream:
     """An answer that is read piece by piece. Only `close` is thread-safe."""
 
-    def __init__(
-        self,
-        what: str,
-        response: http.client.HTTPResponse,
-        sock: socket.socket,
-        left: Callable[[], float],
-        let_go: Callable[[], None],
-    ) -> None:
-        """`let_go` is called once, when the connection is free."""
+    def __init__(self, what: str, response: Response) -> None:
         self.status = response.status
         self.headers = cast("Mapping[str, str]", response.headers)
-        self.left = left
-        """The time limit of the next read."""
         self._what = what
         self._response = response
-        self._sock = sock
-        self._let_go: Callable[[], None] | None = let_go
-        self._lock = threading.Lock()  # held while reading and closing
-        self._closed = False
 
     def read(self) -> bytes:
         """See RawStream."""
-        with self._lock:
-            piece, failed = b"", None
-            try:
-                if not (self._closed or self._response.isclosed()):
-                    self._sock.settimeout(self.left())
-                    piece = self._piece()
-            except ERRORS as error:
-                failed = error
-                _end(self._sock)  # the rest may still come: it is not for the next call
-            if self._closed:
-                raise StreamClosed(self._what)
-            if failed is not None:
-                raise _failure(self._what, failed) from failed
-            return piece
-
-    def _piece(self) -> bytes:
-        piece = self._response.read1(PIECE_BYTES)
-        if not piece and self._response.length:  # http.client takes it for the end
-            raise http.client.IncompleteRead(b"", self._response.length)
-        if not piece:
-            self._response.close()
-        return piece
-
-    def whole(self, max_bytes: int) -> bytes:
-        """The whole answer. Raises AnswerTooLarge."""
-        pieces, size = [], 0
-        while piece := self.read():
-            pieces.append(piece)
-            size += len(piece)
-            if size > max_bytes:
-                raise AnswerTooLarge(f"{self._what}: the answer is longer than {max_bytes} bytes")
-        return b"".join(pieces)
+        try:
+            piece = self._response.read()
+        except CallFailedError as error:
+            if not self._response.closed:
+                raise _failure(self._what, error) from None
+        else:
+            if not self._response.closed:
+                return piece
+        raise StreamClosed(self._what)
 
     def close(self) -> None:
         """See RawStream."""
-        self._closed = True
-        if not self._response.isclosed():
-            _end(self._sock)  # a read that waits ends and releases the lock
-        with self._lock:
-            let_go, self._let_go = self._let_go, None
-            if let_go is not None:
-                self._response.close()
-                let_go()
+        self._response.close()
 
 
-def _reusable(connection: HTTPConnection) -> bool:
-    """Whether the connection stands, and nothing came after the end of its last answer."""
-    stray = isinstance(connection.sock, ssl.SSLSocket) and connection.sock.pending() > 0
-    return connection.is_connected and not stray
+def _target(path: str, query: Query) -> str:
+    return f"{path}?{urllib.parse.urlencode(query)}" if query else path
 
 
-def _end(sock: socket.socket) -> None:
-    """Let nothing more be read, and end a read of another thread."""
-    # After SSLSocket.shutdown the reader would get undecrypted bytes. With TLS inside of a
-    # proxy's TLS, urllib3 has the socket in an attribute.
-    with contextlib.suppress(OSError):  # the server has closed it already
-        socket.socket.shutdown(getattr(sock, "socket", sock), socket.SHUT_RDWR)
+def _failure(what: str, error: CallFailedError) -> ApiFailure:
+    if error.timed_out:
+        return DeadlineExceeded(f"{what}: no answer in time", sent=error.sent)
+    return ConnectionFailed(f"{what}: {error}", sent=error.sent)
 
 
-def _failure(what: str, error: Exception) -> ApiFailure:
-    """An error on an open connection: the request may have been sent."""
-    if isinstance(error, TimeoutError):
-        return DeadlineExceeded(f"{what}: no answer in time", sent=True)
-    return ConnectionFailed(f"{what}: {type(error).__name__}", sent=True)
+def _loaded(load: Callable[[], _T]) -> _T:
+    """The result of `load`, which runs code of plugins and reads files."""
+    try:
+        return load()
+    except ApiFailure:
+        raise
+    except Exception as error:  # noqa: BLE001 - anything can fail there
+        failed = type(error).__name__
+    # Outside of the handler, without context: a plugin's error may quote a token.
+    raise ConnectionFailed(f"the credentials cannot be loaded: {failed}", sent=False)

@@ -54,6 +54,9 @@ class OutcomeUnknown(Unavailable):
     A write may have been carried out: read back before anything else.
     """
 
+    stale_connection = False
+    """Whether a kept-alive connection was closed instead of answered: a new one may work."""
+
 
 class BadAnswer(OutcomeUnknown):
     """An answer came and was not understood, or was a server error."""

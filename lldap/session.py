@@ -16,7 +16,7 @@ from lldap.answers import data_of, json_object
 from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused, logout_error
 from lldap.clock import Clock, Deadline
 from lldap.documents import API_VERSION, Document
-from lldap.errors import BadAnswer, LoginRefused, Refused, Unavailable
+from lldap.errors import BadAnswer, LoginRefused, OutcomeUnknown, Refused, Unavailable
 from lldap.graphql import Request
 from lldap.names import user_key
 from lldap.transport import Answer, BeforeSend, Transport
@@ -94,6 +94,7 @@ class Session:
       with a login that is newer. A second 401 is Forbidden.
     - One login is under way at a time, whoever needs it; the password is read anew for each.
       One that is refused is tried once more if `retry_login()` says so.
+    - A read is repeated once if lldap closes a kept-alive connection instead of answering.
     - Everything a call does, logins included, ends within `call_seconds` (or what the document
       asks for).
     - `before_write(seconds)` is called right before a write is sent, which then takes at most that
@@ -233,6 +234,14 @@ class Session:
         return call.path != _GRAPHQL and login.generation == self._refused_generation
 
     def _send(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
+        try:
+            return self._send_once(call, headers, deadline)
+        except OutcomeUnknown as error:
+            if call.write or not error.stale_connection:
+                raise
+        return self._send_once(call, headers, deadline)
+
+    def _send_once(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
         seconds = deadline.left()
         if seconds <= 0:
             raise Unavailable(f"{call.asked.operation}: no time was left to send it")

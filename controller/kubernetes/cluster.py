@@ -2,25 +2,22 @@
 
 import logging
 import os
-from collections.abc import Mapping
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
-from urllib.parse import quote
+import time
 
 from controller.configuration.config import ConfigError, mistaken
+from controller.kubernetes.credentials import Now, load_server, service_account
+from controller.kubernetes.kubeconfig import Context, read_context
 from controller.process.loop import FOREVER
 from informers import (
     ApiClientTransport,
     ApiFailure,
+    ConnectionFailed,
     RestClient,
     StatusError,
     StatusKind,
     UnexpectedAnswer,
 )
-
-if TYPE_CHECKING:
-    from kubernetes.client import ApiClient, Configuration
-
+from informers.connection import Server
 
 _LOG = logging.getLogger("controller.cluster")
 
@@ -30,95 +27,40 @@ KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
 _NO_RIGHT = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}  # a retry would not help
 
 
-def connect(kubeconfig: str | None, *, user_agent: str, pool_size: int = 8) -> ApiClientTransport:
+def connect(
+    kubeconfig: str | None, *, user_agent: str, pool_size: int = 8, now: Now = time.time
+) -> ApiClientTransport:
     """Connect with `kubeconfig`, else the Pod's service account, else ~/.kube/config.
 
-    If the server refuses the credentials, they are loaded again. Raises ConfigError.
+    Credentials that are refused or expired are loaded again, from the same context whichever is
+    the current one by then. Raises ConfigError.
     """
-    client = api_client(kubeconfig)
-    if not client.configuration.verify_ssl:
+
+    def read(name: str | None) -> Context:
+        own = None if kubeconfig else service_account(os.environ)
+        return own or read_context(
+            kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", name
+        )
+
+    def renew() -> Server:
+        try:
+            return load_server(read(context.name), os.environ, now)
+        except ConfigError as error:
+            why = f"the credentials cannot be loaded: {error.mistakes[0]}"
+        raise ConnectionFailed(why, sent=False)
+
+    context = read(None)
+    if context.cluster.get("insecure-skip-tls-verify", bool):
         _LOG.warning(
             "the kubeconfig says insecure-skip-tls-verify: whoever is on the way to the API server "
             "can read and change all that goes there, the token included. Name its CA instead"
         )
-    try:
-        return ApiClientTransport(
-            client,
-            user_agent=user_agent,
-            pool_size=pool_size,
-            renew=lambda: api_client(kubeconfig),
-        )
-    except ValueError as error:
-        raise _mistake(f"cannot be used: {error}") from None
-
-
-def api_client(kubeconfig: str | None) -> "ApiClient":
-    """The `kubernetes` package's client; see `connect`."""
-    from kubernetes import client, config  # noqa: PLC0415 - takes long; other commands need none
-
-    configuration = client.Configuration()
-    if kubeconfig is not None:
-        _refuse_missing(kubeconfig)
-    try:
-        if kubeconfig is None and _in_cluster(configuration):
-            return client.ApiClient(configuration)
-        config.load_kube_config(kubeconfig, client_configuration=configuration)
-        user = _user(kubeconfig)
-        found = client.ApiClient(configuration)
-    except Exception as error:  # noqa: BLE001 - the parsers raise anything
-        # The message may quote a token from the file.
-        why = f"leads to no API server ({type(error).__name__}). Name a kubeconfig that can be used"
-        raise _mistake(why) from None
-    if "exec" in user and not (configuration.api_key or configuration.cert_file):
-        # The `kubernetes` package would continue without credentials.
-        why = "names a plugin (exec) that gave no credentials. Run it by hand to see why"
-        raise _mistake(why)
-    found.default_headers.update(_impersonation(user))
-    return found
-
-
-def _user(kubeconfig: str | None) -> dict[str, Any]:
-    """The user of the current context in the kubeconfig."""
-    from kubernetes.config import kube_config  # noqa: PLC0415 - see above
-
-    file = kubeconfig or kube_config.KUBE_CONFIG_DEFAULT_LOCATION
-    merged = kube_config.KubeConfigMerger(file).config
-    context = merged["contexts"].get_with_name(merged["current-context"])["context"]
-    user = merged["users"].get_with_name(context.safe_get("user"), safe=True)
-    return user["user"].value if user else {}
-
-
-def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
-    """The headers for `as` and the related fields, which the `kubernetes` package ignores."""
-    headers = {
-        "Impersonate-User": [user["as"]] if user.get("as") else [],
-        "Impersonate-Uid": [user["as-uid"]] if user.get("as-uid") else [],
-        "Impersonate-Group": user.get("as-groups") or [],
-    }
-    for name, values in (user.get("as-user-extra") or {}).items():
-        headers[f"Impersonate-Extra-{quote(name.lower(), safe='')}"] = values
-    return headers
-
-
-def _refuse_missing(kubeconfig: str) -> None:
-    """Raise ConfigError if none of the files exists; there may be several, as with kubectl."""
-    if not any(Path(each).expanduser().exists() for each in kubeconfig.split(os.pathsep) if each):
-        why = f"names {kubeconfig}, where no file is. Name a kubeconfig that can be used"
-        raise _mistake(why)
-
-
-def _mistake(why: str) -> ConfigError:
-    return mistaken("KUBECONFIG", why)
-
-
-def _in_cluster(configuration: "Configuration") -> bool:
-    from kubernetes import config  # noqa: PLC0415 - see above
-
-    try:
-        config.load_incluster_config(client_configuration=configuration)
-    except config.ConfigException:  # no service account is mounted
-        return False
-    return True
+    return ApiClientTransport(
+        load_server(context, os.environ, now),
+        user_agent=user_agent,
+        pool_size=pool_size,
+        renew=renew,
+    )
 
 
 class ClusterId:

@@ -10,10 +10,6 @@ import hmac
 import threading
 from collections.abc import Callable
 
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
-from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
-
 from lldap.opaque import messages, ristretto255
 from lldap.opaque.messages import Version
 
@@ -33,6 +29,9 @@ class Argon2:
 
     def __call__(self, message: bytes) -> bytes:
         """The 128 bytes that `message` is stretched to."""
+        # cryptography takes 6 MiB, and many directories have no managed password.
+        from cryptography.hazmat.primitives.kdf.argon2 import Argon2id  # noqa: PLC0415
+
         with self._permits:
             return Argon2id(
                 salt=b"lldap_opaque_salt", length=128, iterations=1, lanes=1, memory_cost=51200
@@ -236,6 +235,9 @@ def hkdf_extract(material: bytes) -> bytes:
 
 def hkdf_expand(key: bytes, info: bytes, length: int) -> bytes:
     """HKDF-Expand; `key` is a pseudorandom key of 64 bytes."""
+    from cryptography.hazmat.primitives import hashes  # noqa: PLC0415 - see Argon2
+    from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand  # noqa: PLC0415
+
     return HKDFExpand(hashes.SHA512(), length, info).derive(key)
 
 

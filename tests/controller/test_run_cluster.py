@@ -10,10 +10,10 @@ import pytest
 import yaml
 
 from controller.configuration.config import ConfigError
-from controller.kubernetes.cluster import ClusterId, api_client, connect
+from controller.kubernetes.cluster import ClusterId, connect
 from controller.process.loop import FOREVER
 from informers import ConnectionFailed, StatusError
-from tests.informers.rawserver import Certificate, RawServer, serve
+from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 
 
 def cluster_id(*answers):
@@ -78,41 +78,42 @@ def kubeconfig(path, server, user=None, **cluster):
 
 @pytest.fixture
 def service_account(tmp_path, monkeypatch):
-    """Put the process into a Pod, as far as the `kubernetes` package looks."""
-    from kubernetes.config import incluster_config
-
-    token, certificate = tmp_path / "token", tmp_path / "ca.crt"
-    token.write_text("a-token")
-    certificate.write_text("a certificate")
-    monkeypatch.setattr(incluster_config, "SERVICE_TOKEN_FILENAME", str(token))
-    monkeypatch.setattr(incluster_config, "SERVICE_CERT_FILENAME", str(certificate))
-    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
+    """Put the process into a Pod."""
+    (tmp_path / "token").write_text("a-token")
+    certificate = Certificate(tmp_path)
+    (tmp_path / "ca.crt").write_bytes(certificate.path.read_bytes())
+    monkeypatch.setattr("controller.kubernetes.credentials.SERVICE_ACCOUNT", tmp_path)
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
+    return certificate
 
 
 @pytest.fixture
 def home(tmp_path, monkeypatch):
-    from kubernetes.config import kube_config
-
     file = tmp_path / ".kube" / "config"
-    monkeypatch.setattr(kube_config, "KUBE_CONFIG_DEFAULT_LOCATION", str(file))
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("KUBECONFIG", raising=False)
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     return file
 
 
+def host_of(file):
+    return connect(file and str(file), user_agent="x").host
+
+
 def test_a_named_kubeconfig_comes_first(tmp_path, service_account):
     file = kubeconfig(tmp_path / "named", "http://127.0.0.1:1")
-    assert api_client(str(file)).configuration.host == "http://127.0.0.1:1"
+    assert host_of(file) == "127.0.0.1:1"
 
 
 def test_in_a_cluster_its_service_account_comes_before_the_users_file(home, service_account):
     kubeconfig(home, "http://127.0.0.1:2")
-    assert api_client(None).configuration.host == "https://10.0.0.1:443"
+    assert host_of(None) == "127.0.0.1:443"
 
 
 def test_outside_of_a_cluster_the_users_file_counts(home):
     kubeconfig(home, "http://127.0.0.1:2")
-    assert api_client(None).configuration.host == "http://127.0.0.1:2"
+    assert host_of(None) == "127.0.0.1:2"
 
 
 SECRET = base64.b64encode(b"a-token-in-a-file").decode()
@@ -134,7 +135,7 @@ def test_a_kubeconfig_that_is_none_is_a_mistake_that_quotes_nothing_of_it(tmp_pa
     if content is not None:
         file.write_text(content)
     with pytest.raises(ConfigError) as caught:
-        api_client(str(file))
+        host_of(file)
     said = "leads to no API server" if content is not None else f"names {file}, where no file is"
     assert str(caught.value).startswith(f"The configuration has mistakes:\n  KUBECONFIG: {said}")
     assert SECRET not in str(caught.value)
@@ -185,6 +186,18 @@ def test_a_token_that_is_refused_is_asked_for_again(tmp_path, kind):
             token.write_text("second")
             assert statuses(transport) == [200, 200]
             assert len(server.requests) == 5  # one was refused
+
+
+def test_a_pods_token_is_read_again_after_a_minute(home, service_account, tmp_path, monkeypatch):
+    now = Mock(return_value=0.0)
+    with RawServer(serve(Peer.answer), service_account.context()) as server:
+        monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(server.port))
+        with closing(connect(None, user_agent="x", now=now)) as transport:
+            for now.return_value, token in [(0, "a\n"), (59, "b"), (60, "c"), (120, "")]:
+                (tmp_path / "token").write_text(token)
+                statuses(transport, 1)
+    sent = [headers["authorization"] for _, headers, _ in server.requests]
+    assert sent == ["Bearer a", "Bearer a", "Bearer c", "Bearer c"]
 
 
 def test_a_client_certificate_that_was_renewed_in_place_is_used(tmp_path):
@@ -244,11 +257,10 @@ def test_a_plugin_that_gives_nothing_is_a_mistake(tmp_path):
         connect(str(file), user_agent="x")
 
 
-@pytest.mark.filterwarnings("ignore::urllib3.exceptions.DependencyWarning")
 def test_a_proxy_that_cannot_be_used_is_a_mistake(tmp_path):
     proxy = {"proxy-url": "socks5://127.0.0.1:1"}
     file = kubeconfig(tmp_path / "config", "http://127.0.0.1:1", **proxy)
-    with pytest.raises(ConfigError, match="KUBECONFIG: "):
+    with pytest.raises(ConfigError, match=r"KUBECONFIG: .* a SOCKS proxy is not supported"):
         connect(str(file), user_agent="x")
 
 

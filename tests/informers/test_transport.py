@@ -6,11 +6,11 @@ import ssl
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from types import SimpleNamespace
 
 import pytest
 from kubernetes import client
 
+from httppool import Route
 from informers import (
     AnswerTooLarge,
     ApiClientTransport,
@@ -18,6 +18,7 @@ from informers import (
     DeadlineExceeded,
     StreamClosed,
 )
+from informers.connection import Server
 from tests.informers.rawserver import (
     CHUNKED,
     LONG,
@@ -411,13 +412,14 @@ def test_a_server_that_drips_ends_with_the_deadline(site, dripped):
         assert SHORT <= seconds < SHORT + 0.3
 
 
-def test_a_server_that_is_never_silent_ends_with_the_deadline(site, monkeypatch):
+def test_a_server_that_is_never_silent_ends_with_the_deadline():
     """Each look at the clock takes a second here, and this answer many reads."""
-    clock = SimpleNamespace(monotonic=map(float, itertools.count()).__next__)
-    monkeypatch.setattr("informers.connection.time", clock)
-    padding = {f"X_{number}": "x" * 1000 for number in range(90)}
-    with site(serve(lambda peer: peer.answer(**padding))) as transport:
-        error, _ = failed(lambda: transport.request("GET", "/x", timeout=LONG))
+    ticks = map(float, itertools.count()).__next__
+    padding = {f"X_{number}": "x" * 10_000 for number in range(90)}
+    with RawServer(serve(lambda peer: peer.answer(**padding))) as server:
+        transport = ApiClientTransport(Server(Route(server.url)), user_agent="x", monotonic=ticks)
+        error, _ = failed(lambda: transport.request("GET", "/x", timeout=12.0))
+        assert error.sent
         assert isinstance(error, DeadlineExceeded)
 
 
@@ -490,7 +492,7 @@ def test_a_handshake_that_does_not_go_on_ends_with_the_deadline(certificate):
             error, seconds = failed(lambda: transport.request("POST", "/x", timeout=SHORT))
             assert isinstance(error, DeadlineExceeded)
             assert not error.sent
-            assert seconds < SHORT + 0.3
+            assert SHORT <= seconds < SHORT + 0.3, "it has all of the time, and no more"
 
 
 # --- an answer that goes on ------------------------------------------------------------------

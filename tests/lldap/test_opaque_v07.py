@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from lldap.opaque import Argon2, ClientV07, KeptKey, v07
+from lldap.opaque import Argon2, ClientV07, KeptKey
 from sandbox.lldap.opaque import CountedStretching
 from tests.support.opaque_vectors import RecordedRandomness, load_vectors
 
@@ -64,7 +64,10 @@ def test_no_more_run_at_a_time_than_there_are_permits(monkeypatch):
         running.release()
         return message
 
-    monkeypatch.setattr(v07, "Argon2id", lambda **_: SimpleNamespace(derive=derive))
+    monkeypatch.setattr(
+        "cryptography.hazmat.primitives.kdf.argon2.Argon2id",
+        lambda **_: SimpleNamespace(derive=derive),
+    )
     messages = [bytes([number]) for number in range(6)]
     with ThreadPoolExecutor(max_workers=6) as pool:
         assert list(pool.map(Argon2(permits=2), messages)) == messages

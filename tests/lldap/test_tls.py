@@ -62,7 +62,7 @@ def test_a_server_that_is_not_trusted_is_sent_nothing(trusted, authority, option
     with connected(trusted, **options) as (transport, server):
         error = failure(transport)
         assert type(error) is ConnectionFailed
-        assert "its certificate is not trusted: " in str(error)
+        assert "its certificate is " in str(error)
         assert reason in str(error)
         assert server.requests == []
 

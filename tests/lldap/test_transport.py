@@ -5,6 +5,7 @@ import gzip
 import random
 import socket
 import time
+from contextlib import nullcontext
 
 import pytest
 
@@ -18,6 +19,7 @@ from lldap import (
 )
 from tests.lldap.crowd import together
 from tests.lldap.loopback import BODY, answer_all, failure, hang, send
+from tests.lldap.session_bed import session_of
 from tests.support.clock import FakeClock
 
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -143,14 +145,14 @@ def test_a_body_that_a_proxy_may_refuse_is_compressed(connect):
 # Connections
 
 
-def test_a_connection_is_kept_until_it_was_idle_for_three_seconds(connect):
+def test_a_connection_is_kept_until_it_was_idle_for_a_second(connect):
     clock = FakeClock()
     transport, server = connect(answer_all, clock=clock)
     for _ in range(3):
         send(transport)
-        clock.advance(2.9)
+        clock.advance(0.75)
     assert len(server.connections) == 1
-    clock.advance(0.1)
+    clock.advance(0.25)
     send(transport)
     assert len(server.connections) == 2
 
@@ -161,6 +163,34 @@ def test_a_connection_that_the_server_has_closed_is_not_used(connect):
         send(transport)
         assert len(server.connections) == number
         assert server.connections[-1].closed.wait(10)
+
+
+def test_a_connection_is_not_used_again_after_a_refusal(connect):
+    def refuse(connection):
+        while connection.request():
+            connection.answer(b"", "401 Unauthorized")
+
+    transport, _ = connect(refuse, answer_all)
+    assert [send(transport).status for _ in range(2)] == [401, 200]
+
+
+@pytest.mark.parametrize("write", [False, True])
+def test_only_a_read_is_repeated_when_a_kept_connection_is_closed_unanswered(connect, write):
+    def answer_one(connection):
+        connection.request()
+        connection.answer()
+        connection.request()
+
+    transport, server = connect(answer_one, answer_all, clock=FakeClock())
+    send(transport)
+    with pytest.raises(OutcomeUnknown) if write else nullcontext():
+        assert session_of(transport).post("/x", {}, authenticated=False, write=write) == {}
+    assert len(server.requests) == (2 if write else 3)
+
+
+def test_a_compressed_answer_is_limited_too(connect):
+    transport, _ = connect(raw(OK, b"Content-Encoding: gzip\r\n\r\n", gzip.compress(b"x" * 1001)))
+    assert type(failure(transport)) is AnswerTooLarge
 
 
 def test_threads_have_a_connection_each(connect):
@@ -225,6 +255,7 @@ def test_a_url_that_is_none_is_a_mistake_and_is_not_quoted(url):
         ("lldap.\u0440\u0444", "lldap.xn--p1ai"),
         ("\u00df.example", "xn--zca.example"),
         ("[::1]", "[::1]"),
+        ("lldap.example.", "lldap.example."),
     ],
 )
 def test_a_name_is_sent_as_it_is_looked_up(connect, monkeypatch, name, host):
@@ -240,7 +271,7 @@ def test_a_name_is_sent_as_it_is_looked_up(connect, monkeypatch, name, host):
     send(transport)
     transport.close()
     assert asked == [host.strip("[]")]
-    assert f"\r\nHost: {host}:{server.port}\r\n".encode() in server.requests[0]
+    assert f"\r\nHost: {host.rstrip('.')}:{server.port}\r\n".encode() in server.requests[0]
 
 
 # Faults

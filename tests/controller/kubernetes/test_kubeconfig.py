@@ -1,0 +1,229 @@
+"""Kubeconfigs as people have them: files, plugins, certificates and proxies."""
+
+import base64
+import json
+import ssl
+import subprocess
+import sys
+from contextlib import closing
+from unittest.mock import Mock
+
+import pytest
+import yaml
+
+from controller.configuration.config import ConfigError
+from controller.kubernetes.cluster import connect
+from controller.kubernetes.kubeconfig import MAX_BYTES
+from controller.kubernetes.proxy import proxy_variable
+from informers import ConnectionFailed
+from tests.controller.test_run_cluster import host_of, kubeconfig, only, statuses
+from tests.informers.rawserver import Certificate, Peer, RawServer, serve
+
+GOOD = """\
+clusters: [{name: c, cluster: {server: "https://127.0.0.1:1"}}]
+contexts: [{name: c, context: {cluster: c, user: u}}]
+users:
+- name: u
+  user:
+    token: S3cr3t
+current-context: c
+"""
+V1 = "client.authentication.k8s.io/v1"
+
+
+@pytest.fixture
+def file(tmp_path):
+    return tmp_path / "config"
+
+
+def connected(file, **options):
+    return closing(connect(str(file), user_agent="x", **options))
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        GOOD.replace("\n", "\r\n").encode("utf-16"),
+        f"---\n{GOOD}---\n".encode("utf-8-sig"),
+        json.dumps(yaml.safe_load(GOOD), indent="\t").encode(),
+    ],
+    ids=["UTF-16", "byte order mark", "JSON"],
+)
+def test_a_file_is_read_as_people_save_it(file, content):
+    file.write_bytes(content)
+    assert host_of(file) == "127.0.0.1:1"
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "said"),
+    [
+        ("current-context: c", "", "has no current context"),
+        ("current-context: c", "current-context: d", "has no context 'd'"),
+        ("cluster: c,", "cluster: d,", "context 'c' .* names no cluster"),
+        ("    token", "\ttoken", "config:6 has a tab"),
+        ("S3cr3t", "*S3cr3t", "config:6 is not valid YAML"),
+        ("S3cr3t", "S3cr3t \xe9", "is no text in UTF-8"),
+        ("S3cr3t", "[S3cr3t]", "token of the user 'u' .* must be a text"),
+        ("token", "tokenFile", "tokenFile of .* names no file"),
+        ("token", "client-key-data", "is not base64"),
+        ("token: ", "client-key-data: AA", "no matching pair"),
+        ("{server", "{certificate-authority-data: ////, server", "is no certificate"),
+        (":1", ":S3cr3t", "valid port"),
+        ("token: S3cr3t", "exec: {apiVersion: v, command: ./none}", "not installed"),
+        pytest.param("S3cr3t", "x" * MAX_BYTES, "larger than 8 MiB", id="large"),
+        pytest.param("S3cr3t", "\n      " + "- " * 2000, "nested too deeply", id="deep"),
+    ],
+)
+def test_a_mistake_is_named_and_no_credential_quoted(file, right, wrong, said):
+    file.write_text(GOOD.replace(right, wrong), encoding="latin-1")
+    with pytest.raises(ConfigError, match=said) as caught:
+        host_of(file)
+    assert "S3cr3t" not in str(caught.value).replace(str(file), "")
+
+
+def test_of_several_files_the_first_that_names_a_context_counts(file, tmp_path):
+    file.write_text(GOOD)
+    (tmp_path / "empty").touch()
+    other = kubeconfig(tmp_path / "other", "http://127.0.0.1:2")
+    assert host_of(f"{tmp_path}/none:{tmp_path}/empty::{file}:{other}") == "127.0.0.1:1"
+
+
+def test_new_credentials_never_come_from_another_context(file):
+    with only(lambda: "new") as server:
+        with connected(kubeconfig(file, server.url, {"token": "old"})) as transport:
+            file.write_text(GOOD)
+            with pytest.raises(ConnectionFailed, match="has no context 'here'"):
+                statuses(transport)
+        assert len(server.requests) == 1
+
+
+def plugin(folder, **status):
+    """A user whose plugin gives `status`, and adds a line to `runs`."""
+    answer = {"apiVersion": V1, "kind": "ExecCredential", "status": status}
+    (folder / "answer").write_text(json.dumps(answer))
+    return {"exec": {"apiVersion": V1, "command": "sh", "args": ["-c", "echo >>runs; cat answer"]}}
+
+
+def test_a_plugin_runs_once_for_each_token_however_short_it_lives(file, tmp_path):
+    user = plugin(tmp_path, token="first", expirationTimestamp="1970-01-01T00:01:00Z")
+    now = Mock(return_value=59.0)
+    with (
+        only(lambda: "first" if now() < 60 else "second") as server,
+        connected(kubeconfig(file, server.url, user), now=now) as transport,
+    ):
+        assert statuses(transport, 10) == [200] * 10
+        plugin(tmp_path, token="second")
+        now.return_value = 60.0
+        assert statuses(transport, 10) == [200] * 10
+    assert ((tmp_path / "runs").read_text(), len(server.requests)) == ("\n\n", 20)
+
+
+@pytest.mark.parametrize(
+    ("user", "header"),
+    [
+        ({"username": "me", "password": "p@ss"}, "Basic bWU6cEBzcw=="),
+        ({"auth-provider": {"name": "oidc", "config": {"id-token": "a.e30.c"}}}, "Bearer a.e30.c"),
+    ],
+)
+def test_older_ways_to_log_in_work(file, user, header):
+    with (
+        RawServer(serve(Peer.answer)) as server,
+        connected(kubeconfig(file, server.url, user)) as transport,
+    ):
+        statuses(transport, 1)
+    assert server.requests[0][1]["authorization"] == header
+
+
+@pytest.mark.parametrize("by_plugin", [False, True])
+def test_inline_certificates_need_no_file_later_and_leave_none(
+    file, tmp_path, monkeypatch, by_plugin
+):
+    own, temporary = Certificate(tmp_path), tmp_path / "tmp"
+    temporary.mkdir()
+    monkeypatch.setattr("tempfile.tempdir", str(temporary))
+    context = own.context()
+    context.verify_mode = ssl.CERT_REQUIRED
+    context.load_verify_locations(own.path)
+    pem, key = (base64.b64encode(each.read_bytes()).decode() for each in (own.path, own.key))
+    user = {"client-certificate-data": pem, "client-key-data": key}
+    if by_plugin:
+        user = plugin(
+            tmp_path, clientCertificateData=own.path.read_text(), clientKeyData=own.key.read_text()
+        )
+    with RawServer(serve(Peer.answer), context) as server:
+        kubeconfig(file, server.url, user, **{"certificate-authority-data": pem})
+        with connected(file) as transport:
+            temporary.rmdir()
+            assert statuses(transport) == [200, 200]
+
+
+@pytest.mark.parametrize(
+    ("cluster", "trusted"),
+    [
+        ({}, False),
+        ({"certificate-authority": "cert.pem"}, True),
+        ({"certificate-authority": "cert.pem", "tls-server-name": "other.test"}, False),
+        ({"insecure-skip-tls-verify": True}, True),
+    ],
+)
+def test_a_server_is_trusted_as_the_kubeconfig_says(file, tmp_path, cluster, trusted):
+    with (
+        RawServer(serve(Peer.answer), Certificate(tmp_path).context()) as server,
+        connected(kubeconfig(file, server.url, **cluster)) as transport,
+    ):
+        if trusted:
+            assert statuses(transport) == [200, 200]
+        else:
+            with pytest.raises(ConnectionFailed, match="its certificate is"):
+                statuses(transport)
+
+
+PROXY_CASES = [
+    ("api.corp.test", "", True),
+    ("localhost", "", False),
+    ("127.0.0.2:6443", "", False),
+    ("[::1]:6443", "", False),
+    ("api.corp.test", "a,*", False),
+    ("api.corp.test", "*.corp.test", False),
+    ("API.corp.test", "a, Corp.test", False),
+    ("corp.test", ".corp.test", True),
+    ("mycorp.test", "corp.test", True),
+    ("corp.test", "corp.test:443", False),
+    ("corp.test:6443", "corp.test:443", True),
+    ("192.0.2.1", "192.0.2.9/24", False),
+    ("192.0.2.1", "2.1,2001:db8::/32", True),
+    ("[2001:db8::1]:6443", "[2001:db8::1]:6443", False),
+]
+
+
+@pytest.mark.parametrize(("host", "no_proxy", "is_proxied"), PROXY_CASES)
+def test_no_proxy_means_what_it_means_to_kubectl(host, no_proxy, is_proxied):
+    environ = {"https_proxy": "p", "HTTPS_PROXY": "q", "no_proxy": no_proxy, "ALL_PROXY": "r"}
+    assert proxy_variable(f"https://{host}", environ) == ("HTTPS_PROXY" if is_proxied else None)
+    assert proxy_variable(f"http://{host}", environ) is None
+
+
+def test_a_proxy_needs_no_scheme_and_that_of_the_kubeconfig_ignores_no_proxy(file, monkeypatch):
+    with RawServer(serve(Peer.answer)) as proxy:
+        monkeypatch.setenv("HTTP_PROXY", f"127.0.0.1:{proxy.port}")
+        for no_proxy, cluster in [("", {}), ("*", {"proxy-url": proxy.url})]:
+            monkeypatch.setenv("NO_PROXY", no_proxy)
+            with connected(kubeconfig(file, "http://api.test", **cluster)) as transport:
+                statuses(transport, 1)
+    assert [each[0] for each in proxy.requests] == ["GET http://api.test/ HTTP/1.1"] * 2
+
+
+def test_a_socks_proxy_is_blamed_on_its_variable(file, monkeypatch):
+    monkeypatch.setenv("http_proxy", "socks5://127.0.0.1:1")
+    with pytest.raises(ConfigError, match="http_proxy: a SOCKS proxy is not supported"):
+        host_of(kubeconfig(file, "http://api.test"))
+
+
+def test_the_operator_connects_without_importing_the_large_packages(file):
+    file.write_text(GOOD)
+    program = (
+        "import sys, controller.commands.cli, controller.commands.run\n"
+        "controller.kubernetes.cluster.connect(sys.argv[1], user_agent='x')\n"
+        "print(*{'kubernetes', 'requests', 'cryptography'} & set(sys.modules), end='')"
+    )
+    assert subprocess.check_output([sys.executable, "-c", program, file], timeout=60) == b""
