@@ -53,8 +53,8 @@ imports: $(STAMP)
 envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's cache (needs Go; minutes); ONLY=
 	@$(PYTHON) -m tests.tools envtest $(ONLY:%=--only %)
 
-tools: ## promtool and libfaketime from Debian's packages, into the user's cache
-	@$(PYTHON) -m tests.tools debian
+tools: ## helm (by micromamba, conda or Go), promtool and libfaketime (by apt), into the user's cache
+	@$(PYTHON) -m tests.tools.helm; helm=$$?; $(PYTHON) -m tests.tools debian && exit $$helm
 
 machines: ## the demo on each Python that is promised, installed in each way, and the quick tests; PYTHONS=
 	@$(PYTHON) -m tests.machines
@@ -104,10 +104,12 @@ VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' controller/version.py)
 IMAGE = dist/lldap-operator-$(VERSION).tar
 BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap-operator:$(VERSION) --output type=oci,dest=$(IMAGE) .
 
-release: $(STAMP) ## what a release consists of, into dist/: wheel, image, install.yaml, notes, checksums
+release: $(STAMP) ## what a release consists of, into dist/: wheel, image, install.yaml, chart, schemas, notes, checksums
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
 	for folder in crds policies user-roles operator; do echo --- && kubectl kustomize deploy/$$folder || exit 1; done > dist/install.yaml
+	helm=$$($(PYTHON) -m tests.tools.helm) && "$$helm" package deploy/chart --destination dist
+	$(BIN)/python -m controller.commands.generate --schemas dist
 	awk '/^## / && ++sections > 1 {exit} sections' CHANGELOG.md > dist/notes.md
 	$(BUILD_IMAGE)
 	cd dist && sha256sum *.* > SHA256SUMS

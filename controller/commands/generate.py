@@ -1,6 +1,7 @@
 """Writes what follows from the code: `python -m controller.commands.generate [--check]`."""
 
 import argparse
+import json
 import sys
 from collections.abc import Mapping
 from pathlib import Path
@@ -9,6 +10,7 @@ from typing import Any, Final
 import yaml
 
 from controller.api import KINDS
+from controller.api.jsonschema import file_name, json_schema
 from controller.api.reasons import Reason, Rule
 from controller.api.reference import kind_page, metadata_page, table
 from controller.api.schema import custom_resource_definition
@@ -126,6 +128,11 @@ def generated() -> dict[str, str]:
     } | {f"docs/reference/{name}.md": f"<!-- {NOTE}. -->\n\n{page}" for name, page in pages.items()}
 
 
+def json_schemas(folder: str) -> dict[str, str]:
+    """The schemas of a release, by their paths."""
+    return {f"{folder}/{file_name(k)}": f"{json.dumps(json_schema(k), indent=2)}\n" for k in KINDS}
+
+
 def _yaml(value: Mapping[str, Any]) -> str:
     return yaml.safe_dump(value, sort_keys=False, allow_unicode=True, width=100)
 
@@ -136,8 +143,10 @@ def main(arguments: list[str] | None = None, root: Path = ROOT) -> int:
         prog="python -m controller.commands.generate", description=__doc__
     )
     parser.add_argument("--check", action="store_true", help="write nothing, name what differs")
-    check = parser.parse_args(arguments).check
-    differing = {path: text for path, text in generated().items() if _there(root / path) != text}
+    parser.add_argument("--schemas", metavar="FOLDER", help="only the JSON schemas of the kinds")
+    parsed = parser.parse_args(arguments)
+    check, texts = parsed.check, json_schemas(parsed.schemas) if parsed.schemas else generated()
+    differing = {path: text for path, text in texts.items() if _there(root / path) != text}
     for path, text in differing.items():
         if check:
             sys.stderr.write(f"{path} is not what the code says: run {parser.prog}\n")

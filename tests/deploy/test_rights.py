@@ -8,7 +8,7 @@ from controller.commands.doctor import POLICIES
 from controller.commands.rights import Right, needed
 from controller.configuration.config import load
 from tests.deploy.test_folders import SECURE
-from tests.support.kustomize import build, one, overlay
+from tests.support.kustomize import build, identity, one, overlay
 
 DETECTED = {"leader_elect": "true", "log_format": "json", "pod_name": "p"}
 
@@ -20,7 +20,7 @@ def config(namespace, **environ):
 
 def granted(manifests):
     """The rights that the bindings of `manifests` give to the operator's account."""
-    roles = {(each["kind"], each["metadata"]["name"]): each for each in manifests}
+    roles = {identity(each)[1:]: each for each in manifests}
     found = set()
     for binding in manifests:
         if binding["kind"] not in {"RoleBinding", "ClusterRoleBinding"}:
@@ -29,7 +29,8 @@ def granted(manifests):
             continue
         (subject,) = binding["subjects"]
         assert subject["kind"] == "ServiceAccount"
-        role = roles[binding["roleRef"]["kind"], binding["roleRef"]["name"]]
+        kind, name = binding["roleRef"]["kind"], binding["roleRef"]["name"]
+        role = roles[kind, binding["metadata"]["namespace"] if kind == "Role" else "", name]
         found.update(_expanded(role["rules"], binding["metadata"].get("namespace", "")))
     return set(map(_normalized, found))
 

@@ -1,0 +1,97 @@
+{{/* At most 55 characters: the Service adds -metrics. A hash keeps long names apart. */}}
+{{- define "lldap-operator.fullname" -}}
+{{- $name := .Release.Name -}}
+{{- if not (contains "lldap-operator" $name) }}{{ $name = printf "%s-lldap-operator" $name }}{{ end -}}
+{{- if gt (len $name) 55 }}{{ $name = printf "%s-%s" (trunc 46 $name) (sha256sum $name | trunc 8) }}{{ end -}}
+{{- .Values.fullnameOverride | default $name -}}
+{{- end }}
+
+{{- define "lldap-operator.selector" -}}
+app.kubernetes.io/name: lldap-operator
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "lldap-operator.labels" -}}
+{{- $labels := dict
+  "app.kubernetes.io/part-of" "lldap-operator"
+  "app.kubernetes.io/managed-by" .Release.Service
+  "app.kubernetes.io/version" .Chart.AppVersion
+-}}
+{{- merge (include "lldap-operator.selector" . | fromYaml) $labels (.Values.commonLabels | default dict) | toYaml -}}
+{{- end }}
+
+{{/* (list . PATH): the text of a raw manifest. files/ has links to the folders of deploy/. */}}
+{{- define "lldap-operator.file" -}}
+{{- $path := printf "files/%s" (last .) -}}
+{{- (first .).Files.Get $path | required (printf "%s is missing: use the packaged chart, or a checkout of all of deploy/ with its symbolic links" $path) -}}
+{{- end }}
+
+{{/* (list . OBJECT): a document with the release's labels. */}}
+{{- define "lldap-operator.document" -}}
+{{- $object := last . -}}
+{{- $labels := include "lldap-operator.labels" (first .) | fromYaml -}}
+{{- $_ := set $object.metadata "labels" (merge $labels ($object.metadata.labels | default dict)) }}
+---
+{{ toYaml $object }}
+{{- end }}
+
+{{/*
+(list . OBJECT CHANGES): an object of the raw manifests as one of this release, with its name and in
+its namespace. CHANGES are merged into it.
+*/}}
+{{- define "lldap-operator.own" -}}
+{{- $root := first . -}}
+{{- $object := index . 1 | deepCopy -}}
+{{- $name := include "lldap-operator.fullname" $root -}}
+{{- range list $object.metadata $object.roleRef | compact -}}
+  {{- $_ := set . "name" (replace "lldap-operator" $name .name) -}}
+{{- end -}}
+{{- if $object.metadata.namespace -}}
+  {{- $_ := set $object.metadata "namespace" $root.Release.Namespace -}}
+{{- end -}}
+{{- range $object.subjects -}}
+  {{- $_ := mergeOverwrite . (dict "name" $name "namespace" $root.Release.Namespace) -}}
+{{- end -}}
+{{- include "lldap-operator.document" (list $root (mergeOverwrite $object (last . | deepCopy))) -}}
+{{- end }}
+
+{{/* (list . PATH CHANGES): the same for the object in a file. */}}
+{{- define "lldap-operator.ownFile" -}}
+{{- $object := include "lldap-operator.file" (initial .) | fromYaml -}}
+{{- include "lldap-operator.own" (list (first .) $object (last .)) -}}
+{{- end }}
+
+{{/* The data of the ConfigMap. */}}
+{{- define "lldap-operator.settings" -}}
+{{- $values := .Values -}}
+{{- $own := dict
+  "LLDAP_URL" (required "set lldap.url to the address of lldap's web page" $values.lldap.url)
+  "LLDAP_ADMIN_USERNAME" $values.lldap.username
+  "LLDAP_CA_FILE" (and (or $values.lldap.ca.configMap $values.lldap.ca.secret) "/etc/lldap-operator-ca/ca.crt")
+  "LLDAP_INSTANCE" $values.instance
+  "WATCH_NAMESPACES" (join "," $values.watchNamespaces)
+  "LLDAP_VIRTUAL_GROUP_NAMESPACE" $values.virtualGroupNamespace
+  "LLDAP_LDAP_URL" $values.generatedPasswords.ldapUrl
+  "LLDAP_BASE_DN" $values.generatedPasswords.baseDn
+  "METRICS_AUTH" (and $values.monitoring.tlsSecret "true")
+  "METRICS_TLS_CERT_FILE" (and $values.monitoring.tlsSecret "/etc/lldap-operator-metrics/tls.crt")
+  "METRICS_TLS_KEY_FILE" (and $values.monitoring.tlsSecret "/etc/lldap-operator-metrics/tls.key")
+-}}
+{{- /* Roles, volumes and probes are made for these. */ -}}
+{{- $reserved := concat (keys $own) (list
+  "LLDAP_ADMIN_PASSWORD" "LLDAP_ADMIN_PASSWORD_FILE" "LLDAP_PASSWORD_HASH_KEY_FILE" "POD_NAME" "POD_NAMESPACE"
+  "LEADER_ELECT" "LEASE_NAME" "LEASE_NAMESPACE" "METRICS_ADDRESS" "HEALTH_ADDRESS"
+) -}}
+{{- $data := dict -}}
+{{- range $variable, $value := $own -}}
+  {{- if $value }}{{ $_ := set $data $variable $value }}{{ end -}}
+{{- end -}}
+{{- range $variable, $value := $values.settings -}}
+  {{- if has $variable $reserved -}}
+    {{- fail (printf "remove settings.%s: the chart decides it, by the other values that `helm show values` lists" $variable) -}}
+  {{- end -}}
+  {{- /* toString would write a million as 1e+06. */ -}}
+  {{- $_ := set $data $variable (kindIs "string" $value | ternary $value (toJson $value)) -}}
+{{- end -}}
+{{- toYaml $data -}}
+{{- end }}

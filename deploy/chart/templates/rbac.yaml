@@ -1,0 +1,57 @@
+{{- $name := include "lldap-operator.fullname" . }}
+{{- $builtIn := .Values.virtualGroupNamespace | default .Release.Namespace }}
+
+{{- $account := dict }}
+{{- with .Values.serviceAccount.annotations }}{{ $account = dict "annotations" . }}{{ end }}
+{{- include "lldap-operator.ownFile" (list . "operator/serviceaccount.yaml" (dict "metadata" $account)) }}
+
+{{- /* In the watched namespaces. */}}
+{{- $watches := include "lldap-operator.file" (list . "operator/clusterrole.yaml") | fromYaml }}
+{{- if .Values.generatedPasswords.enabled }}
+  {{- range include "lldap-operator.file" (list . "components/generated-passwords/right.yaml") | fromYamlArray }}
+    {{- $_ := set $watches "rules" (append $watches.rules .value) }}
+  {{- end }}
+  {{- $documents := regexSplit "(?m)^---" (include "lldap-operator.file" (list . "components/generated-passwords/policy.yaml")) -1 }}
+  {{- include "lldap-operator.own" (list . (first $documents | fromYaml) dict) }}
+  {{- include "lldap-operator.own" (list . (last $documents | fromYaml) (dict "spec" (dict "policyName" (printf "%s-secrets" $name)))) }}
+{{- end }}
+{{- include "lldap-operator.own" (list . $watches dict) }}
+{{- if .Values.watchNamespaces }}
+  {{- range append .Values.watchNamespaces $builtIn | uniq }}
+    {{- $there := dict "kind" "RoleBinding" "metadata" (dict "name" (printf "%s-watches" $name) "namespace" .) }}
+    {{- include "lldap-operator.ownFile" (list $ "operator/clusterrolebinding.yaml" $there) }}
+  {{- end }}
+{{- else }}
+  {{- include "lldap-operator.ownFile" (list . "operator/clusterrolebinding.yaml" dict) }}
+{{- end }}
+
+{{- /* In the cluster. */}}
+{{- $reads := include "lldap-operator.file" (list . "operator/clusterrole-reads.yaml") | fromYaml }}
+{{- range $reads.rules }}
+  {{- if has "namespaces" .resources }}
+    {{- $_ := set . "resourceNames" (list "kube-system" $.Release.Namespace) }}
+  {{- end }}
+{{- end }}
+{{- include "lldap-operator.own" (list . $reads dict) }}
+{{- include "lldap-operator.ownFile" (list . "operator/clusterrolebinding-reads.yaml" dict) }}
+{{- if .Values.monitoring.tlsSecret }}
+  {{- range list "clusterrole" "clusterrolebinding" "clusterrole-reader" }}
+    {{- include "lldap-operator.ownFile" (list $ (printf "components/secure-metrics/%s.yaml" .) dict) }}
+  {{- end }}
+{{- end }}
+
+{{- /* In its own namespace, and in that of the built-in groups. */}}
+{{- $role := include "lldap-operator.file" (list . "operator/role.yaml") | fromYaml }}
+{{- $rulesByNamespace := dict }}
+{{- range $role.rules }}
+  {{- if and (has "leases" .resources) .resourceNames }}
+    {{- $_ := set . "resourceNames" (list (printf "lldap-operator-%s" $.Values.instance)) }}
+  {{- end }}
+  {{- $namespace := has "lldapgroups" .resources | ternary $builtIn $.Release.Namespace }}
+  {{- $_ := set $rulesByNamespace $namespace (append (get $rulesByNamespace $namespace | default list) .) }}
+{{- end }}
+{{- range $namespace, $rules := $rulesByNamespace }}
+  {{- $there := dict "namespace" $namespace }}
+  {{- include "lldap-operator.own" (list $ $role (dict "metadata" $there "rules" $rules)) }}
+  {{- include "lldap-operator.ownFile" (list $ "operator/rolebinding.yaml" (dict "metadata" $there)) }}
+{{- end }}

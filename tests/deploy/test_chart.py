@@ -1,0 +1,223 @@
+"""The Helm chart: the same objects as the raw manifests, and what its values change."""
+
+import json
+import re
+import shutil
+
+import pytest
+import yaml
+
+from controller.api import KINDS
+from controller.version import VERSION
+from tests.deploy.test_folders import settings_of
+from tests.deploy.test_rights import asked, config, granted
+from tests.support.cluster import new_cluster
+from tests.support.helm import CHART, HelmError, helm, render
+from tests.support.kustomize import ROOT, identity, one, overlay
+from tests.support.people import people
+
+pytestmark = pytest.mark.slow
+
+OFF = {"enabled": False}
+SECOND = {"instance": "team", "crds": OFF, "policies": OFF, "userRoles": OFF}
+EVERYTHING = {
+    "generatedPasswords": {"enabled": True},
+    "monitoring": {
+        "podMonitor": True,
+        "rules": True,
+        "dashboard": True,
+        "labels": {"release": "kube-prometheus-stack"},
+    },
+}
+OF_HELM = {"checksum/config"} | {
+    f"app.kubernetes.io/{name}" for name in ("instance", "managed-by", "version", "part-of")
+}
+
+
+def comparable(manifests):
+    """Without what Helm and Kustomize each do in their own way: labels, and the settings' hash."""
+    text = re.sub(r"(lldap-operator-config)-\w+", r"\1", json.dumps(manifests))
+    objects = json.loads(text, object_hook=lambda o: {k: o[k] for k in o.keys() - OF_HELM})
+    for each in objects:
+        each["metadata"].setdefault("labels", {}).pop("app.kubernetes.io/name", None)
+    return {identity(each): each for each in objects}
+
+
+@pytest.mark.parametrize(
+    ("values", "folders", "components"),
+    [
+        ({}, [], []),
+        (EVERYTHING, ["monitoring"], ["generated-passwords"]),
+        ({"monitoring": {"serviceMonitor": True}}, ["monitoring/servicemonitor"], []),
+        ({"monitoring": {"tlsSecret": "lldap-operator-metrics"}}, [], ["secure-metrics"]),
+    ],
+)
+def test_chart_and_raw_manifests_are_the_same_objects(tmp_path, values, folders, components):
+    folders = ["crds", "policies", "user-roles", "operator", *folders]
+    kustomization = {
+        "resources": [f"DEPLOY/{name}" for name in folders],
+        "components": [f"DEPLOY/components/{name}" for name in ("existing-namespace", *components)],
+    }
+    assert comparable(render(**values)) == comparable(overlay(tmp_path, json.dumps(kustomization)))
+
+
+def test_the_package_stands_alone_and_renders_the_same_each_time(tmp_path):
+    helm("lint", "--strict", CHART, values=EVERYTHING)
+    helm("package", CHART, f"--destination={tmp_path}")
+    package = tmp_path / f"lldap-operator-{VERSION}.tgz"
+    assert render(chart=package, **EVERYTHING) == render(**EVERYTHING)
+
+
+def test_a_copy_without_the_linked_files_is_refused(tmp_path):
+    copy = shutil.copytree(CHART, tmp_path / "chart", ignore=shutil.ignore_patterns("files"))
+    with pytest.raises(HelmError, match="use the packaged chart"):
+        render(chart=copy)
+
+
+@pytest.mark.parametrize(
+    "values",
+    [
+        {},
+        {"instance": "team", "watchNamespaces": ["people", "auth"]},
+        {"virtualGroupNamespace": "admins"},
+        {"virtualGroupNamespace": "admins", "watchNamespaces": ["admins", "123"]},
+    ],
+    ids=str,
+)
+def test_the_roles_grant_what_the_settings_need_and_no_more(values):
+    manifests = render("logins", "security", **values)
+    assert granted(manifests) == asked(config("security", **one(manifests, "ConfigMap")["data"]))
+    account = {"kind": "ServiceAccount", "name": "logins-lldap-operator", "namespace": "security"}
+    assert all(each["subjects"] == [account] for each in manifests if "subjects" in each)
+
+
+def test_two_instances_in_one_namespace_share_no_object_and_no_pod():
+    long = "x" * 52
+    first, second = render(f"{long}1", **EVERYTHING), render(f"{long}2", **EVERYTHING, **SECOND)
+    assert not set(map(identity, first)) & set(map(identity, second))
+    pods = [one(m, "Deployment")["spec"]["template"]["metadata"]["labels"] for m in (first, second)]
+    for kind in ("Deployment", "PodDisruptionBudget", "NetworkPolicy", "PodMonitor"):
+        spec = one(second, kind)["spec"]
+        wanted = (spec.get("selector") or spec["podSelector"])["matchLabels"]
+        assert [wanted.items() <= pod.items() for pod in pods] == [False, True], kind
+    policy, binding = (one(second, f"ValidatingAdmissionPolicy{end}") for end in ("", "Binding"))
+    assert binding["spec"]["policyName"] == policy["metadata"]["name"]
+
+
+SCHEDULING = {
+    "imagePullSecrets": [{"name": "registry"}],
+    "nodeSelector": {"quiet": "true"},
+    "tolerations": [{"operator": "Exists"}],
+    "affinity": {"nodeAffinity": {}},
+    "priorityClassName": "high",
+    "topologySpreadConstraints": [
+        {"maxSkew": 2, "topologyKey": "rack", "whenUnsatisfiable": "DoNotSchedule"}
+    ],
+}
+USUAL = SCHEDULING | {
+    "image": {"repository": "registry.example.org/op", "tag": "7", "digest": f"sha256:{'0' * 64}"},
+    "resources": {"limits": {"memory": "1Gi"}},
+    "commonLabels": {"team": "1"},
+    "podLabels": {"tier": "auth", "app.kubernetes.io/name": "mine"},
+    "podAnnotations": {"note": "{{ text }}: yes"},
+    "extraEnv": [{"name": "TZ", "value": "UTC"}],
+    "extraEnvFrom": [{"secretRef": {"name": "more"}}],
+    "extraVolumes": [{"name": "more", "emptyDir": {}}],
+    "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
+}
+
+
+def pod_of(manifests):
+    return one(manifests, "Deployment")["spec"]["template"]
+
+
+def test_the_usual_values_reach_the_pod():
+    manifests = render(**USUAL)
+    pod = pod_of(manifests)
+    (container,) = pod["spec"]["containers"]
+    assert {each["metadata"]["labels"]["team"] for each in [pod, *manifests]} == {"1"}
+    assert pod["metadata"]["labels"]["tier"] == "auth"
+    assert pod["metadata"]["labels"]["app.kubernetes.io/name"] == "lldap-operator"
+    assert pod["metadata"]["annotations"].items() > USUAL["podAnnotations"].items()
+    assert pod["spec"].items() > SCHEDULING.items()
+    assert container["image"] == f"registry.example.org/op:7@sha256:{'0' * 64}"
+    assert container["resources"]["limits"] == {"memory": "1Gi"}
+    assert container["env"][-1:] == USUAL["extraEnv"]
+    assert container["envFrom"][1:] == USUAL["extraEnvFrom"]
+    assert container["volumeMounts"][-1:] == USUAL["extraVolumeMounts"]
+    assert pod["spec"]["volumes"][-1:] == USUAL["extraVolumes"]
+
+
+def test_values_that_are_left_empty_count_as_none():
+    defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+    empty = {name: None for name, value in defaults.items() if not value}
+    assert render(**empty, monitoring={"labels": None, "endpoint": None}) == render()
+
+
+@pytest.mark.parametrize(("source", "field"), [("configMap", "name"), ("secret", "secretName")])
+def test_a_private_ca_is_mounted_where_the_operator_looks(source, field):
+    manifests = render(lldap={"ca": {source: "home-ca", "key": "root.pem"}})
+    pod = pod_of(manifests)["spec"]
+    folder, _, file = settings_of(manifests)["LLDAP_CA_FILE"].rpartition("/")
+    (name,) = (m["name"] for m in pod["containers"][0]["volumeMounts"] if m["mountPath"] == folder)
+    items = [{"key": "root.pem", "path": file}]
+    assert {"name": name, source: {field: "home-ca", "items": items}} in pod["volumes"]
+
+
+def test_settings_become_text_and_restart_the_pods():
+    settings = {
+        "RESYNC_SECONDS": 1_000_000,
+        "LLDAP_MAX_DELETIONS_PER_MINUTE": 0,
+        "LLDAP_REQUIRE_ATTRIBUTE_SCHEMA": False,
+    }
+    manifests = render(settings=settings)
+    assert [settings_of(manifests)[name] for name in settings] == ["1000000", "0", "false"]
+    assert pod_of(manifests) != pod_of(render())
+
+
+@pytest.mark.parametrize(
+    ("values", "named"),
+    [
+        ({"lldap": {"url": ""}}, "set lldap.url"),
+        ({"lldap": {"url": "ldap://lldap:3890"}}, "lldap.url"),
+        ({"lldap": {"existingSecret": ""}}, "set lldap.existingSecret"),
+        ({"lldap": {"ca": {"secret": "a", "configMap": "b"}}}, "not both"),
+        ({"watchNamespace": ["people"]}, "watchNamespace"),
+        ({"watchNamespaces": ["a,b"]}, "watchNamespaces"),
+        ({"instance": "Team"}, "instance"),
+        ({"image": {"tag": 1.10}}, "image.tag"),
+        ({"settings": {"WATCH_NAMESPACES": "a"}}, "remove settings.WATCH_NAMESPACES"),
+        ({"settings": {"LLDAP_ADMIN_PASSWORD": "a"}}, "remove settings.LLDAP_ADMIN_PASSWORD"),
+        ({"monitoring": {"podMonitor": True, "serviceMonitor": True}}, "not both"),
+    ],
+)
+def test_a_mistake_in_the_values_is_named(values, named):
+    with pytest.raises(HelmError, match=named):
+        render(**values)
+
+
+@pytest.mark.envtest
+@pytest.mark.timeout(300)
+def test_crds_are_upgraded_with_the_chart_and_outlive_it(tmp_path):
+    older = shutil.copytree(CHART, tmp_path / "chart")
+    crd = older / "files" / "crds" / "lldapusers.yaml"
+    crd.write_text(crd.read_text().replace("- llu\n", "- older\n"))
+    with new_cluster() as cluster:
+        cluster.install(ROOT / "tests" / "data" / "deploy")
+        cluster.make_namespace("security")
+        there = (f"--kubeconfig={cluster.write_kubeconfig(cluster.admin)}", "--namespace=security")
+        short_names = ("get", "crds", "--output=jsonpath={..spec.names.shortNames}")
+        helm("install", "first", older, *there, values={})
+        assert "older" in cluster.kubectl(*short_names).stdout
+        helm("upgrade", "first", CHART, *there, values=EVERYTHING | USUAL)
+        assert "older" not in cluster.kubectl(*short_names).stdout
+        helm("install", "second", CHART, *there, values=SECOND)
+        with people(cluster, "security") as team:
+            team.user("alice")
+            helm("uninstall", "first", "second", *there)
+            kinds = "crds,clusterroles,deployments,validatingadmissionpolicies"
+            ours = "--selector=app.kubernetes.io/part-of=lldap-operator"
+            left = cluster.kubectl("get", kinds, "-A", ours, "--output=name").stdout.split()
+            assert {name.partition("/")[2] for name in left} == {kind.crd_name for kind in KINDS}
+            helm("install", "first", CHART, *there, values={})
+            assert team.get("LldapUser", "alice")["spec"]["username"] == "alice"

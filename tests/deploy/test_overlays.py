@@ -1,0 +1,63 @@
+"""What overlays of earlier releases patch is still in its place. JSON patches count positions."""
+
+import json
+
+import pytest
+
+from tests.support.kustomize import build, one, overlay
+
+POD = "/spec/template/spec"
+PLACES = {
+    ("ClusterRole", "lldap-operator"): {
+        "/rules/0/resources/0": "lldapusers",
+        "/rules/1/resources": ["lldapmemberships"],
+        "/rules/2/resources/0": "lldapusers/status",
+        "/rules/3/resources": ["secrets"],
+        "/rules/4/resources": ["events"],
+    },
+    ("ClusterRole", "lldap-operator-reads"): {
+        "/rules/0/resources": ["customresourcedefinitions"],
+        "/rules/1/resourceNames": ["kube-system", "lldap-operator"],
+    },
+    ("Role", "lldap-operator"): {
+        "/rules/1/resourceNames": ["lldap-operator-default"],
+        "/rules/2/resources": ["lldapgroups"],
+    },
+    ("Namespace", "lldap-operator"): {
+        "/metadata/labels/pod-security.kubernetes.io~1enforce": "restricted"
+    },
+    ("NetworkPolicy", "lldap-operator"): {"/spec/ingress/1/ports/0/port": "metrics"},
+    ("Deployment", "lldap-operator"): {
+        "/spec/selector/matchLabels": {"app.kubernetes.io/name": "lldap-operator"},
+        f"{POD}/containers/0/name": "operator",
+        f"{POD}/containers/0/env/2/name": "LLDAP_ADMIN_PASSWORD_FILE",
+        f"{POD}/containers/0/env/3/name": "LLDAP_PASSWORD_HASH_KEY_FILE",
+        f"{POD}/volumes/0/secret/secretName": "lldap-operator",
+        f"{POD}/volumes/0/secret/items/0/key": "password",
+        f"{POD}/volumes/1/name": "tmp",
+    },
+}
+
+
+def patched(folder, base, op, places):
+    patches = [
+        {
+            "target": {"kind": kind, "name": name},
+            "patch": json.dumps([{"op": op, "path": p, "value": v} for p, v in values.items()]),
+        }
+        for (kind, name), values in places.items()
+    ]
+    return overlay(folder, json.dumps({"resources": [f"DEPLOY/{base}"], "patches": patches}))
+
+
+@pytest.mark.parametrize("base", ["operator", "operator-namespaced", "all-in-one"])
+def test_a_json_patch_finds_what_it_was_written_for(tmp_path, base):
+    assert patched(tmp_path, base, "test", PLACES) == build(base)
+
+
+def test_an_overlay_may_replace_the_ids_that_the_first_release_had(tmp_path):
+    ids = dict.fromkeys(("runAsUser", "runAsGroup", "fsGroup"), 1000)
+    paths = {f"{POD}/securityContext/{name}": value for name, value in ids.items()}
+    built = patched(tmp_path, "operator", "replace", {("Deployment", "lldap-operator"): paths})
+    pod = one(built, "Deployment")["spec"]["template"]["spec"]
+    assert pod["securityContext"].items() > ids.items()
