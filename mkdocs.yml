@@ -30,6 +30,7 @@ nav:
       - Attributes: guides/attributes.md
       - Linux and NAS accounts: guides/posix.md
       - Passwords: guides/passwords.md
+      - Connect an application: guides/applications.md
       - Admins: guides/admins.md
       - Ownership: guides/ownership.md
       - Preview and pause: guides/dry-run.md
@@ -43,6 +44,7 @@ nav:
       - From Terraform: move/from-terraform.md
   - Running it:
       - Install: run/install.md
+      - Install with Helm: run/helm.md
       - Troubleshooting: run/troubleshooting.md
       - Monitoring: run/monitoring.md
       - Runbooks: operations/runbooks/README.md

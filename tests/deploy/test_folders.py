@@ -9,6 +9,7 @@ from controller.api import GROUP, KINDS
 from controller.configuration.config import VARIABLES, load
 from controller.manager import STOP_SECONDS
 from controller.version import VERSION
+from tests.support.docpages import DOCS, blocks
 from tests.support.kustomize import DEPLOY, FOLDERS, build, identity, one, overlay
 
 OPERATORS = ["operator", "operator-namespaced", "second-instance", "all-in-one"]
@@ -98,6 +99,22 @@ def test_the_operator_can_use_its_configuration(folder, watched, lease, tmp_path
     config = load(settings, {}, detected)
     assert (config.watch_namespaces, config.lease_name) == (watched, lease)
     assert config.lldap_password_hash_key_file is not None
+
+
+def test_what_the_install_page_adds_to_its_kustomization_works_together(tmp_path):
+    whole = {"components": []}
+    for block in blocks(DOCS / "run/install.md"):
+        if block.language == "yaml":
+            part = yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
+            whole["components"] += part.pop("components", [])
+            whole |= part
+    (tmp_path / "ca.crt").write_text("a certificate")
+    manifests = overlay(tmp_path, yaml.safe_dump(whole))
+    assert {each["metadata"].get("namespace") for each in manifests} == {None, "security"}
+    assert "Namespace" not in {each["kind"] for each in manifests}
+    assert settings_of(manifests)["LLDAP_CA_FILE"] == "/etc/lldap-operator-ca/ca.crt"
+    ca = {"name": "ca", "secret": {"secretName": one(manifests, "Secret")["metadata"]["name"]}}
+    assert ca in operator_of(manifests)["spec"]["template"]["spec"]["volumes"]
 
 
 def test_the_component_serves_metrics_over_tls_to_who_may_read_them(tmp_path):

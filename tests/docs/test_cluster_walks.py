@@ -10,8 +10,8 @@ from tests.docs.test_inline import kubectl_commands
 from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
-from tests.support.docpages import DOCS, ROOT, blocks
-from tests.support.envtest import wait_until
+from tests.support.docpages import DOCS, ROOT
+from tests.support.helm import HELM, NO_HELM
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
 
@@ -23,6 +23,12 @@ PAGES = [
     "guides/tenants.md",
 ]
 PASSWORD = "correct horse battery staple"
+READ_PASSWORD = (
+    "export PASSWORD=$(kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password}"
+    " | base64 -d)"
+)
+WHAT_STAYS = "kubectl get -A -o name namespaces,secrets,statefulsets,services"
+WHAT_GOES = "kubectl get -A -o name crds,deployments,roles,clusterroles,validatingadmissionpolicies"
 
 
 @pytest.fixture
@@ -32,30 +38,35 @@ def reader(tmp_path):
 
 
 def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):
-    assert {DOCS / page for page in PAGES} == ON_A_CLUSTER
+    assert {DOCS / page for page in (*PAGES, "run/helm.md")} == ON_A_CLUSTER
     start, uninstall, *again = (DOCS / page for page in PAGES)
     reader.go(start)
     lldap = reader.nodes.lldap
     assert lldap.login("alice", PASSWORD) == 200
-    save_what_was_applied(reader)
+    save_release(reader)
     run_what_sentences_name(reader)
+    before = run(reader, WHAT_STAYS)
     reader.go(uninstall)
     assert lldap.login("alice", PASSWORD) == 200, "the uninstall took somebody away"
-    wait_until(lambda: _is_gone(reader), "the operator's namespace is gone")
+    assert run(reader, WHAT_STAYS) == before
+    assert "lldap-operator" not in run(reader, WHAT_GOES)
+    run(reader, f"{READ_PASSWORD}; kubectl delete namespace lldap-operator")
     for page in again:
         reader.go(page)
 
 
-def save_what_was_applied(reader):
-    """What readers have by then: the overlay of the page about the install, and a release."""
-    (overlay,) = (block for block in blocks(DOCS / "run/install.md") if block.file)
-    path = reader.shell.folder / overlay.file
-    path.parent.mkdir()
-    path.write_text(overlay.text)
+@pytest.mark.skipif(not HELM, reason=NO_HELM)
+def test_two_releases_of_the_chart_come_and_go(reader):
+    run(reader, "export PASSWORD=of-the-operator")
+    reader.go(DOCS / "run/helm.md")
+    left = run(reader, "kubectl -n security get -o name secrets,deployments")
+    assert left.split() == ["secret/lldap-operator"]
+
+
+def save_release(reader):
     made = subprocess.check_output(["make", "-n", "release"], cwd=ROOT, text=True)
     (recipe,) = (line for line in made.splitlines() if "install.yaml" in line)
-    code, output = reader.shell.run(recipe.replace("dist/", ""), lambda: None)
-    assert code == 0, output
+    run(reader, recipe.replace("dist/", ""))
 
 
 def run_what_sentences_name(reader):
@@ -68,6 +79,7 @@ def run_what_sentences_name(reader):
     assert output.count("$ kubectl") == len(commands), output
 
 
-def _is_gone(reader):
-    code, _ = reader.shell.run("! kubectl get namespace lldap-operator", lambda: None)
-    return code == 0
+def run(reader, command):
+    code, output = reader.shell.run(command, lambda: None)
+    assert code == 0, output
+    return output

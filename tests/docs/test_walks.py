@@ -12,6 +12,7 @@ ON_A_CLUSTER = {
     for name in (
         "quickstart.md",
         "run/install.md",
+        "run/helm.md",
         "run/upgrade.md",
         "run/uninstall.md",
         "guides/tenants.md",

@@ -7,6 +7,7 @@ import sys
 import time
 
 from tests.support.docpages import ROOT
+from tests.support.helm import HELM
 from tests.support.kustomize import KUBECTL
 
 SECONDS = 90.0
@@ -34,10 +35,13 @@ exec KUBECTL "$@"
 exec PYTHON -m controller "$@"
 """,
     "docker": """#!/bin/bash
-[ "$1" = build ] && exit 0
+[[ "$1" =~ ^(build|push)$ ]] && exit 0
 while [[ "$1" != lldap-operator:* ]]; do shift; done
 shift
 exec lldap-operator "$@"
+""",
+    "helm": """#!/bin/bash
+exec HELM "$@"
 """,
     "kind": """#!/bin/bash
 exit 0
@@ -75,7 +79,7 @@ class Shell:
     @staticmethod
     def _stand_ins(folder):
         folder.mkdir()
-        programs = {"KUBECTL": KUBECTL, "PYTHON": sys.executable}
+        programs = {"HELM": HELM, "KUBECTL": KUBECTL, "PYTHON": sys.executable}
         for name, script in STAND_INS.items():
             text = re.sub("exec ([A-Z]{4,})", lambda found: f"exec {programs[found[1]]}", script)
             path = folder / name

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.tools import debian, gomodules
+from tests.tools import debian, gomodules, helm
 from tests.tools.cache import ToolError
 
 
@@ -21,6 +21,8 @@ def test_it_says_what_to_do_where_go_or_apt_is_missing():
         gomodules.envtest(lambda _text: None)
     with pytest.raises(ToolError, match="prometheus and libfaketime"):
         debian.unpack(lambda _text: None)
+    with pytest.raises(ToolError, match="micromamba, conda nor go"):
+        helm.install()
 
 
 def test_the_staging_modules_are_those_of_the_kubernetes_that_is_locked():
