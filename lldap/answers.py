@@ -52,7 +52,7 @@ def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> di
     """
     if answer.status not in {200, 400}:
         raise http_error(asked, answer)
-    document = json_object(asked, answer.body, read)
+    document = json_object(asked, answer, read)
     errors = document.get("errors")
     if errors:
         raise graphql_error(asked, answer.status, _messages(asked, errors))
@@ -63,15 +63,16 @@ def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> di
 
 
 def json_object(
-    asked: Asked, body: bytes, read: Callable[[bytes], object] = orjson.loads
+    asked: Asked, answer: Answer, read: Callable[[bytes], object] = orjson.loads
 ) -> dict[str, Any]:
-    """The JSON object that `body` is; BadAnswer if it is none."""
+    """The JSON object that the body is; BadAnswer if it is none."""
     try:
-        document = read(body)
+        document = read(answer.body)
     except WRONG_SHAPE:
         document = None  # what was raised holds the whole body: it must not travel along
     if not isinstance(document, dict):
-        raise BadAnswer(f"{asked.operation}: the answer is no JSON object of the right shape")
+        found = f"the answer (HTTP {answer.status}) is no JSON object of the right shape"
+        raise BadAnswer(f"{asked.operation}: {found}")
     return document
 
 

@@ -213,7 +213,7 @@ class Session:
             if is_password_refused(answer):
                 return False
             expect(200, answer)
-            tokens = json_object(asked, answer.body)
+            tokens = json_object(asked, answer)
             expect(200, send(LOGOUT, None, _refresh_cookie(tokens)))
             expect(401, send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token"))))
             return True
@@ -325,7 +325,7 @@ class Session:
 def _object(asked: Asked, answer: Answer) -> dict[str, Any]:
     if answer.status != 200:
         raise http_error(asked, answer)
-    return json_object(asked, answer.body) if answer.body else {}
+    return json_object(asked, answer) if answer.body else {}
 
 
 def _login_body(credentials: Credentials) -> bytes:
