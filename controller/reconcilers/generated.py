@@ -61,6 +61,12 @@ class GeneratedSecrets:
         """Write what the Secret lacks. Under a new name it gets the password of the old one."""
         user, name, key = task.resource, task.secret.name, task.secret.key
         found = self._read(user, name)
+        if found is not None and found.deleting:  # its password may be that of a deleted account
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"Secret {found.key} is being deleted: wait, or see which finalizer holds it; then "
+                "there is a new one",
+            )
         if found is None or not self._is_own(user, found):
             self._refuse_foreign(user, name, found)
         former = self._former(user)
@@ -276,7 +282,7 @@ def _data(secret: Resource | None) -> Object:
 
 
 def _password(secret: Resource | None, key: str) -> str | None:
-    if secret is None or PASSWORD_REVOKED_ANNOTATION in secret.annotations:
+    if secret is None or secret.deleting or PASSWORD_REVOKED_ANNOTATION in secret.annotations:
         return None
     return _data(secret).get(key) or _data(secret).get(PASSWORD)
 

@@ -97,6 +97,8 @@ class MembershipReconciler:
     def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
         user, group = _claim(declared, resource)
         if not declared.mirror.member(user.id, group.id):
+            if _plan(declared, resource):
+                raise StaleObject  # lldap changed meanwhile
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"{_words(resource)} is not granted yet: see whether its LldapUser is paused, in "

@@ -62,7 +62,6 @@ def begin_user_pass(
     spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
     refuse_own_account(declared, claim)
     keep_by_policy(resource.status, spec.password_policy)
-    read_again_if_changed(resource)
     return UserPass(
         resource=resource,
         spec=spec,
@@ -117,6 +116,7 @@ class UserReconciler:
             if self.owns(resource):  # an invalid spec holds up no revocation
                 self.members.converge(self.declarations().of(resource), claim_of(resource), None)
             raise
+        read_again_if_changed(resource)
         try:
             outcome = self.entries.converge(task, self)
         finally:

@@ -205,8 +205,8 @@ def test_who_leaves_by_another_hand_was_not_taken_out(soon_out, monkeypatch):
 
 def test_who_left_while_all_of_lldap_was_read_comes_back_with_a_membership(soon_out):
     bed, directory = soon_out, Directory(soon_out)
-    instance = bed.operator.instance
-    read, remove = instance.client.read_directory, instance.client.remove_user_from_group
+    live = bed.operator.directory
+    read, remove = live.client.read_directory, live.client.remove_user_from_group
 
     def remove_during_a_read(user, group):
         def read_then_remove(known):
@@ -214,12 +214,36 @@ def test_who_left_while_all_of_lldap_was_read_comes_back_with_a_membership(soon_
             remove(user, group)
             return directory
 
-        instance.client.read_directory = read_then_remove
-        instance.refresh()
-        instance.client.read_directory = read
+        live.client.read_directory = read_then_remove
+        live.refresh()
+        live.client.read_directory = read
 
-    instance.client.remove_user_from_group = remove_during_a_read
+    live.client.remove_user_from_group = remove_during_a_read
     leaves(bed, directory, "alice")
     bed.membership("alice", "devs")
     becomes(bed, "LldapMembership", "alice-devs")
     assert directory.members("devs") == {"alice"}
+
+
+def test_new_memberships_of_an_instance_that_does_not_exist_spare_nobody(soon_out):
+    spec = {"userName": "alice", "groupName": "devs"}
+    for number in range(3):
+        labels = {INSTANCE_LABEL: "nobody"}
+        soon_out.apply("LldapMembership", f"m{number}", spec, "team-b", labels=labels)
+        soon_out.run(30, step=10)
+    assert Directory(soon_out).members("devs") == set()
+
+
+def test_a_failure_of_the_group_itself_spares_nobody(soon_out):
+    soon_out.group("devs", exactMembers=True, attributes=[{"name": "no-schema", "value": ["x"]}])
+    leaves(soon_out, Directory(soon_out), "alice")
+
+
+def test_a_new_admin_is_noticed_within_a_minute():
+    bed = Bed()
+    bed.settle()
+    exact(bed, name="default--lldap-admin", namespace=VIRTUAL)
+    bed.settle()
+    Directory(bed).make_user("mallory", "lldap_admin")
+    bed.run(60)
+    assert "mallory" in bed.message("LldapGroup", "default--lldap-admin", VIRTUAL)

@@ -3,6 +3,7 @@
 import json
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
+from controller.api.names import USER_LABEL
 from informers.transport import RawResponse
 from tests.behaviour.looks import VERIFIED, becomes, delete, goes, refusal
 from tests.support.bed import Bed
@@ -43,7 +44,7 @@ def test_a_user_is_in_the_groups_that_it_names(bed):
     bed.until(lambda: directory.members("media") == {"alice"})
     user = bed.get("LldapUser", "alice")["metadata"]
     metadata = made["family"]["metadata"]
-    assert metadata.get("labels") == user.get("labels")
+    assert metadata["labels"] == {USER_LABEL: "alice"}
     (owner,) = metadata["ownerReferences"]
     assert (owner["kind"], owner["uid"], owner["controller"]) == ("LldapUser", user["uid"], True)
 
@@ -199,7 +200,7 @@ def test_a_user_that_moves_to_another_instance_has_its_memberships_there():
     run(30, bed, other)
     (after,) = memberships(bed).values()
     assert after["metadata"]["uid"] != before["metadata"]["uid"]
-    assert after["metadata"]["labels"] == label["metadata"]["labels"]
+    assert after["metadata"]["labels"] == {INSTANCE_LABEL: "other", USER_LABEL: "alice"}
     assert bed.ready("LldapUser", "alice") == VERIFIED
     assert Directory(bed).members("devs") == {"alice"}
 

@@ -157,7 +157,7 @@ def broken_within(kind):
     def fails():
         raise ZeroDivisionError
 
-    object.__setattr__(on.bed.operator.instance, "prepare", fails)
+    on.bed.operator.directory.owner_attribute.ensure = fails
     return made(on)
 
 
@@ -293,6 +293,31 @@ def with_secret(policy="Manage", **secret):
     return situation
 
 
+def with_spec(**spec):
+    def situation(kind):
+        on = stage(kind)
+        on.make(**spec)
+        on.bed.settle()
+        return on
+
+    return situation
+
+
+def of_a_disabled_user(kind):
+    on = stage(kind)
+    on.bed.user("alice", disabled=True)
+    return made(on)
+
+
+def above_nine_levels(kind):
+    on = with_spec(includeGroups=["level1"])(kind)
+    for level in range(1, 9):
+        on.bed.group(f"level{level}", includeGroups=[f"level{level + 1}"])
+    on.bed.group("level9")
+    on.bed.settle()
+    return on
+
+
 FOR_ALL = {
     Reason.VERIFIED: verified,
     Reason.DRY_RUN: in_dry_run,
@@ -310,6 +335,12 @@ FOR_ALL = {
     Reason.INVALID_SPEC: against_its_crd,
 }
 FOR_SOME = {
+    (USER, Reason.DISABLED): with_spec(disabled=True),
+    (MEMBERSHIP, Reason.DISABLED): of_a_disabled_user,
+    (USER, Reason.EXPIRED): with_spec(expiresAt="2001-01-01"),
+    (MEMBERSHIP, Reason.EXPIRED): with_spec(expiresAt="2001-01-01"),
+    (GROUP, Reason.INCLUDE_CYCLE): with_spec(includeGroups=["team"]),
+    (GROUP, Reason.INCLUDE_TOO_DEEP): above_nine_levels,
     (MEMBERSHIP, Reason.DEPENDENCY_NOT_READY): without_its_group,
     (USER, Reason.PROGRESSING): within_a_second,
     (USER, Reason.DEPENDENCY_NOT_READY): gone_in_between,

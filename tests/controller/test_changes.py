@@ -19,7 +19,15 @@ def begun(**attributes):
     spec = {"username": "al", "email": "al@example.org", "passwordPolicy": "Ignore"}
     parsed = UserSpec.parse({"spec": {**spec, "displayName": ""}})
     wanted = Wanted(values=attributes)
-    return UserPass(resource=None, spec=parsed, claim="al", words="al", wanted=wanted, drift=None)
+    return UserPass(
+        resource=None,
+        spec=parsed,
+        claim="al",
+        words="al",
+        wanted=wanted,
+        drift=None,
+        declarations=None,
+    )
 
 
 def user(**changed):

@@ -93,7 +93,7 @@ def test_a_membership_follows_a_name_that_came_to_another_group_meanwhile(monkey
     assert edges(bed) == {("alice", "Team")}
 
 
-def test_a_membership_holds_both_ends_and_the_groups_name(monkeypatch):
+def test_a_membership_locks_the_account_and_then_the_group(monkeypatch):
     bed = Bed()
     bed.user("alice")
     bed.group("Team")
@@ -102,9 +102,9 @@ def test_a_membership_holds_both_ends_and_the_groups_name(monkeypatch):
     waits = while_waiting(monkeypatch, bed, lambda: None)
     bed.membership("alice", "Team")
     bed.settle()
-    locks = (("group", number), ("groupname", "team"), ("user", "alice"))
-    assert waits.locks == [locks]
+    locks = [(("user", "alice"),), (("group", number),)]
+    assert waits.locks == locks
     bed.delete("LldapMembership", "alice-team")
     bed.settle()
-    assert waits.locks == [locks, locks]
+    assert waits.locks == locks + locks
     assert bed.events.reasons()[-2:] == ["Added", "Removed"]

@@ -27,12 +27,12 @@ def test_a_user_is_found_by_its_id_its_secret_and_its_attributes():
         "username": "Alice.Smith",
         "passwordSecretRef": {"name": "s", "key": "k"},
         "attributes": [{"name": "costCenter"}, {"name": "Phone"}],
-        "groups": ["Family", 7],
+        "disabled": True,
     }
     assert found_under(LLDAP_USER, spec) == {
         "target": ["alice.smith"],
         "secret": ["a/s"],
-        "pair": [pair("alice.smith", "family")],
+        "ends": ["ends"],
         "attribute": ["User/costcenter", "User/phone"],
     }
 

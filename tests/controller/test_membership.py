@@ -4,7 +4,7 @@ import pytest
 
 from sandbox.lldap.faults import answer, on
 from tests.support.bed import Bed
-from tests.support.directory import Directory
+from tests.support.directory import Directory, mark
 from tests.support.groups import (
     VERIFIED,
     VIRTUAL,
@@ -170,7 +170,7 @@ def test_a_membership_in_dry_run_claims_nothing():
     spec = {"userName": "alice", "groupName": "Team"}
     bed.apply("LldapMembership", "a-first", spec, annotations=DRY_RUN)
     bed.run(15)
-    assert "add alice in Team" in bed.message("LldapMembership", "a-first")
+    assert "add alice to Team" in bed.message("LldapMembership", "a-first")
     assert edges(bed) == set()
     bed.clock.advance(5)
     bed.apply("LldapMembership", "second", spec)
@@ -189,7 +189,7 @@ def test_deleting_a_dry_run_membership_waits_while_its_edge_is_there():
     Directory(bed).remove("alice", "Team")
     bed.run(700)
     assert not bed.exists("LldapMembership", "alice-team")
-    assert bed.mutations() == []
+    assert bed.mutations() == ["updateUser"]  # the grant is erased
 
 
 # --- what lldap may answer to addUserToGroup -------------------------------------------------
@@ -231,7 +231,7 @@ def test_another_account_of_that_name_is_not_taken_for_the_one_that_was_meant():
 
     def replace():
         directory.delete_user("alice")
-        directory.make_user("alice", "Team")
+        directory.make_user("alice", "Team", mark=mark("u", "alice", cluster="other"))
 
     bed.lldap.hooks.append(before("addUserToGroup", replace))
     bed.membership("alice", "Team")
@@ -247,15 +247,53 @@ def test_lock_errors_of_a_database_pass_without_a_word_on_the_object():
     bed.run(5)
     assert bed.ready("LldapMembership", "alice-team") == VERIFIED
     assert edges(bed) == {("alice", "Team")}
-    assert bed.mutations() == ["addUserToGroup"] * 4
+    assert bed.mutations().count("addUserToGroup") == 4
     assert not [seen for seen in bed.events.seen if seen[1] == "Warning"]
 
 
 def test_C05_an_edge_that_was_made_by_hand_a_moment_ago_is_success():
     """The second addUserToGroup is an error of the database."""
     bed, directory = bed_with_ends()
-    directory.add("alice", "Team")  # the mirror does not know it
+    bed.lldap.hooks.append(before("addUserToGroup", lambda: directory.add("alice", "Team")))
     bed.membership("alice", "Team")
     bed.settle()
     assert bed.ready("LldapMembership", "alice-team") == VERIFIED
-    assert bed.mutations() == ["addUserToGroup"]
+    assert bed.mutations().count("addUserToGroup") == 1
+
+
+def test_an_account_that_was_replaced_unseen_joins_nothing():
+    bed, directory = bed_with_ends()
+    directory.delete_user("alice")
+    directory.make_user("alice", mark=mark("u", "alice", cluster="other"))
+    bed.membership("alice", "Team")
+    bed.settle()
+    assert bed.mutations() == []
+
+
+def test_pending_says_which_end_is_missing_until_both_are_there():
+    bed = Bed()
+    bed.membership("alice", "Team")
+    for reason, make in (
+        ("UserNotFound", lambda: bed.user("alice")),
+        ("GroupNotFound", lambda: bed.group("Team")),
+    ):
+        bed.settle()
+        bed.clear_logs()
+        bed.run(30)
+        pending = bed.condition("LldapMembership", "alice-team", "Pending")
+        assert (pending["status"], pending["reason"], bed.api_writes()) == ("True", reason, [])
+        make()
+    bed.settle()
+    assert bed.condition("LldapMembership", "alice-team", "Pending") is None
+
+
+def test_a_group_in_dry_run_stays_open_to_its_namespace_and_closed_to_others():
+    bed = Bed(allow_unmanaged_references=True)
+    Directory(bed).make_group("far", mark=mark("u", "far", cluster="other"))
+    bed.group("Team")
+    bed.settle()
+    bed.annotate("LldapGroup", "team", "dry-run")
+    bed.user("alice", groups=["Team"])
+    bed.user("bob", "team-b", groups=["Team", "far"])
+    bed.run(15)
+    assert edges(bed) == {("alice", "Team")}

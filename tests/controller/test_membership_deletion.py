@@ -53,15 +53,14 @@ def test_a_retained_group_that_was_renamed_since_loses_the_edge_too():
     assert edges(bed) == set()
 
 
-def test_with_a_forged_record_the_edge_of_a_retained_user_stays():
+def test_the_edge_of_a_retained_user_goes_by_the_record_in_lldap():
     bed = alice_in_team(user="Retain")
     bed.delete("LldapUser", "alice")
     bed.settle()
-    bed.forge("LldapMembership", "alice-team", {"seal": "0" * 64})
+    bed.forge("LldapMembership", "alice-team", None)
     bed.delete("LldapMembership", "alice-team")
     bed.settle()
-    assert edges(bed) == {("alice", "Team")}
-    assert "RecordLost" in bed.events.reasons()
+    assert edges(bed) == set()
 
 
 # --- an uninstall ----------------------------------------------------------------------------

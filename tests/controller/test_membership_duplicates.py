@@ -43,7 +43,7 @@ def test_the_edge_is_handed_over_between_namespaces_too():
     bed.delete("LldapMembership", "first")
     bed.settle()
     assert bed.ready("LldapMembership", "second", "team-b") == VERIFIED
-    assert bed.mutations() == []
+    assert bed.mutations() == ["updateUser"]  # the grant names the second
 
 
 def test_who_holds_the_edge_keeps_it_against_an_older_object():
@@ -72,7 +72,7 @@ def test_a_membership_that_means_nothing_keeps_nobody_from_the_pair():
     bed.membership("alice", "Team")
     bed.run(15)
     assert bed.ready("LldapMembership", "alice-team") == VERIFIED
-    assert bed.ready("LldapMembership", "squatter", "team-b") == CONFLICT
+    assert bed.ready("LldapMembership", "squatter", "team-b") == WAITS
 
 
 def test_a_membership_that_means_nothing_keeps_no_edge_in_lldap():

@@ -1,5 +1,6 @@
 """A name that means another group now: which edge comes, which goes, which stays."""
 
+from tests.support.directory import Directory
 from tests.support.groups import (
     VERIFIED,
     alice_in_team,
@@ -36,7 +37,12 @@ def test_a_name_that_means_another_group_now_moves_the_edge():
     moved(bed)
     assert edges(bed) == {("alice", "Team")}
     assert bed.get("LldapMembership", "alice-team")["status"]["groupId"] == group_ids(bed)["Team"]
-    assert bed.mutations()[-2:] == ["removeUserFromGroup", "addUserToGroup"]
+    assert bed.mutations()[-4:] == [
+        "removeUserFromGroup",
+        "updateUser",
+        "updateUser",
+        "addUserToGroup",
+    ]
     assert drift_of(bed, "LldapMembership") == (0, 0)
 
 
@@ -66,28 +72,19 @@ def test_a_former_edge_that_another_object_stands_for_stays():
     assert edges(bed) == {("alice", "Crew"), ("alice", "Team")}
 
 
-def test_a_former_edge_is_left_without_a_seal_and_a_warning_says_so():
-    bed = alice_in_team()
-    bed.forge("LldapMembership", "alice-team", {"seal": None})
-    moved(bed)
-    assert edges(bed) == {("alice", "Crew"), ("alice", "Team")}
-    assert "RecordLost" in bed.events.reasons()
-    assert "removeUserFromGroup" not in bed.mutations()
-
-
-def test_without_a_key_a_former_edge_is_told_of_only_if_it_is_there():
-    def lost():
-        return {who for who, _, reason, _ in bed.events.seen if reason == "RecordLost"}
-
+def test_a_former_edge_is_removed_without_a_hash_key_too():
     bed = alice_in_team()
     bed.start(hash_key=None)
-    bed.settle()
-    bed.delete("LldapUser", "alice")
-    bed.run(5)
-    bed.user("alice")
-    bed.run(15)
-    assert edges(bed) == {("alice", "Team")}
-    assert "LldapMembership alice-team" not in lost()
     moved(bed)
-    assert edges(bed) == {("alice", "Crew"), ("alice", "Team")}
-    assert "LldapMembership alice-team" in lost()
+    assert edges(bed) == {("alice", "Team")}
+
+
+def test_an_edge_that_only_a_forged_status_names_is_left_with_a_warning():
+    bed = alice_in_team()
+    Directory(bed).make_group("Crew", "alice")
+    crew = {"groupId": group_ids(bed)["Crew"], "groupUuid": Directory(bed).group_uuid("Crew")}
+    bed.forge("LldapMembership", "alice-team", crew)
+    bed.delete("LldapMembership", "alice-team")
+    bed.settle()
+    assert edges(bed) == {("alice", "Crew")}
+    assert "RecordLost" in bed.events.reasons()

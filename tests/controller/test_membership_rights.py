@@ -66,18 +66,13 @@ def test_no_object_of_a_tenant_stands_for_a_built_in_group():
 
 @pytest.mark.parametrize("unmanaged", [False, True])
 def test_nothing_but_the_virtual_object_stands_for_a_built_in_group(unmanaged):
-    """While it is in dry-run it claims nothing: neither another object nor the bare name counts."""
     bed = Bed(allow_unmanaged_references=unmanaged)
-    bed.settle()
-    dry = {"lldap-operator.lukidoescode.com/dry-run": "true"}
-    virtual = "default--lldap-admin"
-    bed.apply("LldapGroup", virtual, {"displayName": "lldap_admin"}, VIRTUAL, annotations=dry)
-    bed.user("carol", VIRTUAL)
-    if not unmanaged:
-        bed.apply("LldapGroup", "shadow", {"displayName": "lldap_admin"}, VIRTUAL)
-    bed.membership("carol", "lldap_admin", VIRTUAL, name="m")
+    bed.user("carol")
+    shadow = {"displayName": "lldap_admin", "allowedNamespaces": ["team-a"]}
+    bed.apply("LldapGroup", "shadow", shadow, VIRTUAL)
+    bed.membership("carol", "lldap_admin", name="m")
     bed.run(30)
-    assert bed.ready("LldapMembership", "m", VIRTUAL) == WAITS
+    assert bed.ready("LldapMembership", "m") == ("False", "ProtectedAccount")
     assert edges(bed) == set()
 
 

@@ -50,13 +50,13 @@ def test_elsewhere_both_objects_say_how_to_keep_the_account(kind):
     assert bed.ready(kind, KINDS[kind]) == ("True", "Verified")
     assert f"{kind} team-b/{KINDS[kind]} wants it too" in old
     for message in (old, new):
-        assert "deletionPolicy: Retain" in message
+        assert f"successor=team-b/{KINDS[kind]}" in message
         assert "deleted in lldap" in message or "deletes it in lldap" in message
     uuids = directory.uuid("nora"), directory.group_uuid("devs")
     bed.user("nora", deletionPolicy="Retain")
     bed.group("devs", deletionPolicy="Retain")
     bed.settle()
-    assert "wants it too" not in bed.message(kind, KINDS[kind])
+    assert "whichever object may adopt it" in bed.message(kind, KINDS[kind])
     prune(bed)
     assert (directory.uuid("nora"), directory.group_uuid("devs")) == uuids
     assert bed.ready("LldapUser", "nora", "team-b") == ("True", "Verified")
@@ -68,3 +68,55 @@ def test_the_warning_goes_when_the_other_object_goes():
     bed.delete("LldapUser", "nora", "team-b")
     bed.settle()
     assert bed.message("LldapUser", "nora") == "user nora is in lldap as declared"
+
+
+def on_the_payroll():
+    """Team-a's alice is in payroll, and team-b has an older claim than her successor."""
+    bed = Bed()
+    bed.group("payroll")
+    bed.user("alice", groups=["payroll"], deletionPolicy="Retain")
+    bed.run(2)
+    bed.user("alice", "team-b")
+    bed.run(2)
+    bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
+    return bed
+
+
+def test_an_account_in_the_group_of_another_namespace_is_not_adopted():
+    bed = on_the_payroll()
+    bed.delete("LldapUser", "alice")
+    bed.run(2)
+    assert bed.ready("LldapUser", "alice", "team-b") == ("False", "NotAdopted")
+    assert "group of another namespace" in bed.message("LldapUser", "alice", "team-b")
+
+
+@pytest.mark.parametrize("successor_first", [True, False])
+@pytest.mark.parametrize("allowed", [[], ["people"]])
+def test_the_named_successor_gets_the_account_and_the_groups_that_allow_it(
+    successor_first, allowed
+):
+    bed = on_the_payroll()
+    bed.group("payroll", allowedNamespaces=allowed)
+    bed.annotate("LldapUser", "alice", "successor", "people/alice")
+    steps = [
+        lambda: bed.user("alice", "people", groups=["payroll"]),
+        lambda: bed.delete("LldapUser", "alice"),
+    ]
+    for step in steps if successor_first else reversed(steps):
+        step()
+        bed.run(2)
+    assert " people/alice " in Directory(bed).mark("alice")
+    assert bed.ready("LldapUser", "alice", "team-b") == ("False", "Conflict")
+    assert Directory(bed).members("payroll") == ({"alice"} if allowed else set())
+    assert ("removeUserFromGroup" in bed.mutations()) != bool(allowed)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_an_object_that_may_not_adopt_blocks_none_that_may(kind):
+    bed = Bed()
+    Directory(bed).make_user("boss", "lldap_admin")
+    Directory(bed).make_group("boss", "boss")
+    for namespace in ("team-b", "lldap-system"):
+        (bed.user if kind == "LldapUser" else bed.group)("boss", namespace)
+        bed.run(2)
+    assert bed.ready(kind, "boss", "lldap-system") == ("True", "Verified")

@@ -46,7 +46,9 @@ def test_what_was_created_goes_and_what_was_adopted_stays_unless_the_spec_says_o
     assert directory.has_group("devs") is not gone
     assert directory.mark("alice") is None
     assert directory.group_mark("devs") is None
-    assert bed.events.reasons().count("Deleted" if gone else "Retained") == 2
+    assert [each[1:3] for each in bed.events.seen].count(
+        ("Normal", "Deleted" if gone else "Retained")
+    ) == 2
 
 
 @pytest.mark.parametrize("origin", ["Created", "Adopted"])

@@ -67,14 +67,15 @@ def test_the_secret_has_all_that_a_program_needs(bed):
         "host": "lldap.lldap.svc",
         "port": "3890",
         "uri": "ldap://lldap.lldap.svc:3890",
+        "urls": "ldap://lldap.lldap.svc:3890",
+        "base": "dc=example,dc=com",
         "base-dn": "dc=example,dc=com",
         "bind-dn": "uid=grafana,ou=people,dc=example,dc=com",
     }
     assert len(password) == 32
     assert password.isalnum()
     assert logs_in(bed, password)
-    (owner,) = secret(bed)["metadata"]["ownerReferences"]
-    assert owner["uid"] == bed.get("LldapUser", "grafana")["metadata"]["uid"]
+    assert bed.get("LldapUser", "grafana")["status"]["binding"] == {"name": "login"}
     shown = repr([bed.events.seen, bed.get("LldapUser", "grafana")])
     assert password not in shown
     assert base64.b64encode(password.encode()).decode() not in shown
@@ -210,8 +211,6 @@ def test_the_secret_of_an_account_that_stays_stays_for_its_next_object(bed, poli
     assert ready(bed, "jellyfin") == ("False", "SecretNotOwned")
     assert ready(bed) == ("True", "Verified")
     assert secret(bed)["data"] == before["data"]
-    (owner,) = secret(bed)["metadata"]["ownerReferences"]
-    assert owner["uid"] == bed.get("LldapUser", "grafana")["metadata"]["uid"]
 
 
 def test_who_inherits_the_account_has_its_secret_too(bed):

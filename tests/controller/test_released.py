@@ -53,12 +53,13 @@ def bed():
     return bed
 
 
-def test_nothing_is_written_anew(bed):
+def test_nothing_is_written_but_the_record_of_grants(bed):
     before = [bed.get(*each) for each in OBJECTS]
     bed.run(700, step=50)  # with a resync
     assert [bed.ready(*each) for each in OBJECTS] == [("True", "Verified")] * len(OBJECTS)
     assert [bed.get(*each) for each in OBJECTS] == before
-    assert (bed.mutations(), bed.api_writes(), bed.events.seen) == ([], [], [])
+    assert (bed.api_writes(), bed.events.seen) == ([], [])
+    assert bed.mutations() == ["addUserAttribute", "updateUser"]
     assert bed.login("alice", "correct horse 1") == 200
 
 

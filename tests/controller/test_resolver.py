@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from controller.reconcilers.resolver import (
-    Edge,
+from controller.access.edge import Edge
+from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
     MembershipReference,

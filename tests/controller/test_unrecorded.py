@@ -2,7 +2,6 @@
 
 import pytest
 
-from controller.access.edge import Edge
 from controller.api import KINDS
 from controller.kubernetes.resource import Resource
 from controller.ownership.records import MadeAccount, MadeAttribute, Records
@@ -20,12 +19,10 @@ from tests.support.directory import Directory
 from tests.support.edits import refuse_statuses, relabel, take_statuses
 from tests.support.kubebed import status_answer
 
-EDGE = Edge("alice", "u1", 7, "u2")
 ACCOUNT = MadeAccount("u1", frozenset({"email"}))
 FACTS = {
     "account": (ACCOUNT, {"uuid": "u1", "managed": ["email"]}),
     "attribute": (MadeAttribute("s1"), {"server": "s1"}),
-    "edge": (EDGE, {"userId": "alice", "userUuid": "u1", "groupId": 7, "groupUuid": "u2"}),
 }
 
 # --- what is remembered, and for how long --------------------------------------------------------
@@ -77,15 +74,14 @@ def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
     bed.settle()
     Directory(bed).make_user("bob", "Team")
     bed.run(610, step=30)
-    records = bed.operator.records
-    assert [records.right_secrets, set(records.strangers)] == [
-        {each["metadata"]["uid"]} for each in reversed(made)
-    ]
+    reconcilers = bed.operator.reconcilers
+    secrets, strangers = reconcilers.user.generated._checked, reconcilers.group.members.exact._seen
+    assert [secrets, set(strangers)] == [{each["metadata"]["uid"]} for each in reversed(made)]
     leave(bed, "LldapGroup", "team")
     leave(bed, "LldapUser", "alice")
     bed.run(5)
-    assert not records.right_secrets
-    assert not records.strangers
+    assert not secrets
+    assert not strangers
 
 
 # --- what it is good for -------------------------------------------------------------------------
@@ -112,9 +108,8 @@ def bed(request):
 
 def kept(bed):
     """Objects of which something is remembered."""
-    instance = bed.operator.instance
-    listed = [each for kind in KINDS for each in instance.cache.all(kind)]
-    return [each.key for each in listed if instance.records.unrecorded(each)]
+    listed = [each for kind in KINDS for each in bed.operator.cache.all(kind)]
+    return [each.key for each in listed if bed.operator.records.unrecorded(each)]
 
 
 def test_an_attribute_of_an_account_goes_when_it_is_dropped(bed):

@@ -3,6 +3,7 @@
 import copy
 
 from controller.api import MARK_ATTRIBUTE
+from controller.api.names import OPERATOR_ATTRIBUTES
 from sandbox.lldap.store import BUILT_IN_GROUPS
 from sandbox.lldap.tables import Attribute
 from tests.support.bed import CLUSTER
@@ -57,7 +58,9 @@ class Directory:
         kept = {}
         for name, row in self.dump().items():
             if isinstance(row, dict):
-                attributes = {k: v for k, v in row["attributes"].items() if k != MARK_ATTRIBUTE}
+                attributes = {
+                    k: v for k, v in row["attributes"].items() if k not in OPERATOR_ATTRIBUTES
+                }
                 columns = {k: v for k, v in row["columns"].items() if k != "modified_date"}
                 kept[name] = columns, attributes, row["links"], row["password"]
             else:

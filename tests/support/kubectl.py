@@ -132,6 +132,11 @@ class Kubectl:
                 return condition["status"], condition["reason"]
         return "?", "?"
 
+    def condition(self, kind, name, about, namespace=""):
+        """The condition of that type; None if the object has none."""
+        conditions = self.get(kind, name, namespace)["status"]["conditions"]
+        return next((c for c in conditions if c["type"] == about), None)
+
     def message(self, kind, name, namespace=""):
         conditions = self.get(kind, name, namespace)["status"]["conditions"]
         return str(next(c["message"] for c in conditions if c["type"] == "Ready"))

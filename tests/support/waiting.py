@@ -13,7 +13,7 @@ class Waits:
 
     @contextmanager
     def hold(self, locks, keys):
-        wanted = tuple(keys)
+        wanted = tuple(sorted(keys))
         if not self.locks:
             self.action()
             self.bed.operator.directory.refresh()

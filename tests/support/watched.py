@@ -50,6 +50,9 @@ class Watched:
         short = kind.removeprefix("Lldap")
         self.enqueued[short, key] = max(priority, self.enqueued.get((short, key), -1000))
 
+    def set_expiry_timer(self, resource, *, overdue):
+        """See Queues."""
+
     def told(self):
         """Who was enqueued since the last call, and at which priority."""
         told, self.enqueued = self.enqueued, {}

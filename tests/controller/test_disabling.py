@@ -1,0 +1,171 @@
+"""spec.disabled and spec.expiresAt."""
+
+import base64
+import datetime
+
+import pytest
+
+from sandbox.lldap.faults import refuse
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+FIRST = "the first password"
+DISABLED, EXPIRED = ("True", "Disabled"), ("True", "Expired")
+
+
+def alice(policy="Manage", namespace="", **spec):
+    bed = Bed()
+    bed.start(resync_seconds=0)
+    if policy != "Generate":
+        bed.secret("login", FIRST, namespace)
+    bed.group("family", namespace)
+    spec = {"groups": ["family"], "passwordSecretRef": {"name": "login"}, **spec}
+    bed.user("alice", namespace, passwordPolicy=policy, **spec)
+    bed.run(2)
+    if policy == "Ignore":
+        bed.lldap.set_password("alice", FIRST)
+    return bed, Directory(bed)
+
+
+def password(bed):
+    secret = bed.admin.get("/api/v1/namespaces/team-a/secrets/login")
+    return base64.b64decode(secret["data"]["password"]).decode()
+
+
+def edit(bed, namespace="", **spec):
+    bed.merge("LldapUser", "alice", {"spec": spec}, namespace)
+    bed.run(2)
+
+
+def notes(bed, reason):
+    return [note for _, _, told, note in bed.events.seen if told == reason]
+
+
+def in_seconds(bed, seconds):
+    return (bed.clock.now() + datetime.timedelta(seconds=seconds)).isoformat()
+
+
+@pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
+def test_disabling_takes_all_access_and_enabling_gives_back_what_is_declared(policy):
+    bed, directory = alice(policy)
+    old, uuid = password(bed), directory.uuid("alice")
+    directory.make_group("club", "alice")
+    edit(bed, disabled=True)
+    assert bed.ready("LldapUser", "alice") == DISABLED
+    assert bed.ready("LldapMembership", *bed.names("LldapMembership", "team-a")) == DISABLED
+    assert (bed.login("alice", old), directory.user("alice").links) == (401, set())
+    assert directory.user("alice").columns["mail"].endswith(".invalid")
+    assert [note.rpartition(": ")[2] for note in notes(bed, "GroupsLost")] == ["club"]
+    edit(bed, disabled=None)
+    assert (directory.members("family"), directory.members("club")) == ({"alice"}, set())
+    assert (directory.uuid("alice"), directory.user("alice").columns["mail"]) == (
+        uuid,
+        "alice@example.org",
+    )
+    managed = policy in {"Manage", "Generate"}
+    assert (bed.login("alice", old) == 200) is (policy == "Manage")
+    assert (bed.login("alice", password(bed)) == 200) is managed
+    assert ("Forgot password" in bed.message("LldapUser", "alice")) is not managed
+
+
+def test_an_account_that_begins_disabled_gets_its_first_password_when_it_is_enabled():
+    bed, _ = alice("InitialOnly", disabled=True)
+    assert (bed.ready("LldapUser", "alice"), bed.login("alice", FIRST)) == (DISABLED, 401)
+    edit(bed, disabled=False)
+    assert bed.login("alice", FIRST) == 200
+
+
+@pytest.mark.parametrize(
+    "broken",
+    [
+        {"passwordSecretRef": {"name": "missing"}},
+        {"attributes": [{"name": "no-schema", "value": ["x"]}]},
+        {"attributes": [{"name": "avatar", "value": ["no picture"]}]},
+        {"email": "bob@by-hand.example"},
+    ],
+)
+@pytest.mark.parametrize("taken", [{"groups": []}, {"disabled": True}])
+def test_no_other_failure_holds_up_a_revocation(broken, taken):
+    bed, directory = alice()
+    directory.make_user("bob")
+    edit(bed, **broken, **taken)
+    assert directory.members("family") == set()
+    assert bed.login("alice", FIRST) == (401 if "disabled" in taken else 200)
+
+
+def test_what_a_session_undoes_is_taken_again_within_a_minute():
+    bed, directory = alice(disabled=True)
+    bed.lldap.set_password("alice", "her own again")
+    directory.add("alice", "family")
+    bed.run(60)
+    assert (bed.login("alice", "her own again"), directory.members("family")) == (401, set())
+
+
+@pytest.mark.parametrize("disabled", [False, True])
+def test_the_check_costs_a_few_requests_and_none_without_disabled_accounts(disabled):
+    bed = Bed()
+    for number in range(12):
+        bed.user(f"user{number}", disabled=disabled)
+    bed.settle()
+    bed.clear_logs()
+    bed.run(60)
+    assert len(bed.operations()) in ({1, 2, 3} if disabled else {0})
+
+
+def test_an_account_with_rights_from_elsewhere_loses_only_what_it_was_granted():
+    bed, directory = alice()
+    directory.add("alice", "lldap_admin")
+    edit(bed, disabled=True)
+    assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
+    assert (bed.login("alice", FIRST), directory.members("family")) == (200, set())
+    assert "alice" in directory.members("lldap_admin")
+
+
+@pytest.mark.parametrize(
+    ("policy", "event"), [("Manage", "SessionsEnded"), ("Ignore", "SessionsRemain")]
+)
+def test_leaving_a_built_in_group_ends_the_sessions_or_says_that_they_remain(policy, event):
+    bed, _ = alice(policy, "lldap-system", groups=["lldap_admin"])
+    edit(bed, "lldap-system", groups=[])
+    assert len(notes(bed, event)) == 1
+    assert bed.login("alice", FIRST) == 200
+    bed.delete("LldapUser", "alice", "lldap-system")
+    bed.settle()
+    assert sum("logout" in each for each in bed.operations()) == 1
+
+
+@pytest.mark.parametrize("kind", ["LldapUser", "LldapMembership"])
+def test_access_ends_on_time_without_a_resync_and_a_later_time_gives_it_back(kind):
+    bed, directory = alice(groups=[])
+    bed.membership("alice", "family", name="alice")
+    bed.merge(kind, "alice", {"spec": {"expiresAt": in_seconds(bed, 9002)}})
+    bed.run(9000, step=500)
+    assert directory.members("family") == {"alice"}
+    bed.run(3)
+    assert (bed.ready(kind, "alice"), directory.members("family")) == (EXPIRED, set())
+    bed.merge(kind, "alice", {"spec": {"expiresAt": "9999-12-31"}})
+    bed.run(2)
+    assert (directory.members("family"), bed.login("alice", FIRST)) == ({"alice"}, 200)
+
+
+def test_what_expired_meanwhile_comes_first_after_a_start():
+    bed, _ = alice()
+    edit(bed, expiresAt=in_seconds(bed, 30))
+    bed.user("aaron")
+    bed.group("new")
+    bed.clock.advance(60)
+    bed.clear_logs()
+    bed.start()
+    bed.settle()
+    assert bed.mutations()[0] == "removeUserFromGroup"
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_a_user_that_expires_while_lldap_is_down_is_not_ready(restart):
+    bed, _ = alice()
+    edit(bed, expiresAt=in_seconds(bed, 10))
+    bed.lldap.hooks.append(refuse)
+    if restart:
+        bed.start()
+    bed.run(12)
+    assert bed.ready("LldapUser", "alice") == ("False", "LldapUnavailable")
