@@ -25,6 +25,7 @@ nav:
   - Quick start: quickstart.md
   - Guides:
       - Users: guides/users.md
+      - Joining and leaving: guides/joining-and-leaving.md
       - Groups: guides/groups.md
       - Memberships: guides/memberships.md
       - Attributes: guides/attributes.md
@@ -79,5 +80,6 @@ nav:
       - "Decision 1: leader election": adr/0001-leader-election.md
       - "Decision 2: one harness": adr/0002-harness.md
       - "Decision 3: stable manifests": adr/0003-manifests-of-a-directory.md
+      - "Decision 4: the record of grants": adr/0004-grants.md
       - "Decision 5: order of work": adr/0005-work-order.md
       - "Decision 6: lost status updates": adr/0006-unrecorded.md

@@ -19,7 +19,7 @@ from controller.configuration.config import CredentialsError
 from controller.harness import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
 from controller.kubernetes.resource import Resource, in_dry_run
-from controller.kubernetes.updates import ObjectGone
+from controller.kubernetes.updates import ObjectGone, StaleObject
 from controller.ownership.claims import rank_claimants
 from controller.ownership.deletions import UninstallGuard
 from controller.reconcilers.changes import Change, describe_changes

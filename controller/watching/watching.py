@@ -24,6 +24,8 @@ from controller.kubernetes.resource import (
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
 
+_ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
+
 
 class KindHandler:
     """Handler of one kind's informer: enqueues the object, its rivals and its dependents.
@@ -33,7 +35,7 @@ class KindHandler:
     | somebody changes its spec, instance or one of our annotations, or deletes it | itself |
     | somebody else writes its status or its finalizers | itself, at low priority |
     | our own write comes back; nothing that counts changed | nobody |
-    | it comes, goes, changes its spec, its account or what Ready says | rivals, dependents |
+    | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
 
     One thread. What the operator did lets nobody overtake who has not had a turn yet, of the
     thousands of a start. `wrote` tells whether a version is our own write. `gone` is told the last
@@ -115,7 +117,7 @@ class KindHandler:
             is_on(_annotation(obj, DRY_RUN_ANNOTATION)),
             "deletionTimestamp" in obj["metadata"],
             is_on(_annotation(obj, PAUSED_ANNOTATION)),
-            obj["metadata"].get("generation"),
+            *map((obj.get("spec") or {}).get, _ACCESS_FIELDS),
             obj["metadata"].get("ownerReferences"),
             is_ready(obj),
             ready_of(obj.get("status") or {}).get("reason"),

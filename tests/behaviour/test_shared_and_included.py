@@ -60,7 +60,7 @@ def test_rights_are_given_by_name_and_times_are_real(bed):
         change = {"spec": {"displayName": "lldap_admin", **spec}}
         assert next(iter(spec)) in refusal(bed, "LldapGroup", "admins", change)
     for time in ("2100-02-29", "2031-04-31", "2031-01-01T10:00:00", "01.02.2031", ""):
-        assert "must be a date" in refusal(bed, "LldapUser", "alice", {"spec": {"expiresAt": time}})
+        assert "spec.expiresAt" in refusal(bed, "LldapUser", "alice", {"spec": {"expiresAt": time}})
 
 
 def test_members_flow_up_and_a_cycle_keeps_nobody_in(bed):
@@ -122,7 +122,8 @@ def test_moving_between_included_groups_and_renaming_one_take_nobody_out(media):
 def test_one_person_joining_costs_calls_for_that_person_only(media):
     media.user("bob", groups=["family"])
     media.settle()
-    assert media.operations() == ["createUser", "updateUser", "addUserToGroup", "addUserToGroup"]
+    assert media.mutations() == ["createUser", "updateUser", "addUserToGroup", "addUserToGroup"]
+    assert set(media.operations()) <= {"user", *media.mutations()}
 
 
 def test_a_dry_run_names_the_included_groups_too(media):

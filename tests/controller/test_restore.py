@@ -78,7 +78,7 @@ def ready(bed):
 def check(bed, before):
     assert ready(bed)
     assert Directory(bed).kept() == before  # ids, uuids, members, passwords and their dates
-    assert sorted(bed.mutations()) == ["updateGroup"] * 2 + ["updateUser"] * 4  # a mark each
+    assert sorted(bed.mutations()) == ["updateGroup"] * 2 + ["updateUser"] * 6  # marks, grants
     assert not any("register" in operation for operation in bed.operations())
     directory = Directory(bed)
     for kind, names in NAMES.items():

@@ -175,7 +175,7 @@ def test_a_renamed_group_wakes_who_wants_its_old_name_and_members_of_both(watche
     "parts",
     [
         {"spec": {"email": "new@example.org"}},
-        {"metadata": {"annotations": {PAUSED_ANNOTATION: "true"}}},
+        {"metadata": {"labels": {"team": "blue"}}},
     ],
 )
 def test_a_rival_is_left_alone_while_the_holder_stays(watched, parts):
