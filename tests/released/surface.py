@@ -61,6 +61,8 @@ def reference():
 def manifests():
     """Fields and names of the CRDs; files and objects of deploy/, and what overlays may patch."""
     for file in Path("deploy").rglob("*.yaml"):
+        if file.parent.name == "templates":  # of the chart: no YAML until helm renders them
+            continue
         yield str(file)
         for document in yaml.safe_load_all(file.read_text()):
             kind = document.get("kind") if isinstance(document, dict) else None
