@@ -30,6 +30,8 @@ EXCEPTIONS = {
         "* NetworkPolicy/lldap-operator /spec/egress/*",
         "* NetworkPolicy/lldap-operator /spec/policyTypes/1",
         "*/securityContext/fsGroup",
+        "deploy/operator */securityContext/runAsUser",
+        "deploy/operator */securityContext/runAsGroup",
         "*/secret/defaultMode",
     ],
 }
