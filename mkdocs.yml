@@ -48,15 +48,15 @@ nav:
       - Install with Helm: run/helm.md
       - Troubleshooting: run/troubleshooting.md
       - Monitoring: run/monitoring.md
-      - Runbooks: operations/runbooks/README.md
+      - Runbooks: run/runbooks/README.md
       - Backup and restore: run/backup.md
       - Upgrade: run/upgrade.md
       - Uninstall: run/uninstall.md
-      - The image: operations/image.md
+      - The image: run/image.md
       - Security: security.md
       - Performance: performance.md
       - Reliability: reliability.md
-      - Late writes: operations/late-landings.md
+      - Late writes: run/late-writes.md
   - Reference:
       - LldapUser: reference/lldapuser.md
       - LldapGroup: reference/lldapgroup.md

@@ -12,7 +12,7 @@ from tests.support.kustomize import build
 from tests.support.promql import alerts, panels, rule_file, uses
 from tests.tools.cache import promtool
 
-RUNBOOKS = ROOT / "docs" / "operations" / "runbooks"
+RUNBOOKS = ROOT / "docs" / "run" / "runbooks"
 CASES = ROOT / "tests" / "data" / "promtool" / "alerts.yaml"
 PROMTOOL = promtool()
 NO_PROMTOOL = "needs promtool (make tools)"
@@ -47,7 +47,7 @@ def test_each_alert_has_a_page_and_each_page_an_alert():
     names = {rule["alert"] for rule in alerts()}
     assert names == {page.stem for page in RUNBOOKS.glob("*.md")} - {"README"}
     for rule in alerts():
-        assert rule["annotations"]["runbook"] == f"docs/operations/runbooks/{rule['alert']}.md"
+        assert rule["annotations"]["runbook"] == f"docs/run/runbooks/{rule['alert']}.md"
         assert rule["labels"]["severity"] in {"critical", "warning", "info"}
         page = (RUNBOOKS / f"{rule['alert']}.md").read_text()
         assert page.startswith(f"# {rule['alert']}\n")

@@ -38,7 +38,7 @@ def test_every_page_is_in_the_navigation_once():
     listed = list(in_navigation(yaml.safe_load(CONFIG.read_text())["nav"]))
     assert sorted(listed) == sorted(set(listed))
     below = [str(page.relative_to(DOCS)) for page in pages()]
-    runbooks = {name for name in below if name.startswith("operations/runbooks/Lldap")}
+    runbooks = {name for name in below if name.startswith("run/runbooks/Lldap")}
     assert set(below) - runbooks == set(listed), "put the page into nav of mkdocs.yml"
 
 

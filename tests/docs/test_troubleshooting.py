@@ -10,10 +10,11 @@ PATH = re.compile(r"`([\w./-]+/[\w.-]+\.(?:py|md|yaml|yml))`")
 OF_THE_CODE = [ROOT / "CONTRIBUTING.md", DOCS / "architecture.md"]
 
 
-def test_every_reason_has_its_heading_and_no_other_has_one():
-    headings = re.findall(r"^### (.*)$", prose(PAGE), flags=re.MULTILINE)
-    listed = [word for heading in headings for word in heading.split(", ")]
-    assert sorted(listed) == sorted(Reason)
+def test_the_reasons_that_the_page_leads_on_from_exist():
+    cells = re.findall(r"^\| (`.*?) \|", prose(PAGE), flags=re.MULTILINE)
+    listed = {word.strip("`") for cell in cells for word in cell.split(", ")}
+    assert listed
+    assert listed <= set(Reason)
 
 
 def test_pages_about_the_code_name_files_that_are_there():

@@ -1,4 +1,4 @@
-# Alerts, for the Prometheus operator. Each has a page in docs/operations/runbooks.
+# Alerts, for the Prometheus operator. Each has a page in docs/run/runbooks.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

@@ -17,7 +17,7 @@ spec:
           annotations:
             summary: Prometheus sees no replica of the lldap operator.
             description: Changes in Kubernetes may not reach lldap.
-            runbook: docs/operations/runbooks/LldapOperatorAbsent.md
+            runbook: docs/run/runbooks/LldapOperatorAbsent.md
         - alert: LldapOperatorNoLeader
           expr: >-
             sum by (namespace, name) (leader_election_master_status
@@ -28,7 +28,7 @@ spec:
           annotations:
             summary: No replica holds the Lease {{ $labels.name }}.
             description: All replicas wait, none works.
-            runbook: docs/operations/runbooks/LldapOperatorNoLeader.md
+            runbook: docs/run/runbooks/LldapOperatorNoLeader.md
         - alert: LldapOperatorTwoLeaders
           expr: >-
             sum by (namespace, name) (leader_election_master_status
@@ -39,7 +39,7 @@ spec:
           annotations:
             summary: "{{ $value }} replicas work at the same time (Lease {{ $labels.name }})."
             description: They may undo each other's changes in lldap.
-            runbook: docs/operations/runbooks/LldapOperatorTwoLeaders.md
+            runbook: docs/run/runbooks/LldapOperatorTwoLeaders.md
         - alert: LldapOperatorLeaderChangesOften
           expr: >-
             sum by (namespace, name) (changes(leader_election_master_status[1h])
@@ -49,7 +49,7 @@ spec:
           annotations:
             summary: Replicas take over from each other again and again (Lease {{ $labels.name }}).
             description: Each time one restarts and reads all of lldap. Changes arrive late.
-            runbook: docs/operations/runbooks/LldapOperatorLeaderChangesOften.md
+            runbook: docs/run/runbooks/LldapOperatorLeaderChangesOften.md
     - name: lldap-operator-lldap
       rules:
         - alert: LldapOperatorGateClosed
@@ -62,7 +62,7 @@ spec:
             description: >-
               lldap does not answer, refuses the operator's login, or the operator's account is not
               in lldap_admin any more.
-            runbook: docs/operations/runbooks/LldapOperatorGateClosed.md
+            runbook: docs/run/runbooks/LldapOperatorGateClosed.md
         - alert: LldapOperatorMirrorOld
           expr: lldap_operator_mirror_age_seconds > 3600
           for: 5m
@@ -71,7 +71,7 @@ spec:
           annotations:
             summary: All of lldap was last read {{ $value | humanizeDuration }} ago.
             description: Changes that others make in lldap are not noticed. With RESYNC_SECONDS=0 this is normal.
-            runbook: docs/operations/runbooks/LldapOperatorMirrorOld.md
+            runbook: docs/run/runbooks/LldapOperatorMirrorOld.md
         - alert: LldapOperatorLldapErrors
           expr: >-
             sum by (namespace, pod) (rate(lldap_operator_lldap_calls_total{outcome=~"ConnectionFailed|OutcomeUnknown|BadAnswer|AnswerTooLarge|Unclassified|Forbidden|NotAdmin|Unsupported"}[10m]))
@@ -82,7 +82,7 @@ spec:
           annotations:
             summary: "{{ $value | humanizePercentage }} of the calls to lldap fail."
             description: Ordinary refusals, such as a name that is taken, do not count.
-            runbook: docs/operations/runbooks/LldapOperatorLldapErrors.md
+            runbook: docs/run/runbooks/LldapOperatorLldapErrors.md
         - alert: LldapOperatorLoginsFail
           expr: sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome!="ok"}[10m])) > 3
           labels:
@@ -90,7 +90,7 @@ spec:
           annotations:
             summary: The operator cannot log in to lldap.
             description: "{{ $value }} failed logins in ten minutes."
-            runbook: docs/operations/runbooks/LldapOperatorLoginsFail.md
+            runbook: docs/run/runbooks/LldapOperatorLoginsFail.md
         - alert: LldapOperatorPasswordsFail
           expr: sum by (namespace, pod) (increase(lldap_operator_password_registrations_total{outcome!="ok"}[15m])) > 3
           labels:
@@ -98,7 +98,7 @@ spec:
           annotations:
             summary: Passwords cannot be set in lldap.
             description: People with a new password cannot log in.
-            runbook: docs/operations/runbooks/LldapOperatorPasswordsFail.md
+            runbook: docs/run/runbooks/LldapOperatorPasswordsFail.md
     - name: lldap-operator-objects
       rules:
         - alert: LldapOperatorObjectsNotReady
@@ -109,7 +109,7 @@ spec:
           annotations:
             summary: "{{ $value }} objects of kind {{ $labels.kind }} are not Ready."
             description: "For half an hour there were always some. kubectl get lldap -A shows them."
-            runbook: docs/operations/runbooks/LldapOperatorObjectsNotReady.md
+            runbook: docs/run/runbooks/LldapOperatorObjectsNotReady.md
         - alert: LldapOperatorConflicts
           expr: max by (namespace, kind) (lldap_operator_conflicts) > 0
           for: 15m
@@ -118,7 +118,7 @@ spec:
           annotations:
             summary: "{{ $value }} objects of kind {{ $labels.kind }} want what another object owns."
             description: They change nothing in lldap until one of the two objects is deleted.
-            runbook: docs/operations/runbooks/LldapOperatorConflicts.md
+            runbook: docs/run/runbooks/LldapOperatorConflicts.md
         - alert: LldapOperatorDeletionsWaiting
           expr: max by (namespace) (lldap_operator_deletions_waiting) > 0
           for: 5m
@@ -127,7 +127,7 @@ spec:
           annotations:
             summary: "Many accounts are being deleted; {{ $value }} deletions wait."
             description: More than LLDAP_MAX_DELETIONS_PER_MINUTE. Is this intended?
-            runbook: docs/operations/runbooks/LldapOperatorDeletionsWaiting.md
+            runbook: docs/run/runbooks/LldapOperatorDeletionsWaiting.md
         - alert: LldapOperatorLeftInLldap
           # A kind and reason get their series with the first such object, which no increase shows.
           expr: >-
@@ -139,7 +139,7 @@ spec:
           annotations:
             summary: Objects of kind {{ $labels.kind }} were deleted; their accounts or groups remain in lldap.
             description: "The operator may not delete them ({{ $labels.reason }}). Events of the objects say more."
-            runbook: docs/operations/runbooks/LldapOperatorLeftInLldap.md
+            runbook: docs/run/runbooks/LldapOperatorLeftInLldap.md
         - alert: LldapOperatorDeadMarks
           expr: max by (namespace) (lldap_operator_dead_marks) > 0
           for: 1h
@@ -148,7 +148,7 @@ spec:
           annotations:
             summary: "{{ $value }} accounts or groups in lldap belong to objects that no longer exist."
             description: Nobody deletes them. lldap-operator doctor names them.
-            runbook: docs/operations/runbooks/LldapOperatorDeadMarks.md
+            runbook: docs/run/runbooks/LldapOperatorDeadMarks.md
         - alert: LldapOperatorDriftComesBack
           expr: sum by (namespace, kind) (increase(lldap_operator_drift_found_total[1h])) > 20
           labels:
@@ -156,7 +156,7 @@ spec:
           annotations:
             summary: Somebody keeps changing in lldap what objects of kind {{ $labels.kind }} declare.
             description: "The operator undid {{ $value | humanize }} changes in an hour."
-            runbook: docs/operations/runbooks/LldapOperatorDriftComesBack.md
+            runbook: docs/run/runbooks/LldapOperatorDriftComesBack.md
     - name: lldap-operator-process
       rules:
         - alert: LldapOperatorPanics
@@ -168,7 +168,7 @@ spec:
           annotations:
             summary: An unexpected error ended the work on an object ({{ $labels.controller }}).
             description: This is a bug. The log has the traceback.
-            runbook: docs/operations/runbooks/LldapOperatorPanics.md
+            runbook: docs/run/runbooks/LldapOperatorPanics.md
         - alert: LldapOperatorWorkerStuck
           expr: >-
             max by (namespace, pod, controller) (workqueue_longest_running_processor_seconds
@@ -179,7 +179,7 @@ spec:
           annotations:
             summary: One object ({{ $labels.controller }}) has been worked on for {{ $value | humanizeDuration }}.
             description: Calls end after seconds, so something hangs.
-            runbook: docs/operations/runbooks/LldapOperatorWorkerStuck.md
+            runbook: docs/run/runbooks/LldapOperatorWorkerStuck.md
         - alert: LldapOperatorQueueGrows
           expr: >-
             sum by (namespace, pod, controller) (workqueue_depth
@@ -192,7 +192,7 @@ spec:
           annotations:
             summary: "{{ $value }} objects ({{ $labels.controller }}) wait for the operator, and their number grows."
             description: Many objects changed at once, or lldap is slow.
-            runbook: docs/operations/runbooks/LldapOperatorQueueGrows.md
+            runbook: docs/run/runbooks/LldapOperatorQueueGrows.md
         - alert: LldapOperatorApiServerErrors
           # 404 and 409 are part of the work: an object that is gone, a version that is old.
           expr: >-
@@ -206,7 +206,7 @@ spec:
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests to the API server fail."
             description: It does not answer, or a Role of the operator lacks a right.
-            runbook: docs/operations/runbooks/LldapOperatorApiServerErrors.md
+            runbook: docs/run/runbooks/LldapOperatorApiServerErrors.md
         - alert: LldapOperatorInformerFails
           expr: sum by (namespace, pod, informer) (increase(lldap_operator_informer_failures_total[15m])) > 10
           for: 15m
@@ -215,7 +215,7 @@ spec:
           annotations:
             summary: "{{ $labels.informer }} cannot be read."
             description: The operator does not see their changes. The log says why.
-            runbook: docs/operations/runbooks/LldapOperatorInformerFails.md
+            runbook: docs/run/runbooks/LldapOperatorInformerFails.md
         - alert: LldapOperatorHandlerFails
           expr: sum by (namespace, informer) (increase(lldap_operator_informer_handler_failures_total[15m])) > 0
           labels:
@@ -223,4 +223,4 @@ spec:
           annotations:
             summary: The operator could not process a change of {{ $labels.informer }}.
             description: This is a bug. The log names the object and the error.
-            runbook: docs/operations/runbooks/LldapOperatorHandlerFails.md
+            runbook: docs/run/runbooks/LldapOperatorHandlerFails.md
