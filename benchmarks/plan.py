@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from benchmarks import isolation, settled, throughput
+from benchmarks import isolation, photos, settled, throughput
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -69,6 +69,7 @@ def _plan(
         *_at("restart", settled.restart, 0, *sizes),
         *_at("one change", settled.one_change, sizes[0]),
         *_at("rotation", settled.rotation, *passwords),
+        *_at("photos", photos.photos, max(2, sizes[0] // 2)),
         *_at("work queue", isolation.queue, 10_000, 100_000),
         *_at("informer", isolation.informer, tenth, *sizes[:2]),
     )

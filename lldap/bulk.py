@@ -2,6 +2,9 @@
 
 lldap has no paging, and gives all attribute values of a user or none, photos included. So users
 are asked for by their ids, and the size of each account is remembered for the next read.
+
+lldap loads the photos of all users in a list even if only their ids are asked for, and serves
+nobody else meanwhile. So a list of users that are not known by id is the last resort.
 """
 
 import threading
@@ -13,7 +16,7 @@ from typing import Any
 from lldap import answers, documents
 from lldap.answers import ListedUser, understood
 from lldap.classify import Asked
-from lldap.errors import AnswerTooLarge
+from lldap.errors import AnswerTooLarge, OutcomeUnknown, Unavailable
 from lldap.models import Directory, digested_size
 from lldap.session import Session
 
@@ -34,8 +37,12 @@ BATCH_BYTES = 6 * 2**20
 _USER_BYTES = 2**11  # allowed on top for each user that is expected
 _LARGE_ACCOUNT = 2**19  # bytes of long values
 _PAGE = 100
+_SAMPLE = 10  # users that are read ahead
+_SAMPLED_ABOVE = 50  # known users
+_SLOWEST_BYTES_A_SECOND = 10 * 2**20  # at which lldap loads photos
 
 _Filter = dict[str, Any] | None
+_Listed = tuple[dict[str, Any], list[ListedUser]]  # the data of an answer, and users
 
 
 class BulkReader:
@@ -45,6 +52,10 @@ class BulkReader:
         self._session = session
         self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
         self._large_read = threading.Lock()
+        self._has_read = False
+        self._was_cut_off = False
+        self.list_seconds = 0.0
+        """How long lldap may need for the photos in any list of users."""
 
     def lock_if_large(self, user_id: str) -> AbstractContextManager[object]:
         """Hold it to read one user: not every thread is to have a photo in memory at once."""
@@ -53,26 +64,54 @@ class BulkReader:
 
     def directory(self, known: set[str]) -> Directory:
         """Everything. `known` are users that are probably there."""
+        found = None
+        if not (self._was_cut_off or self._expects_many_photos(known)):
+            found = self._read_as_planned(known)
+        data, users = found or self._read_in_small_steps(known)
+        sizes = self._sizes.copy()
+        sizes = {user.id: sizes[user.id] for user, _ in users if user.id in sizes}
+        self._sizes, total = sizes, sum(sizes.values())
+        self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
+        self._has_read, self._was_cut_off = True, False
+        return understood("directory", lambda raw: answers.directory(raw, users), data)
+
+    def _expects_many_photos(self, known: set[str]) -> bool:
+        if self._has_read or len(known) <= _SAMPLED_ABOVE:
+            return False
+        step = len(known) // _SAMPLE
+        sample = self.users(sorted(known)[::step])
+        return step * sum(digested_size(user.attributes) for user, _ in sample) > _limit(len(known))
+
+    def _read_as_planned(self, known: set[str]) -> _Listed | None:
+        """In as few requests as the remembered sizes allow; None if that was too much at once."""
         sizes = self._sizes.copy()
         large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
         others = known - large if len(known) >= PAGED_READ else set()
         named = [*sorted(large), *sorted(others)][:NAMED_IDS]
-        rest: _Filter = {"not": {"any": [*_pages(named).values()]}} if named else None
         apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
         users = list(self.users(apart))
-        lists, data = {**_pages(along), "rest": rest}, None
+        lists = {**_pages(along), "rest": _all_but(named)}
         try:
-            data, found = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
-        except AnswerTooLarge:
-            listed = self._session.graphql(documents.ALL_IDS, {"filters": rest}, Asked("directory"))
-            ids = understood("directory", answers.ids, listed.get("users"))
-            found = list(self._list_in_growing_batches([*along, *ids]))
-        if apart or data is None:
-            data, _ = self._list({}, None, users_alone=False)
-        users += found
-        for gone in sizes.keys() - {user.id for user, _ in users}:
-            self._sizes.pop(gone, None)
-        return understood("directory", lambda raw: answers.directory(raw, users), data)
+            data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
+        except Unavailable as error:
+            is_too_much = _is_too_much(error)
+            # If the connection broke, lldap may have run out of memory: do not ask that again.
+            self._was_cut_off = is_too_much or type(error) is OutcomeUnknown
+            if is_too_much:
+                return None
+            raise
+        return self._groups_and_schema() if apart else data, users + rest
+
+    def _read_in_small_steps(self, known: set[str]) -> _Listed:
+        named = [*dict.fromkeys([*self._sizes.copy(), *sorted(known)])][:NAMED_IDS]
+        filters = {"filters": _all_but(named)}
+        listed = self._session.graphql(documents.ALL_IDS, filters, Asked("directory"))
+        others = understood("directory", answers.ids, listed.get("users"))
+        users = list(self._list_in_growing_batches([*named, *others]))
+        return self._groups_and_schema(), users
+
+    def _groups_and_schema(self) -> dict[str, Any]:
+        return self._list({}, None, users_alone=False)[0]
 
     def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
         """Those of the users that exist."""
@@ -112,9 +151,11 @@ class BulkReader:
         is_single = len(ids) == 1
         try:
             return self._list(_pages(ids), None if is_single else len(ids), users_alone=True)[1]
-        except AnswerTooLarge:
-            if not is_single:
+        except Unavailable as error:
+            if not is_single and _is_too_much(error):
                 return None
+            if not isinstance(error, AnswerTooLarge):
+                raise
         raise AnswerTooLarge(
             f"the account {ids[0]} has more than {documents.DIRECTORY_MAX_BYTES // 2**20} MiB of "
             "photos and other values: remove some of them in lldap"
@@ -122,11 +163,11 @@ class BulkReader:
 
     def _list(
         self, lists: dict[str, _Filter], expected: int | None, *, users_alone: bool
-    ) -> tuple[dict[str, Any], list[ListedUser]]:
+    ) -> _Listed:
         """One request, for about `expected` users; None if it cannot be made smaller."""
         document = documents.directory(lists, users_alone=users_alone)
         if expected is not None:
-            document = replace(document, max_bytes=2 * BATCH_BYTES + expected * _USER_BYTES)
+            document = replace(document, max_bytes=_limit(expected))
         data = self._session.graphql(document, lists, Asked("directory"))
         found = understood("directory", lambda raw: answers.listed_users(raw, lists), data)
         for user, _ in found:
@@ -135,6 +176,20 @@ class BulkReader:
             else:
                 self._sizes.pop(user.id, None)
         return data, found
+
+
+def _limit(users: int) -> int:
+    return 2 * BATCH_BYTES + users * _USER_BYTES
+
+
+def _is_too_much(error: Unavailable) -> bool:
+    """Too long an answer, or lldap says that a list waited in vain for its database."""
+    gave_up = type(error) is Unavailable and bool(error.server_text)
+    return gave_up or isinstance(error, AnswerTooLarge)
+
+
+def _all_but(ids: Sequence[str]) -> _Filter:
+    return {"not": {"any": [*_pages(ids).values()]}} if ids else None
 
 
 def _pages(ids: Sequence[str]) -> dict[str, _Filter]:

@@ -1,6 +1,7 @@
 """What can be asked of lldap and changed in it, one request each."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, TypedDict, TypeVar, Unpack
 
 from lldap import answers, documents
@@ -65,7 +66,7 @@ class Client:
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Everything, in one request unless there are many photos or very many are known.
+        """Everything, in one or two requests unless there are many photos or very many users.
 
         `known` are ids of users that are probably there: with them a large directory is many times
         cheaper for lldap to list.
@@ -129,7 +130,8 @@ class Client:
                 return found
             raise TypeError
 
-        return self._call(documents.GROUP, {"groupId": group_id}, read, group=group_id)
+        document = replace(documents.GROUP, min_seconds=self._bulk.list_seconds)
+        return self._call(document, {"groupId": group_id}, read, group=group_id)
 
     def schema(self) -> Schema:
         """The attributes that users and groups may have."""

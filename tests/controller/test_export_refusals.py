@@ -133,6 +133,9 @@ def test_a_picture_too_large_for_kubernetes_is_reported_and_the_rest_of_the_user
     assert len(run.left_out) == 1
     assert "make the picture smaller" in run.left_out[0]
     assert run.spec("LldapUser", "bob")["attributes"] == [{"name": "avatar", "value": [picture()]}]
+    exported(bed, attributes=["other"])
+    reads = [each.call.data for each in bed.lldap.log if each.call.operation == "user"]
+    assert [b"".join(reads).count(name) for name in (b"alice", b"bob")] == [0, 1]
 
 
 # --- while it reads ------------------------------------------------------------------------------

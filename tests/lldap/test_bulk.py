@@ -2,8 +2,10 @@
 
 import pytest
 
-from lldap import AnswerTooLarge, Client, Credentials, Session, bulk, documents
+from lldap import AnswerTooLarge, Client, Credentials, OutcomeUnknown, Session, bulk, documents
 from lldap.models import Digest
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer, delay, garble, lose_answer, on
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
 
@@ -99,3 +101,34 @@ def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
     monkeypatch.setattr(documents, "DIRECTORY_MAX_BYTES", PHOTO)
     with pytest.raises(AnswerTooLarge, match=r"account u00000 has more than .* photos"):
         Bed(1, slice(None)).client.account_states(["u00000"])
+
+
+def test_lldap_is_never_asked_for_all_photos_of_known_users_at_once():
+    bed, made = Bed(100, slice(None)), []
+    bed.lldap.hooks.append(garble(lambda body: made.append(len(body)) or body))
+    assert len(bed.client.read_directory(bed.ids).users) == 101
+    assert max(made) < 11 * PHOTO
+
+
+def test_what_was_too_much_for_lldap_is_asked_in_small_steps():
+    text = "Database error: `Failed to acquire connection from pool: Connection pool timed out`"
+    bed = Bed(6)
+    whole = bed.client.read_directory()
+    bed.lldap.hooks.append(
+        on("users", answer(Response.of_json(200, {"errors": [{"message": text}]})))
+    )
+    assert bed.client.read_directory() == whole
+    bed.lldap.hooks.append(on("users", lose_answer))
+    with pytest.raises(OutcomeUnknown):
+        bed.client.read_directory()
+    bed.requests()
+    for requests in (5, 1):
+        assert (bed.client.read_directory(), bed.requests()) == (whole, (requests, 0))
+
+
+def test_a_group_gets_the_time_that_the_photos_of_its_members_may_take(monkeypatch):
+    monkeypatch.setattr(bulk, "_SLOWEST_BYTES_A_SECOND", PHOTO)
+    bed = Bed(20, slice(None))
+    bed.client.read_directory()
+    bed.lldap.hooks.append(delay(bed.lldap.clock, 19))
+    assert len(bed.client.group(3).members) == 20

@@ -8,6 +8,7 @@ from typing import Final, TypeVar
 
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
+from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.report import Report, group_words, quoted, user_words
 from lldap import (
@@ -22,7 +23,7 @@ from lldap import (
     Target,
     User,
 )
-from lldap.models import Digest
+from lldap.models import Digest, digested
 from lldap.names import BUILT_IN_GROUPS, attribute_key, group_key, user_key
 from lldap.values import parse
 
@@ -59,7 +60,7 @@ def read_content(
         "object manages, and left out"
     )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
-    directory = _whole(_selected(directory, selection, report), client, report)
+    directory = _whole(_selected(directory, selection, report), selection, client, report)
     return Content(
         directory=_with_attributes(directory, selection, report),
         privileged={user for group in built_in for user in group.members},
@@ -102,28 +103,45 @@ def _matching(
 # --- values -------------------------------------------------------------------------------------
 
 
-def _whole(directory: Directory, client: Client, report: Report) -> Directory:
-    """With the values themselves where one read of everything holds digests."""
+def _whole(directory: Directory, selection: Selection, client: Client, report: Report) -> Directory:
+    """With the values themselves where one read of everything holds digests.
+
+    Those that will not be written stay digests: pictures would fill the memory.
+    """
     reads = count(1)
+    patterns = [*map(attribute_key, selection.attributes or ["*"]), *OPERATOR_ATTRIBUTES]
+
+    def is_needed(name: str, value: Sequence[str]) -> bool:
+        return _size(value) <= LARGEST_OBJECT and any(fnmatchcase(name, each) for each in patterns)
+
+    def without_unneeded(each: _Model) -> _Model:
+        needed = {name: value for name, value in each.attributes.items() if is_needed(name, value)}
+        return replace(each, attributes={**digested(each.attributes), **needed})
 
     def completed(
         found: Iterable[_Model], read: Callable[[_Model], _Model], words: Callable[[_Model], str]
     ) -> Iterator[_Model]:
         for each in found:
-            texts = (text for value in each.attributes.values() for text in value)
-            if not any(isinstance(text, Digest) for text in texts):
+            if not any(
+                Digest in map(type, value) and is_needed(name, value)
+                for name, value in each.attributes.items()
+            ):
                 yield each
                 continue
             if (number := next(reads)) % TOLD_EVERY == 0:  # thousands take minutes
                 report.say(f"accounts and groups with pictures or long texts read: {number}")
             try:
-                yield read(each)
+                yield without_unneeded(read(each))
             except NotFound:
                 report.note(f"{words(each)} was deleted in lldap meanwhile")
 
     users = completed(directory.users, lambda each: client.user(each.id), _words)
     groups = completed(directory.groups, lambda each: client.group(each.id), _words)
     return replace(directory, users=list(users), groups=list(groups))
+
+
+def _size(value: Sequence[str]) -> int:
+    return sum(text.size if isinstance(text, Digest) else len(text) for text in value)
 
 
 def _words(each: User | GroupWithMembers) -> str:
@@ -177,6 +195,13 @@ def _declarable(
     found = {}
     for name, schema in schemas.items():
         value = of.attributes.get(name)
+        if value and _size(value) > LARGEST_OBJECT:
+            report.left_out(
+                f"attribute {quoted(name)} of {_words(of)}",
+                f"it has {_size(value)} bytes, and Kubernetes stores at most {LARGEST_OBJECT}: "
+                "make the picture smaller, or leave it to lldap",
+            )
+            continue
         try:
             if value is not None and parse(schema, value) is not None:
                 found[name] = value

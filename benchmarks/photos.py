@@ -1,0 +1,83 @@
+"""A directory in which everybody has uploaded a photo: the memory of operator and commands."""
+
+import sys
+import time
+from collections.abc import Iterator
+
+from benchmarks import contestants, objects
+from benchmarks.bed import ROOT, Bed
+from benchmarks.contestants import Process
+from benchmarks.results import Run
+from benchmarks.settled import UPDATE_USER, Settled
+from tests.support.pictures import picture
+
+SCENARIO = "photos of 2 MB"
+PHOTO_BYTES = 2_000_000
+PATIENCE = 900.0
+
+
+def photos(bed: Bed, size: int) -> Iterator[Run]:
+    """Adopt accounts, the first with another photo; then `doctor`, `export` and `release`."""
+    bed.clean_lldap()
+    made = Settled(bed, bed.namespace(), bed.names(size))
+    bed.create_accounts(made.names)
+    try:
+        with bed.directory() as lldap:
+            photo = picture(PHOTO_BYTES)
+            for name in made.names:
+                lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
+        one = Settled(bed, bed.namespace(), made.names[:1])
+        yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
+        made = Settled(bed, made.namespace, made.names[1:])
+        yield Run(SCENARIO, "operator, adopting the others", size, _adopt(made))
+        for arguments, proof in (
+            (["doctor"], f"reads {size + 1} users"),
+            (["export"], f"{size} user"),
+            (["release", f"--namespace={made.namespace}"], f"released: {2 * (size - 1)}"),
+        ):
+            yield Run(SCENARIO, arguments[0], size, _run_command(made, arguments, proof))
+    finally:
+        bed.clean_lldap()
+
+
+def _adopt(made: Settled) -> dict[str, float]:
+    users = objects.users(made.names)
+    users[0]["spec"]["attributes"] = [{"name": "avatar", "value": [picture()]}]
+    made.bed.create(made.namespace, users)
+    with made.watch() as seen, contestants.operator(made.bed, made.namespace, "users") as process:
+        seen.wait(PATIENCE)
+        values = _usage(process)
+    with made.bed.directory() as lldap:
+        found = lldap.graphql(f'{{ user(userId: "{made.names[0]}") {{ avatar }} }}')
+    if found["user"]["avatar"] != picture():
+        raise RuntimeError("the declared photo was not set")
+    return values
+
+
+def _run_command(made: Settled, arguments: list[str], proof: str) -> dict[str, float]:
+    """`proof` must be in its output: the exit code is 1 for findings and for failures alike."""
+    bed = made.bed
+    environment = {
+        "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),
+        "LLDAP_URL": bed.lldap,
+        "LLDAP_ADMIN_PASSWORD": bed.password,
+        "LLDAP_CLUSTER_ID": objects.CLUSTER,
+        "POD_NAMESPACE": "lldap-operator",
+        "WATCH_NAMESPACES": f"{made.namespace},lldap-operator",
+        "PYTHONPATH": str(ROOT),
+    }
+    command = [sys.executable, "-m", "controller", *arguments]
+    with Process(command, bed.log(arguments[0]), environment) as process:
+        values = _usage(process)
+        while not process.ended and values["seconds"] < PATIENCE:
+            values = {name: max(now, values[name]) for name, now in _usage(process).items()}
+            time.sleep(0.01)
+    output = process.log.read_text()
+    if proof not in output:
+        raise RuntimeError(f"{arguments[0]} did not do its job: {output[-2000:]}")
+    return values
+
+
+def _usage(process: Process) -> dict[str, float]:
+    seconds = time.monotonic() - process.started
+    return {"seconds": seconds, "CPU s": process.cpu(), "peak MiB": process.memory()}
