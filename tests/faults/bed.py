@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 
+from controller.api import KINDS
 from controller.manager import PATIENCE_SECONDS, not_to_be_had
 from tests.faults.injector import Crash, Injector
 from tests.faults.safety import Safety
@@ -9,11 +10,13 @@ from tests.faults.stores import deleting, key_of
 from tests.faults.transports import FaultyApiTransport, lldap_hook
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.lldap_session import log_in
 
 _UNTOLD = frozenset({"drop", "hold", "stale"})
 GONE_SECONDS = 1500.0  # how long people wait at most for a deletion
 RESTART_SECONDS = 1.0  # until a crashed operator is there again
 GROUP_SUFFIX = ".lldap-operator.lukidoescode.com"
+OLD, NEW = "generated before", "generated anew"
 
 # Time is let pass in small steps while things happen fast, in large ones later.
 PACE = ((15.0, 1.0), (60.0, 5.0), (float("inf"), 30.0))
@@ -29,6 +32,9 @@ class FaultBed(Bed):
     def __init__(self, *, whole_seconds=False, **rules):
         self.injector = Injector(self)
         self.crashes = 0
+        self.sessions = {}
+        self.expected = {}
+        self._generated = 0
         self._landings = []
         super().__init__(whole_seconds=whole_seconds, **rules)
         self.directory = Directory(self)
@@ -61,10 +67,32 @@ class FaultBed(Bed):
         """See Bed."""
         self.injector.crashing = False
         self._patience = self.clock.monotonic() + PATIENCE_SECONDS
-        operator = super().start(new_password=lambda: "made for a program", **options)
+        operator = super().start(new_password=self._new_password, **options)
         if hasattr(self, "safety"):
             self.safety.follow(operator)
         return operator
+
+    def _new_password(self):
+        """Each is another. An end state leaves the number out: a lost one does no harm."""
+        self._generated += 1
+        return f"{NEW if self.injector.points.armed else OLD} #{self._generated}"
+
+    def log_in(self, user):
+        """The person opens a session, with whichever password works."""
+        self.settle()
+        self.sessions[user] = log_in(self.lldap, user, self.safety.stores.password_of(user))
+
+    def expect(self, user, **facts):
+        """What is so in the end, by the manual; the names are those of endstate.access."""
+        self.expected[user] = facts
+
+    def told(self):
+        """All objects as the operator's informers have them."""
+        return [
+            {**obj, "kind": kind.kind}
+            for kind in KINDS
+            for obj in self.operator.informers[kind.kind].lister.list()
+        ]
 
     @property
     def watches_are_behind(self):
@@ -116,6 +144,11 @@ class FaultBed(Bed):
 
     def apply(self, kind, name, spec, namespace="", **metadata):
         """See Bed; people who make something anew wait until the old one is gone."""
+        self.wait_until_gone(kind, name, namespace)
+        return super().apply(kind, name, spec, namespace, **metadata)
+
+    def wait_until_gone(self, kind, name, namespace=""):
+        """Let time pass while the object is being deleted."""
         key = f"{namespace or self.home}/{name}"
 
         def is_free():
@@ -124,7 +157,6 @@ class FaultBed(Bed):
 
         if not is_free():
             self.work(GONE_SECONDS, until=is_free)
-        return super().apply(kind, name, spec, namespace, **metadata)
 
     # --- what a fault may need beside the call ---------------------------------------------
 

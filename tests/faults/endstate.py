@@ -1,9 +1,11 @@
 """The end of a run, field by field, with what differs from run to run told by its meaning."""
 
+import base64
 from collections.abc import Mapping
 from typing import Any
 
 from controller.api import MARK_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES
 from tests.faults.stores import SEALER, key_of, sealed_edge
 from tests.faults.stores import sealed_account as sealed
 
@@ -15,7 +17,28 @@ EndState = dict[str, Any]
 def end_state(bed):
     """Everything in both stores that people can see."""
     meaning = _Meaning(bed)
-    return {**meaning.lldap(), **meaning.kubernetes()}
+    tokens = {f"token of {user}": session.rights() for user, session in bed.sessions.items()}
+    return {**meaning.lldap(), **meaning.kubernetes(), **meaning.secrets(), **tokens}
+
+
+def access(state, user):
+    """What an end means for one person. `groups` is None without an account."""
+    account = state.get(f"lldap user {user}", {})
+    secrets = {key: each for key, each in state.items() if key.startswith("Secret ")}
+    return {
+        "groups": account.get("links"),
+        "password": account.get("password"),
+        "token": state.get(f"token of {user}"),
+        "secrets": [
+            key.removeprefix("Secret ")
+            for key, each in secrets.items()
+            if each["data"].get("username") == user
+        ],
+    }
+
+
+def _unnumbered(password):
+    return password and password.partition(" #")[0]
 
 
 def differences(expected, found, path=""):
@@ -64,7 +87,7 @@ class _Meaning:
             f"lldap {table.entity} attribute {name}": str(attribute)
             for table in (state.users, state.groups)
             for name, attribute in table.stored.items()
-            if name != MARK_ATTRIBUTE  # it is made when something may be marked soon
+            if name not in OPERATOR_ATTRIBUTES  # they are made when they may be needed soon
         }
         return {**users, **groups, **schema}
 
@@ -73,21 +96,45 @@ class _Meaning:
         return {
             **self._row(row),
             "links": sorted(groups[key].columns["display_name"] for key in row.links),
-            "password": self._stores.password_of(row.columns["user_id"]),
+            "password": _unnumbered(self._stores.password_of(row.columns["user_id"])),
         }
 
     def _row(self, row):
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
-        if MARK_ATTRIBUTE in attributes:
+        if GRANTS_ATTRIBUTE in attributes:
+            attributes[GRANTS_ATTRIBUTE] = self._grants(attributes[GRANTS_ATTRIBUTE])
+        if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[MARK_ATTRIBUTE][0].split(" ")
             attributes[MARK_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]
         return {**columns, "attributes": attributes, "links": sorted(map(str, row.links))}
+
+    def _grants(self, values, _obj=None):
+        """Ids of groups depend on the order in which they were created."""
+        told = []
+        for value in values:
+            source, _id, uuid, *flags, by, uid, name = value.split(" ", 8)
+            by = self._group_id(int(by), None) if source == "include" else by
+            uid = uid if uid == "-" else self._words.get(uid, "uid of nobody")
+            told.append(" ".join([source, self._uuid(uuid, None), *flags, by, uid, name]))
+        return sorted(told)
 
     # --- the API server ----------------------------------------------------------------------
 
     def kubernetes(self):
         return {f"{o['kind']} {key_of(o)}": self._object(o) for o in self._stores.everything()}
+
+    def secrets(self):
+        return {f"Secret {key_of(each)}": self._secret(each) for each in self._stores.secrets()}
+
+    def _secret(self, secret):
+        data = {key: base64.b64decode(value) for key, value in secret["data"].items()}
+        user = data.get("username", b"").decode()
+        return {
+            **{k: secret["metadata"].get(k) for k in ("labels", "annotations", "ownerReferences")},
+            "data": {k: _unnumbered(v.decode(errors="replace")) for k, v in data.items()},
+            "logs in": self._stores.logs_in(user, data["password"]),
+        }
 
     def _object(self, obj):
         metadata = obj["metadata"]
@@ -95,6 +142,7 @@ class _Meaning:
             "labels": metadata.get("labels"),
             "annotations": metadata.get("annotations"),
             "finalizers": metadata.get("finalizers"),
+            "owners": [self._words.get(o["uid"]) for o in metadata.get("ownerReferences", ())],
             "deleting": "deletionTimestamp" in metadata,
             "spec": obj.get("spec"),
             "status": self._status(obj),
@@ -134,6 +182,10 @@ class _Meaning:
         uuid = (obj.get("status") or {}).get("uuid", "")
         return sealed(obj, uuid) or sealed_edge(obj) is not None
 
+    def _grants_seal(self, value, obj):
+        values = [GRANTS_ATTRIBUTE, obj["status"]["uuid"], *obj["status"]["grants"]]
+        return SEALER.holds(value, obj["metadata"]["uid"], "default", values)
+
     def _password_hash(self, value, obj):
         secret = self._stores.secret_value(obj)
         uid = obj["metadata"]["uid"]
@@ -159,6 +211,9 @@ _TOLD = {
     "server": _Meaning._server,
     "groupId": _Meaning._group_id,
     "seal": _Meaning._seal,
+    "grants": _Meaning._grants,
+    "grantsSeal": _Meaning._grants_seal,
+    "passwordRevokedDate": _Meaning._password_date,
     "passwordHash": _Meaning._password_hash,
     "passwordSecret": _Meaning._password_secret,
     "passwordModifiedDate": _Meaning._password_date,

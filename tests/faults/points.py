@@ -59,7 +59,7 @@ def lldap_category(operation):
 
     register/start changes nothing by itself, yet the product sends it once, as a write.
     """
-    write = operation.startswith(_MUTATIONS) or "/register/" in operation
+    write = operation.startswith(_MUTATIONS) or "/register/" in operation or "logout" in operation
     return Category.LLDAP_WRITE if write else Category.LLDAP_READ
 
 

@@ -1,6 +1,8 @@
 """Which write to lldap the object in hand allows: the rules of ownership, told once more."""
 
+import base64
 import copy
+import datetime
 from dataclasses import dataclass
 from typing import Any
 
@@ -11,17 +13,19 @@ from controller.api import (
     LLDAP_USER,
     MARK_ATTRIBUTE,
 )
+from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, SUCCESSOR_ANNOTATION
 from controller.configuration.values import Adoption
-from controller.ownership.mark import Invitation, Mark, mark_of, parse
+from controller.ownership.mark import Invitation, Mark, mark_of
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
+from tests.faults.access import Access
 from tests.faults.stores import (
-    annotated,
+    active,
     deleting,
+    grants,
     key_of,
     labelled,
     mark,
     sealed_account,
-    sealed_edge,
 )
 
 SCHEMA = "LldapAttributeSchema"
@@ -54,6 +58,7 @@ class Rights:
         self._stores = stores
         self.guarded = {}
         self.registered = set()
+        self.registering = ""
         self.is_disturbed = False
 
     def guard(self, *users):
@@ -73,7 +78,10 @@ class Rights:
     def wrongs(self, write, obj):
         """Why the write must not be made; empty if it may."""
         name = write.operation.rpartition("/")[2]
-        if name in {"addUserAttribute", "addGroupAttribute"} and _is_mark(write):
+        if (
+            name in {"addUserAttribute", "addGroupAttribute"}
+            and write.variables["name"] in OPERATOR_ATTRIBUTES
+        ):
             return []
         if obj is None:
             return ["no object asks for it"]
@@ -88,12 +96,26 @@ class Rights:
 
     def _updateUser(self, variables, obj):
         user = variables["user"]
+        inserted = _inserted(user["insertAttributes"])
+        fields = {f for f in ("email", "displayName", "firstName", "lastName") if user.get(f)}
+        changed = {*fields, *inserted, *user["removeAttributes"]}
+        if GRANTS_ATTRIBUTE in changed:
+            if len(changed) > 1:
+                yield "the record is not written alone"
+            yield from self._by_access(user["id"], lambda a: a.against_recording(grants(inserted)))
+            return
         yield from self._claims(obj, LLDAP_USER.kind, user["id"])
         row = self._stores.user(user["id"])
-        if row is not None:
-            fields = any(user.get(f) for f in ("email", "displayName", "firstName", "lastName"))
-            yield from self._change(obj, row, user, fields=fields)
-            yield from self._privilege(obj, row)
+        if row is None:
+            return
+        yield from self._privilege(obj, row)
+        disables = (user.get("email") or "").endswith(".invalid")
+        if "email" in changed and disables != self._stores.has_ended(obj):
+            yield "the address does not fit spec.disabled and spec.expiresAt"
+        if disables and len(changed) == 1:
+            yield from self._held(obj, row)
+        else:
+            yield from self._change(obj, row, user, fields=bool(fields))
 
     def _deleteUser(self, variables, obj):
         yield from self._claims(obj, LLDAP_USER.kind, variables["userId"])
@@ -101,6 +123,8 @@ class Rights:
         if row is not None:
             yield from self._deletion(obj, row)
             yield from self._privilege(obj, row)
+            if self._stores.token_rights(variables["userId"]) == "admin":
+                yield "a session with rights is still open"
 
     def _createGroupWithDetails(self, variables, obj):
         request = variables["request"]
@@ -123,23 +147,36 @@ class Rights:
             yield from self._deletion(obj, row)
 
     def _start(self, variables, obj):
+        self.registering = variables["username"]
         yield from self._finish(variables, obj)
 
-    def _finish(self, variables, obj):
+    def _finish(self, _variables, obj):
         """A registration; the second half of it does not say whose."""
-        yield from _living(obj)
-        if obj["kind"] != LLDAP_USER.kind:
-            yield "no user's object"
-            return
-        user_id = user_key(obj["spec"]["username"])
-        if variables.get("username", user_id) != user_id or user_id == OWN:
-            yield "the password of another account"
+        user_id = self.registering
         row = self._stores.user(user_id)
-        if row is None:
+        if row is not None and obj["kind"] != LLDAP_USER.kind:
+            access = self._access(user_id)
+            if access.disabled and access.has_lost_rights():  # whichever pass took them away
+                obj = access.user
+        yield from self._claims(obj, LLDAP_USER.kind, user_id)
+        if row is None or obj["kind"] != LLDAP_USER.kind:
             return
         yield from self._held(obj, row)
         yield from self._privilege(obj, row)
-        yield from self._policy(obj, row, user_id)
+        if self._stores.has_ended(obj):
+            return
+        if deleting(obj):  # only to end the sessions of an account that goes
+            yield from self._deletion(obj, row)
+        else:
+            yield from self._policy(obj, row, user_id)
+
+    def _logout(self, variables, _obj):
+        def against(access):
+            goes = access.user is not None and deleting(access.user)
+            if not (goes or access.disabled or access.has_lost_rights()):
+                yield "nothing says that it has lost rights"
+
+        yield from self._by_access(variables["userId"], against)
 
     def _policy(self, obj, row, user_id):
         policy = obj["spec"].get("passwordPolicy", "Manage")
@@ -157,46 +194,27 @@ class Rights:
         if policy == "InitialOnly" and adopted:
             yield "the policy is InitialOnly, and the account was adopted"
 
-    def _addUserToGroup(self, variables, obj):
-        yield from _living(obj)
-        yield from self._edge(obj, variables)
-        user, group = variables["userId"], variables["groupId"]
-        both = self._stores.user(user) is not None and self._stores.group(group) is not None
-        if both and not self._means(obj, user, group):  # else lldap refuses
-            yield "the object means another membership"
+    def _addUserToGroup(self, variables, _obj):
+        group = variables["groupId"]
+        if self._stores.group(group) is not None:  # else lldap refuses
+            yield from self._by_access(variables["userId"], lambda a: a.against_joining(group))
 
-    def _removeUserFromGroup(self, variables, obj):
-        user, group = variables["userId"], variables["groupId"]
-        if obj["kind"] == LLDAP_GROUP.kind:
-            yield from self._taken_out(obj, user, group)
-            return
-        yield from self._edge(obj, variables)
-        means = self._means(obj, user, group)
-        if deleting(obj):
-            if obj["spec"].get("deletionPolicy") == "Retain" or self._uninstalling(obj):
-                yield "the deletion means Retain"
-            if not means and sealed_edge(obj) != (user, group):
-                yield "the object never stood for this membership"
-        elif means or sealed_edge(obj) != (user, group):
-            yield "the object did not stand for this membership"
-        for other in self._stores.objects(LLDAP_MEMBERSHIP.kind):
-            another = _can_inherit(other) and other["metadata"]["uid"] != obj["metadata"]["uid"]
-            known = another and not self._bed.is_untold(LLDAP_MEMBERSHIP, other)
-            if known and self._means({**other, "kind": LLDAP_MEMBERSHIP.kind}, user, group):
-                yield f"{key_of(other)} stands for this membership too"
-
-    def _taken_out(self, obj, user, group):
-        """By spec.exactMembers."""
-        yield from _living(obj)
-        yield from self._groups(obj, group)
-        yield from self._held(obj, self._stores.group(group))
+    def _removeUserFromGroup(self, variables, _obj):
+        """A watch that is behind is no excuse for this."""
+        user, group = variables["userId"], self._stores.group(variables["groupId"])
         if user_key(user) == OWN:
             yield "the operator's own account"
-        if not obj["spec"].get("exactMembers"):
-            yield "who is in the group stays"
-        for each in self._stores.objects(LLDAP_MEMBERSHIP.kind):
-            if self._means({**each, "kind": LLDAP_MEMBERSHIP.kind}, user, group):
-                yield f"{key_of(each)} stands for this membership"
+        if group is not None and user_key(user) in group.links:
+            yield from self._access(user).against_leaving(variables["groupId"])
+
+    def against_lost_secret(self, obj):
+        """Why the pass over `obj` should not have deleted a Secret."""
+        if obj is None or obj["spec"].get("passwordPolicy") != "Generate":
+            yield "the policy is not Generate"
+        elif password := self._stores.password_of(obj["spec"]["username"]):
+            kept = [each["data"].get("password") for each in self._stores.secrets()]
+            if base64.b64encode(password.encode()).decode() not in kept:
+                yield "it was the only copy of a password that works"
 
     def _addUserAttribute(self, variables, obj):
         yield from _living(obj)
@@ -290,18 +308,26 @@ class Rights:
 
     def _hands_over(self, obj, row, target):
         yield from self._held(obj, row)
+        if not deleting(obj):
+            yield "only what goes is handed over"
+        named = _successor(obj)
+        if isinstance(target, Invitation) and target.key == named:
+            return
         heir = self._stores.by_uid(target.uid) if isinstance(target, Mark) else None
         if heir is None:
             yield f"the mark of nobody: {target}"
             return
-        if not deleting(obj):
-            yield "only what goes is handed over"
-        if deleting(heir) or heir["metadata"]["namespace"] != obj["metadata"]["namespace"]:
+        beside = heir["metadata"]["namespace"] == obj["metadata"]["namespace"]
+        if deleting(heir) or not (key_of(heir) == named if named else beside):
             yield f"{key_of(heir)} cannot inherit"
 
     def _deletion(self, obj, row):
         yield from self._held(obj, row)
         yield from self._goes(obj)
+        if since := obj["metadata"].get("deletionTimestamp"):
+            waited = self._bed.clock.now() - datetime.datetime.fromisoformat(since)
+            if waited.total_seconds() < self._bed.operator.rules.deletion_delay_seconds:
+                yield "the deletion delay is not over"
         policy = obj["spec"].get("deletionPolicy")
         found = mark(row)
         origin = found.origin.recorded if isinstance(found, Mark) else obj["status"].get("origin")
@@ -329,27 +355,29 @@ class Rights:
     def _privilege(self, obj, row):
         always = self._bed.operator.rules.adoption is Adoption.ALWAYS
         virtual = obj["metadata"]["namespace"] == "lldap-system"
-        if self._privileged(row) and not (always or virtual):
+        access = self._access(row.columns["user_id"])
+        if not (always or virtual or access.rights_are_open_to(obj["metadata"]["namespace"])):
             yield "a privileged account, from a namespace that may not write it"
 
-    def _edge(self, obj, variables):
-        if obj["kind"] != LLDAP_MEMBERSHIP.kind:
-            yield "no membership's object"
-        if user_key(variables["userId"]) == OWN:
-            yield "the operator's own account"
-        group = self._stores.group(variables["groupId"])
-        built_in = group is not None and group_key(group.columns["display_name"]) in BUILT_IN_GROUPS
-        if built_in and obj["metadata"]["namespace"] != "lldap-system":
-            yield "a right, from a namespace that hands out none"
+    def _access(self, user):
+        objects = [
+            each
+            for each in self._stores.everything()
+            if each["kind"] != LLDAP_MEMBERSHIP.kind
+            or not self._bed.is_untold(LLDAP_MEMBERSHIP, each)
+        ]
+        return Access(self._stores, objects, user)
 
-    def _means(self, obj, user, group_id):
-        group, row = self._stores.group(group_id), self._stores.user(user)
-        if obj["kind"] != LLDAP_MEMBERSHIP.kind or group is None or row is None:
-            return False
-        spec = obj["spec"]
-        return user_key(spec["userName"]) == user_key(user) and group_key(
-            spec["groupName"]
-        ) == group_key(group.columns["display_name"])
+    def _by_access(self, user, against):
+        """By the objects as they are or, where watches are behind, as the operator was told."""
+        if user_key(user) == OWN:
+            return ["the operator's own account"]
+        if self._stores.user(user) is None:
+            return []
+        wrongs = list(against(self._access(user)))
+        if wrongs and self._bed.watches_are_behind:
+            return list(against(Access(self._stores, self._bed.told(), user)))
+        return wrongs
 
     def _attribute(self, obj, name, target):
         spec = obj["spec"]
@@ -377,7 +405,7 @@ def _living(obj):
 
 
 def _can_inherit(obj):
-    return not deleting(obj) and not annotated(obj, "dry-run") and not annotated(obj, "paused")
+    return not deleting(obj) and active(obj)
 
 
 def _shape(obj):
@@ -390,5 +418,5 @@ def _inserted(attributes):
     return {each["name"]: each["value"] for each in attributes}
 
 
-def _is_mark(write):
-    return bool(parse(write.variables["name"])) and write.variables["name"] == MARK_ATTRIBUTE
+def _successor(obj):
+    return (obj["metadata"].get("annotations") or {}).get(SUCCESSOR_ANNOTATION)

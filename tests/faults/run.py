@@ -4,7 +4,7 @@ import functools
 from dataclasses import dataclass, field
 
 from tests.faults.bed import QUIET_PACE, FaultBed
-from tests.faults.endstate import EndState, differences, end_state
+from tests.faults.endstate import EndState, access, differences, end_state
 from tests.faults.plan import Plan
 from tests.faults.points import Point
 from tests.faults.safety import Complaints
@@ -63,8 +63,10 @@ class Prepared:
             reached, seconds = self._work(expected)
             points = list(bed.injector.points.passed)
             state = end_state(bed)
-            different = [] if expected is None else differences(expected, state)
-            different = not_tolerated(plan, different)
+            if expected is None:
+                different = list(_unexpected(bed, state))
+            else:
+                different = not_tolerated(plan, differences(expected, state))
             violations = bed.safety.violations
             outcome = Outcome(plan, state, points, reached, seconds, violations, different)
             if outcome.good and self.workload.rests:
@@ -109,6 +111,13 @@ class _End:
             self._last, self.reached = state, len(self._bed.injector.points.passed)
         waiting = self._bed.landings_left or self._bed.injector.left
         return not waiting and state == self._expected
+
+
+def _unexpected(bed, state):
+    """Where the undisturbed run does not end as its workload says."""
+    for user, facts in bed.expected.items():
+        found = access(state, user)
+        yield from differences(facts, {name: found[name] for name in facts}, f"{user}: ")
 
 
 def _unrest(bed, faults):

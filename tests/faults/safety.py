@@ -5,7 +5,6 @@ from contextlib import contextmanager
 
 import orjson
 
-from lldap.names import user_key
 from tests.faults.points import Category, lldap_category
 from tests.faults.rights import Rights, Write
 from tests.faults.stores import Stores, deleting
@@ -113,15 +112,18 @@ class Safety:
         who = "/".join(self.current_key)
         self.violations += [f"{who}: {write}: {wrong}" for wrong in wrongs]
         response = forward(call)
-        if write.operation.endswith("/register/finish") and self.current is not None:
-            self._rights.registered.add(user_key(self.current["spec"]["username"]))
+        if write.operation.endswith("/register/finish"):
+            self._rights.registered.add(self._rights.registering)
         self.violations += [f"{who}: {write}: {wrong}" for wrong in self._rights.damages()]
         return response
 
     # --- the API server ----------------------------------------------------------------------
 
     def judge_write(self, call, status):
-        """Look at a status that was just written."""
+        """Look at a status that was just written, or a Secret that was just deleted."""
+        if status == 200 and call.method == "DELETE" and "/secrets/" in call.path:
+            wrongs = () if self._landing else self._rights.against_lost_secret(self.current)
+            self.violations += [f"{call.path} was deleted, but {wrong}" for wrong in wrongs]
         if status != 200 or call.method != "PATCH" or not call.path.endswith("/status"):
             return
         body = orjson.loads(call.body)
@@ -141,6 +143,8 @@ class Safety:
 
 
 def _write(call):
+    if call.operation == "/auth/logout":
+        return Write(call.operation, {"userId": call.refresh_token().partition("+")[2]})
     body = orjson.loads(call.data)
     variables = body.get("variables") or body
     return Write(call.operation, variables)

@@ -1,8 +1,11 @@
 """What stands in the two stores, read behind the operator's back."""
 
 import base64
+import datetime
+from typing import NamedTuple
 
-from controller.api import DEFAULT_INSTANCE, INSTANCE_LABEL, KINDS, MARK_ATTRIBUTE
+from controller.api import DEFAULT_INSTANCE, INSTANCE_LABEL, KINDS
+from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, USER_LABEL
 from controller.ownership.mark import mark_of
 from controller.ownership.seal import Sealer
 from lldap.names import group_key, user_key
@@ -19,6 +22,7 @@ class Stores:
     def __init__(self, bed):
         self._bed = bed
         self._passwords = {}
+        self._removed_grants = {}
 
     # --- the API server ----------------------------------------------------------------------
 
@@ -33,6 +37,21 @@ class Stores:
     def everything(self):
         """All objects of all kinds."""
         return [{**obj, "kind": kind} for kind in _STORAGE for obj in self.objects(kind)]
+
+    def ever(self, kind):
+        """Every version of the objects of a kind that the API server has admitted."""
+        changes = self._bed.api.store.changes(_STORAGE[kind], 0)[0]
+        return [each.new for each in changes if each.new]
+
+    def has_ended(self, obj):
+        """Whether it is disabled or has expired."""
+        at = obj["spec"].get("expiresAt")
+        expired = at and datetime.datetime.fromisoformat(at) <= self._bed.clock.now()
+        return bool(expired or obj["spec"].get("disabled"))
+
+    def secrets(self):
+        """All Secrets."""
+        return self._bed.api.store.snapshot("secrets")[0]
 
     def by_uid(self, uid):
         """The object with that uid."""
@@ -72,6 +91,14 @@ class Stores:
     def user(self, user_id):
         return self.state.users.rows.get(user_key(user_id))
 
+    def remove_record(self, user_id):
+        """As the person can. What it said was granted all the same."""
+        self._removed_grants[user_id] = self.grants_of(user_id)
+        del self.user(user_id).attributes[GRANTS_ATTRIBUTE]
+
+    def grants_of(self, user_id):
+        return self._removed_grants.get(user_id, {}) | grants(self.user(user_id).attributes)
+
     def group(self, group_id):
         return self.state.groups.rows.get(group_id)
 
@@ -95,6 +122,11 @@ class Stores:
     def logs_in(self, user_id, password):
         """Whether the user can log in with that password."""
         return self.password_of(user_id) == password.decode(errors="replace")
+
+    def token_rights(self, user_id):
+        """What the session of the person may do; None if the workload has opened none."""
+        session = self._bed.sessions.get(user_id)
+        return session and session.rights()
 
     def _logs_in(self, user_id, password):
         return self._bed.login(user_id, password) == 200
@@ -125,13 +157,41 @@ def annotated(obj, name):
     return annotations.get(f"lldap-operator.lukidoescode.com/{name}") == "true"
 
 
+def active(obj):
+    return not (annotated(obj, "dry-run") or annotated(obj, "paused"))
+
+
+def made_for_groups(membership):
+    return USER_LABEL in (membership["metadata"].get("labels") or {})
+
+
+class Grant(NamedTuple):
+    """Of one value of kubernetes-grants. `retained`: by an LldapMembership that says Retain."""
+
+    source: str
+    given: bool
+    namespace: str
+    retained: bool
+    name: str
+
+
+def grants(attributes):
+    """The record among an account's attributes, by the id of the group."""
+    found = {}
+    for value in attributes.get(GRANTS_ATTRIBUTE, ()):
+        source, group, _uuid, given, _shared, namespace, _by, uid, name = value.split(" ", 8)
+        retained = (source, uid) == ("membership", "-")
+        found[int(group)] = Grant(source, given == "given", namespace, retained, name[1:-1])
+    return found
+
+
 def mark(row):
     return mark_of(row.attributes)
 
 
 def custom(row):
-    """Attributes without the mark."""
-    return {name: list(v) for name, v in row.attributes.items() if name != MARK_ATTRIBUTE}
+    """Attributes without the operator's own."""
+    return {name: list(v) for name, v in row.attributes.items() if name not in OPERATOR_ATTRIBUTES}
 
 
 def sealed_account(obj, uuid):

@@ -1,8 +1,8 @@
 """Whether lldap is as an object asks: what Ready=True says, checked without the operator."""
 
 from controller.ownership.mark import Mark
-from lldap.names import user_key
-from tests.faults.stores import custom, mark
+from lldap.names import group_key, user_key
+from tests.faults.stores import custom, made_for_groups, mark
 
 _COLUMNS = {"displayName": "display_name", "firstName": "first_name", "lastName": "last_name"}
 
@@ -18,6 +18,11 @@ def _user(stores, obj):
     if row is None:
         return ["there is no such account"]
     found = _marked(obj, row)
+    if _condition(obj, "Ready")["reason"] in {"Disabled", "Expired"}:
+        return found + _attributes(spec, row) + list(_ways_in(stores, row))
+    if spec.get("disabled"):
+        found.append("the reason is not Disabled")
+    found += _groups(stores, obj, row)
     if row.columns.get("mail") != spec["email"]:
         found.append(f"the e-mail is {row.columns.get('mail')}")
     for field, column in _COLUMNS.items():
@@ -25,6 +30,38 @@ def _user(stores, obj):
         if value and row.columns.get(column, _first(row, column)) != value:
             found.append(f"{field} is not {value}")
     return found + _attributes(spec, row) + _password(stores, obj, row)
+
+
+def _condition(obj, name):
+    return next((each for each in obj["status"]["conditions"] if each["type"] == name), {})
+
+
+def _ways_in(stores, row):
+    user = row.columns["user_id"]
+    if row.links:
+        yield "it is in a group"
+    if not row.columns["mail"].endswith(".invalid"):
+        yield "its address reaches somebody"
+    if stores.password_of(user):
+        yield "somebody knows its password"
+    if stores.token_rights(user) not in {None, "none"}:
+        yield "its session is open"
+
+
+def _groups(stores, obj, row):
+    named = {group_key(name) for name in obj["spec"].get("groups", ())}
+    record, joined = stores.grants_of(row.columns["user_id"]), set()
+    for group in row.links & record.keys():
+        names = {group_key(stores.group(group).columns["display_name"]), record[group].name}
+        joined |= names
+        written = any(
+            group_key(each["spec"]["groupName"]) in names and not made_for_groups(each)
+            for each in stores.objects("LldapMembership")
+        )
+        if record[group].source == "groups" and not (names & named or written):
+            yield f"it is still in {record[group].name}"
+    if _condition(obj, "GroupsReady").get("status") == "True" and named - joined:
+        yield f"GroupsReady is True without {sorted(named - joined)}"
 
 
 def _first(row, name):
@@ -53,7 +90,7 @@ def _values(texts):
 
 def _password(stores, obj, row):
     spec, status = obj["spec"], obj.get("status") or {}
-    if spec.get("passwordPolicy", "Manage") != "Manage":
+    if spec.get("passwordPolicy", "Manage") not in {"Manage", "Generate"}:
         return []
     value, recorded = stores.secret_value(obj), status.get("passwordSecret") or {}
     secret = stores.secret(obj["metadata"]["namespace"], spec["passwordSecretRef"]["name"])
@@ -88,6 +125,10 @@ def _membership(stores, obj):
     if group is None:
         return ["there is no such group"]
     there = user_key(obj["spec"]["userName"]) in group[1].links
+    ready = _condition(obj, "Ready")
+    if ready["reason"] in {"Disabled", "Expired"}:
+        is_said = "but the user stays" in ready["message"]
+        return ["the user is in the group"] if there and not is_said else []
     return [] if there else ["the user is not in the group"]
 
 

@@ -28,13 +28,22 @@ class Workload:
 REGISTRY = {}
 
 
-def workload(*, rests=True, **options):
-    """Register a function as a workload; `options` are those of FaultBed."""
+def workload(*, each=(), rests=True, **options):
+    """Register a function as a workload, or as one for `each` value of its second argument.
+
+    `options` are those of FaultBed.
+    """
 
     def register(play):
-        name = play.__name__.replace("_", "-")
-        assert name not in REGISTRY, name
-        REGISTRY[name] = Workload(name, play, options, rests)
+        stem = play.__name__.replace("_", "-")
+        plays = {f"{stem}-{value.lower()}": _with_argument(play, value) for value in each}
+        for name, one in (plays or {stem: play}).items():
+            assert name not in REGISTRY, name
+            REGISTRY[name] = Workload(name, one, options, rests)
         return play
 
     return register
+
+
+def _with_argument(play, value):
+    return lambda bed: play(bed, value)

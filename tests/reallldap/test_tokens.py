@@ -66,10 +66,7 @@ class Server:
         return None if answer.status == 401 else json.loads(answer.body)["token"]
 
     def rights(self, token):
-        answer = lldap_session.Session(self.lldap, token).send("{users {id}}")
-        if answer.status == 401:
-            return "none"
-        return "own" if "errors" in json.loads(answer.body) else "admin"
+        return lldap_session.Session(self.lldap, token).rights()
 
 
 @pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in VERSIONS)])

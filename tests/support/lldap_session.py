@@ -61,6 +61,13 @@ class Session:
         assert answer["data"] is None
         return str(answer["errors"][0]["message"])
 
+    def rights(self):
+        """What the token may read: "none", its "own" account, or all as an "admin"."""
+        answer = self.send("{users {id}}")
+        if answer.status == 401:
+            return "none"
+        return "own" if "errors" in json.loads(answer.body) else "admin"
+
     def create_user(self, user_id, **fields):
         user = {"id": user_id, "email": f"{user_id}@example.com", **fields}
         query = "mutation($u:CreateUserInput!){createUser(user:$u){id uuid}}"

@@ -72,29 +72,6 @@ def managed_password_changed_by_its_user(bed):
 
 
 @workload()
-def password_generated(bed):
-    foreign(bed)
-    yield
-    _user(bed, "Generate")
-
-
-@workload()
-def generated_secret_deleted(bed):
-    foreign(bed)
-    _user(bed, "Generate")
-    yield
-    bed.admin.delete("/api/v1/namespaces/team-a/secrets/pw")
-
-
-@workload()
-def generated_password_kept(bed):
-    foreign(bed)
-    _user(bed, "Generate", deletionPolicy="Retain")
-    yield
-    bed.delete("LldapUser", "alice")
-
-
-@workload()
 def initial_password(bed):
     foreign(bed)
     bed.secret("pw", b"first-password")
