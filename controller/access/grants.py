@@ -17,6 +17,7 @@ from controller.ownership.seal import Sealer
 from lldap import AttributeSchema, AttributeType, User
 
 GRANTS_SHAPE: Final = AttributeSchema(GRANTS_ATTRIBUTE, AttributeType.STRING, is_list=True)
+LOGOUT_DUE: Final = "logout"  # `by` of a SESSION that nobody has tried to end yet
 
 
 class Source(enum.StrEnum):

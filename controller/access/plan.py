@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from controller.access.decision import decide, is_stranger
 from controller.access.declarations import Account, Declarations
-from controller.access.grants import Grant, Source, parse_grants, stored_values
+from controller.access.grants import LOGOUT_DUE, Grant, Source, parse_grants, stored_values
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.ownership.entries import claim_of, name_of
 from lldap import Group, User
@@ -62,8 +62,9 @@ def plan_access(
         group_id, recorded = decision.group.id, account.grant(decision.group)
         is_member = group_id in account.group_ids
         is_granted = recorded is not None and recorded.source is not Source.SESSION
-        if decision.verdict is Verdict.LEAVE:
-            if is_member or is_granted:
+        is_logout_due = recorded is not None and recorded.by == LOGOUT_DUE and not is_member
+        if decision.verdict is Verdict.LEAVE or is_logout_due:
+            if is_member or is_granted or is_logout_due:
                 leave.append(decision)
             continue
         if decision.verdict is Verdict.JOIN and not is_member:
@@ -75,6 +76,12 @@ def plan_access(
         elif is_granted:
             del grants[group_id]
     return AccessPlan(account, decisions, leave, join, grants)
+
+
+def open_sessions(declared: Declarations, account: Account) -> list[Decision]:
+    """The built-in groups that the account has left without a logout."""
+    noted = {key for key, each in account.grants.items() if each.source is Source.SESSION}
+    return [Decision(group, Verdict.LEAVE) for group in declared.groups(noted - account.group_ids)]
 
 
 def _decide(

@@ -139,7 +139,7 @@ class Deletions:
             self._remove_owner_attribute(resource, entry)
         elif deletion.successor is not None:
             self._transfer(resource, entry, deletion.successor)
-        elif deletion.refusal is not None and self._has_finalizer(resource):
+        elif deletion.refusal is not None and self.has_finalizer(resource):
             reason, why = deletion.refusal
             self.reporter.report_left_alone(resource, reason, describe_entry(entry), why)
 
@@ -167,7 +167,7 @@ class Deletions:
         allowed = not self._built_in(entry) and may_write(
             self.declarations(), resource.namespace, entry
         )
-        if allowed and self._has_finalizer(resource):
+        if allowed and self.has_finalizer(resource):
             return self.entries.adopt(resource, entry, Standing.TAKE_BACK)
         return entry
 
@@ -178,7 +178,7 @@ class Deletions:
             return Reason.BUILT_IN_CONFLICT, "it is built into lldap"
         return None
 
-    def _has_finalizer(self, resource: Resource) -> bool:
+    def has_finalizer(self, resource: Resource) -> bool:
         """By the API server: the pass before this one may have finished the deletion."""
         reread(self.kube, resource)
         return kind_of(resource).finalizer in resource.finalizers

@@ -7,7 +7,7 @@ from controller.access.privileges import refuse_protected
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
-from controller.harness import Outcome, progressing
+from controller.harness import Outcome, progressing, ready_false
 from controller.kubernetes.updates import StatusWriter
 from controller.reconcilers.binding import strong_password
 from controller.reconcilers.changes import Disable, Update
@@ -94,6 +94,8 @@ class Disabling:
         if task.spec.password_policy is not PasswordPolicy.IGNORE:
             record_date_only(resource.status, password_date(task.user))
         if HASH in resource.recorded or REVOKED in resource.recorded:
+            words = f"{task.words} is being disabled"
+            ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
             self.status.persist(resource)
 
     def _replace_address(self, task: UserPass) -> None:

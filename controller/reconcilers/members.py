@@ -11,7 +11,14 @@ from dataclasses import dataclass, replace
 from controller.access.decision import decide
 from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
-from controller.access.grants import Grant, GrantRecords, Source, format_grants, stored_values
+from controller.access.grants import (
+    LOGOUT_DUE,
+    Grant,
+    GrantRecords,
+    Source,
+    format_grants,
+    stored_values,
+)
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.verdict import Cause, Decision, Verdict
@@ -132,25 +139,34 @@ class Members:
         account, failures = declared.account(user), Failures()
         self._report_lost_groups(declared, account, changes)
         left: list[Group] = []
-        for change in changes:
+        for decision in (change.decision for change in changes):
             with failures.deferred():
-                if self._remove(declared, account, change.decision):
-                    left.append(change.decision.group)
+                if decision.group.id in account.group_ids:
+                    if not self.confirmation.confirm(declared, account, decision):
+                        continue
+                    with failures.deferred():
+                        self._record_due_logout(declared, account, decision.group)
+                    self._remove(declared, account, decision)
+                left.append(decision.group)
         if left:
             gone = {group.id for group in left}
-            record = {key: each for key, each in account.grants.items() if key not in gone}
+            recorded = self.records.read(self.latest(user), account.owner)
+            record = {key: each for key, each in recorded.items() if key not in gone}
             rights = list(filter(gives_rights, left))
             if rights and not self.sessions.end_after_leaving(declared, account, rights):
                 record |= _open_sessions(account, rights)
             self._write_record(declared, self.latest(user), record)
         failures.raise_first()
 
-    def _remove(self, declared: Declarations, account: Account, decision: Decision) -> bool:
+    def _record_due_logout(self, declared: Declarations, account: Account, group: Group) -> None:
+        """Rights that were given in lldap leave no grant from which a later pass could tell."""
+        grant, user = account.grant(group), self.latest(account.user)
+        if gives_rights(group) and account.owner and (not grant or grant.source is Source.SESSION):
+            due = _open_sessions(account, [group], by=LOGOUT_DUE)
+            self._write_record(declared, user, self.records.read(user, account.owner) | due)
+
+    def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
         user, group = account.user.id, decision.group
-        if group.id not in account.group_ids:
-            return True
-        if not self.confirmation.confirm(declared, account, decision):
-            return False
         with self.directory.locks.hold([group_lock(group.id)]):
             with suppress(NotFound):  # somebody was faster: success
                 self.directory.client.remove_user_from_group(user, group.id)
@@ -165,7 +181,6 @@ class Members:
         else:
             note = f"{user} in {group.display_name}: removed in lldap, since {decision.cause}"
             events.normal(source, EventReason.REMOVED, note)
-        return True
 
     def _report_lost_groups(
         self, declared: Declarations, account: Account, changes: Sequence[Leave]
@@ -286,10 +301,10 @@ def _comes_back(declared: Declarations, account: Account, group: Group) -> bool:
     return verdict in {Verdict.JOIN, Verdict.KEEP}
 
 
-def _open_sessions(account: Account, groups: list[Group]) -> dict[int, Grant]:
-    """Notes for the account's deletion, which ends them."""
+def _open_sessions(account: Account, groups: list[Group], by: str = "") -> dict[int, Grant]:
+    """Notes to end them by when the password is known, or the account is deleted."""
     return {
-        group.id: Grant(source=Source.SESSION, group_id=group.id, group_uuid=group.uuid)
+        group.id: Grant(source=Source.SESSION, group_id=group.id, group_uuid=group.uuid, by=by)
         for group in groups
         if account.owner is not None
     }

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from controller.access.declarations import Declarations
-from controller.access.plan import AccessPlan, plan_access
+from controller.access.plan import AccessPlan, open_sessions, plan_access
 from controller.access.privileges import refuse_own_account, refuse_protected
 from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, DeletionPolicy, PasswordPolicy, Target, UserSpec
@@ -102,6 +102,7 @@ class UserReconciler:
             Step(self.disabling.plan, self.disabling.apply, independent=True),
             self.fields.step(_refuse_protected, self.explain_refusal),
             Step(self.passwords.plan, self.passwords.apply),
+            Step(self._plan_logout, self._revoke),
             Step(_plan_missing_views, self._create_views, independent=True),
             Step(self._plan_grants, self._grant, independent=True),
             Step(_plan_existing_views, self._update_views, independent=True),
@@ -152,6 +153,14 @@ class UserReconciler:
 
     def _plan_revocations(self, task: UserPass) -> list[Leave]:
         return revocations(self._plan_access(task))
+
+    def _plan_logout(self, task: UserPass) -> list[Leave]:
+        """Sessions that outlived their rights end as soon as lldap has the Secret's password."""
+        policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
+        if task.disabled or task.spec.password_policy not in policies:
+            return []
+        account = task.declarations.account(self.members.latest(task.user))
+        return [Leave("", task.claim, each) for each in open_sessions(task.declarations, account)]
 
     def _plan_grants(self, task: UserPass) -> list[Change]:
         return grants(self._plan_access(task))

@@ -102,6 +102,8 @@ class UserDeletion:
             LLDAP_USER
         ):
             return
+        if not self.deletions.has_finalizer(resource):
+            return
         declared, failures = self._declared(resource, user, retaining), Failures()
         with failures.deferred():
             self.members.revoke(declared, user, revocations(plan_access(declared, user)))

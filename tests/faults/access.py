@@ -45,7 +45,8 @@ class Access:
 
     def against_recording(self, new):
         """`new` are the grants that are about to be written."""
-        for group in new.keys() - self._grants.keys():
+        granted = {group for group, each in self._grants.items() if each.source != "session"}
+        for group in new.keys() - granted:
             is_note = new[group].source == "session" and self._name(group) in BUILT_IN_GROUPS
             if not (is_note or any(self._asking(group))):
                 yield f"no object asks for group {group}"

@@ -52,12 +52,14 @@ class Prepared:
         self.workload = REGISTRY[name]
         self.bed = FaultBed(**self.workload.options)
         self._steps = self.workload.play(self.bed)
-        next(self._steps)
-        self.bed.work(30.0)
+        self._complaints = Complaints()
+        with self._complaints.listening():
+            next(self._steps)
+            self.bed.work(30.0)
 
     def play(self, plan, expected):
         """Do the rest of the workload under the plan's faults; once for each Prepared."""
-        bed, complaints = self.bed, Complaints()
+        bed, complaints = self.bed, self._complaints
         with complaints.listening():
             bed.injector.arm(plan.faults)
             reached, seconds = self._work(expected)
