@@ -1,11 +1,13 @@
 """A bed whose lldap is a real one, somewhere else; the API server is the sandbox's or real."""
 
 import functools
+import re
 from http.cookiejar import DefaultCookiePolicy
 
 import orjson
 import requests
 
+from controller.api.names import GRANTS_ATTRIBUTE
 from lldap.opaque import Argon2
 from sandbox.lldap.exchange import Call, Entry, Response
 from sandbox.lldap.faults import ConnectionLostError
@@ -126,7 +128,7 @@ class LldapAdmin:
         found = self.ask(DIRECTORY)
         for each in [*found["users"], *found["groups"]]:
             each["attributes"] = {
-                a["name"]: "…" if _varies(a["name"]) else a["value"]
+                a["name"]: "…" if _varies(a["name"]) else _without_uuids(a)
                 for a in sorted(each["attributes"], key=lambda a: a["name"])
                 if a["name"] not in SINCE_0_6_3
             }
@@ -174,6 +176,12 @@ class LldapAdmin:
 
 def _varies(attribute):
     return attribute.endswith("_date") or attribute in {"uuid", "group_id", "kubernetes-owner"}
+
+
+def _without_uuids(attribute):
+    if attribute["name"] != GRANTS_ATTRIBUTE:
+        return attribute["value"]
+    return sorted(re.sub(r"(\d+ )?[0-9a-f-]{36}", "…", each) for each in attribute["value"])
 
 
 # --- what a case shows, and how it looks -----------------------------------------------------

@@ -1,29 +1,20 @@
 """The main cases, on real servers where there are some, show what they show on the sandbox."""
 
 import functools
-import os
-import subprocess
-import tempfile
-from pathlib import Path
 
 import pytest
-import requests
 
 from lldap import Client, Credentials, HttpTransport, Session, SystemClock
 from lldap.transport import COMPRESSED_ABOVE
-from sandbox.controlplane import free_ports
 from sandbox.lldap.server import Lldap
 from tests.reallldap.__main__ import differences, play, real_bed
 from tests.reallldap.cases import CASES
+from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.accounts import refused
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.clock import FakeClock
-from tests.support.envtest import wait_until
 from tests.support.live import LiveLldap
 from tests.support.migration import picture
-
-FOLDER = Path(os.environ.get("LLDAP_SERVERS") or "no servers")
-VERSIONS = [program.name.removeprefix("lldap-") for program in sorted(FOLDER.glob("lldap-*"))]
 
 
 @functools.cache
@@ -39,31 +30,13 @@ def on_http(name, url):
 
 @pytest.fixture(scope="module")
 def real_server(request):
-    """The URL of a real lldap; LLDAP_SERVERS/run VERSION FOLDER HTTP_PORT LDAP_PORT starts it."""
-    memory = Path("/dev/shm")  # where SQLite waits for no disk
-    http_port, ldap_port = free_ports(2)
-    url = f"http://127.0.0.1:{http_port}"
-    with tempfile.TemporaryDirectory(dir=memory if memory.is_dir() else None) as folder:
-        command = [FOLDER / "run", request.param, folder, str(http_port), str(ldap_port)]
-        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as server:
-            try:
-                wait_until(lambda: answers(url), f"lldap {request.param} answers")
-                yield url
-            finally:
-                server.terminate()
-
-
-def answers(url):
-    try:
-        return requests.get(f"{url}/health", timeout=1).ok
-    except requests.ConnectionError:
-        return False
+    with running_lldap(request.param) as (url, _):
+        yield url
 
 
 def on_real_servers(test):
-    needed = pytest.mark.skipif(not VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)")
     each = pytest.mark.parametrize("real_server", VERSIONS, indirect=True)
-    return pytest.mark.slow(needed(each(test)))
+    return pytest.mark.slow(needs_servers(each(test)))
 
 
 @on_real_servers

@@ -16,7 +16,7 @@ from sandbox.controlplane import free_ports
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.transport import InProcessTransport
 from tests.reallldap.bed import RealLldap
-from tests.reallldap.test_reallldap import FOLDER, VERSIONS, answers
+from tests.reallldap.servers import FOLDER, VERSIONS, answers
 from tests.support import lldap_session
 from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login

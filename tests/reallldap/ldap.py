@@ -1,0 +1,56 @@
+"""What an application sees of lldap: binds and searches on its LDAP port."""
+
+import socket
+from contextlib import closing
+
+import sansldap
+
+BASE = "dc=example,dc=com"
+SECONDS = 30.0
+
+
+class Ldap:
+    """One connection. One thread."""
+
+    def __init__(self, port):
+        self._socket = socket.create_connection(("127.0.0.1", port), SECONDS)
+        self._client = sansldap.LDAPClient()
+
+    def close(self):
+        self._socket.close()
+
+    def bind(self, user, password):
+        """Whether lldap takes the password."""
+        self._client.bind_simple(f"uid={user},ou=people,{BASE}", password)
+        code = self._exchange()[-1].result.result_code
+        assert code.name in {"SUCCESS", "INVALID_CREDENTIALS"}
+        return code.name == "SUCCESS"
+
+    def members(self, group):
+        """Whom an application finds that admits this group."""
+        return self._values(f"(memberOf=cn={group},ou=groups,{BASE})", "uid")
+
+    def attribute(self, user, name):
+        return self._values(f"(uid={user})", name)
+
+    def _values(self, query, name):
+        wanted = sansldap.LDAPFilter.from_string(query)
+        self._client.search_request(f"ou=people,{BASE}", filter=wanted, attributes=[name])
+        *entries, done = self._exchange()
+        assert done.result.result_code.name == "SUCCESS", done
+        return {v.decode() for entry in entries for each in entry.attributes for v in each.values}
+
+    def _exchange(self):
+        self._socket.sendall(self._client.data_to_send())
+        messages = []
+        while not messages or isinstance(messages[-1], sansldap.SearchResultEntry):
+            data = self._socket.recv(65536)
+            assert data, "lldap has closed the connection"
+            messages += self._client.receive(data)
+        return messages
+
+
+def binds(port, user, password):
+    """Whether the user can log in to an application."""
+    with closing(Ldap(port)) as connection:
+        return connection.bind(user, password)
