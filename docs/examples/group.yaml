@@ -1,4 +1,4 @@
-# Two groups in lldap. Users name their groups (user.yaml), or LldapMembership objects add them
+# Three groups in lldap. Users name their groups (user.yaml), or LldapMembership objects add them
 # (membership.yaml).
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapGroup
@@ -20,3 +20,13 @@ metadata:
   namespace: default
 spec:
   displayName: family
+---
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapGroup
+metadata:
+  name: media
+  namespace: default
+spec:
+  displayName: media
+  # The members of these groups are members of this one too.
+  includeGroups: [family]

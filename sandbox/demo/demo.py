@@ -14,9 +14,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
-import requests
-
-from controller.api import KINDS
+from controller.api import KINDS, LLDAP_USER
 from controller.process.clock import SystemClock
 from informers import ApiFailure
 from sandbox.apiserver.http import ApiServerHttp
@@ -27,19 +25,20 @@ from sandbox.demo.manifests import (
     POLICIES,
     Cluster,
     DemoError,
+    Document,
     documents,
-    key_of,
 )
+from sandbox.demo.person import Person
 from sandbox.demo.progress import Progress, Watching, table
 from sandbox.demo.servers import ADMIN_CONFIG, OPERATOR_CONFIG, OperatorProcess, api_server
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import ADMIN, Lldap
 
 READY_SECONDS = 60.0
-LOGIN_SECONDS = 10.0
 POLL_SECONDS = 0.1
 INTERRUPTED = 130
 PERSON, PERSON_SECRET = "alice", "alice-password"  # of docs/examples/user.yaml
+GROUPS = ["developers", "family", "media"]
 
 
 class Demo:
@@ -75,7 +74,7 @@ class Demo:
     # --- the steps ---------------------------------------------------------------------------
 
     def run(self) -> None:
-        """From nothing to a person who can log in. Raises DemoError."""
+        """From nothing to a person who logs in, leaves and comes back. Raises DemoError."""
         self._api = self._start_api_server()
         self._cluster = Cluster(self._folder / ADMIN_CONFIG)
         self._stack.callback(self._cluster.close)
@@ -83,8 +82,9 @@ class Demo:
         self._install()
         self._operator = self._start_operator()
         self._apply_examples()
-        self._prove_login()
         self._show()
+        self._prove_login()
+        self._disable_and_enable()
 
     def _start_api_server(self) -> ApiServerHttp:
         self._progress.say("an API server starts")
@@ -130,30 +130,38 @@ class Demo:
         self._progress.say("the examples are applied")
         for document in self._examples:
             self._cluster.apply(document)
-            self._progress.say(f"  {key_of(document)}")
         watching = Watching(self._cluster, self._examples, self._progress.say)
         self._wait("all examples are Ready", watching.step, watching.missing)
 
-    def _prove_login(self) -> None:
-        password = next(
-            document["stringData"]["password"]
-            for document in self._examples
-            if document["kind"] == "Secret" and document["metadata"]["name"] == PERSON_SECRET
-        )
-        status = self._login(password)
-        if status != requests.codes.ok:
-            msg = f"{PERSON} cannot log in: lldap answers {status}"
-            raise DemoError(msg)
-        self._progress.say(f"{PERSON} logs in with the password of the Secret {PERSON_SECRET}")
+    def _example(self, kind: str, name: str) -> Document:
+        return next(d for d in self._examples if (d["kind"], d["metadata"]["name"]) == (kind, name))
 
-    def _login(self, password: str) -> int:
-        with requests.Session() as session:
-            session.trust_env = False
-            return session.post(
-                f"{self._lldap.url}/auth/simple/login",
-                json={"username": PERSON, "password": password},
-                timeout=LOGIN_SECONDS,
-            ).status_code
+    def _prove_login(self) -> None:
+        password = self._example("Secret", PERSON_SECRET)["stringData"]["password"]
+        self._person = Person(self._lldap.url, PERSON, password)
+        self._wait_for_access()
+        self._progress.say(f"{PERSON} logs in with the password of the Secret {PERSON_SECRET}")
+        self._progress.say(f"  lldap has her in {', '.join(GROUPS)}: media includes family")
+
+    def _disable_and_enable(self) -> None:
+        user = self._example(LLDAP_USER.kind, PERSON)
+        self._progress.say(f"{PERSON} leaves: her manifest gets disabled: true")
+        self._cluster.apply({**user, "spec": {**user["spec"], "disabled": True}})
+        self._wait(
+            f"{PERSON} is locked out",
+            lambda: self._person.groups() is None and not self._person.log_in(),
+        )
+        self._progress.say("  lldap refuses her password and her open session")
+        self._progress.say(f"{PERSON} comes back: the line is removed")
+        self._cluster.apply(user)
+        self._wait_for_access()
+        self._progress.say("  she logs in again, with the same groups")
+
+    def _wait_for_access(self) -> None:
+        self._wait(
+            f"{PERSON} logs in and is in {', '.join(GROUPS)}",
+            lambda: self._person.log_in() and self._person.groups() == GROUPS,
+        )
 
     def _show(self) -> None:
         for kind in KINDS:

@@ -90,6 +90,8 @@ def demo(folder, **environ):
 
 def assert_shown(text):
     assert "alice logs in with the password of the Secret alice-password" in text
+    assert "lldap has her in developers, family, media" in text
+    assert re.search(r"refuses her password and her open session\n.*\n.*logs in again", text)
     assert re.search(r"\ndefault +alice +alice +alice@example.org +True +Verified", text)
     assert re.search(r"\ndefault +alice-\w+ +alice +family +True +Verified", text)
     assert re.search(r"\ndefault +developers +developers +\d +True +Verified", text)

@@ -1,0 +1,39 @@
+"""Somebody who uses lldap as its web pages do."""
+
+from typing import Any
+
+import requests
+
+CALL_SECONDS = 10.0
+_GROUPS = "query($id: String!) {user(userId: $id) {groups {displayName}}}"
+
+
+class Person:
+    """Keeps the session of the last login that worked. One thread."""
+
+    def __init__(self, url: str, name: str, password: str) -> None:
+        self._url = url
+        self._name = name
+        self._password = password
+        self._token = ""
+
+    def log_in(self) -> bool:
+        """Whether lldap takes the password."""
+        body = {"username": self._name, "password": self._password}
+        answer = self._post("/auth/simple/login", body)
+        if answer.ok:
+            self._token = answer.json()["token"]
+        return answer.ok
+
+    def groups(self) -> list[str] | None:
+        """The person's groups; None if lldap refuses the session."""
+        answer = self._post("/api/graphql", {"query": _GROUPS, "variables": {"id": self._name}})
+        if not answer.ok:
+            return None
+        return sorted(each["displayName"] for each in answer.json()["data"]["user"]["groups"])
+
+    def _post(self, path: str, body: dict[str, Any]) -> requests.Response:
+        headers = {"Authorization": f"Bearer {self._token}"} if self._token else {}
+        with requests.Session() as session:
+            session.trust_env = False
+            return session.post(self._url + path, json=body, headers=headers, timeout=CALL_SECONDS)
