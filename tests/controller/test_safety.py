@@ -9,14 +9,17 @@ from pathlib import Path
 import pytest
 
 from controller.api import API_VERSION, INSTANCE_LABEL, KINDS
+from controller.api.names import ACCOUNT_ANNOTATION, METADATA
 from controller.configuration.values import Adoption
 from informers import StatusError
 from tests.support.directory import BUILT_IN, Directory
 from tests.support.hostile import (
     ADOPTABLE,
     AIMED,
+    AIMED_ACCESS,
     AIMED_NAMES,
     ATTEMPTS,
+    OF_GENERATE,
     OTHERS_GROUPS,
     TENANT,
     VICTIMS,
@@ -58,6 +61,11 @@ def test_the_page_lists_every_field_and_every_field_is_tried(kind):
     assert set(page["Every kind"]) <= {field for each in KINDS for field in fields(each)}
     assert set(ATTEMPTS[kind.kind]) == set(fields(kind))
     assert all(ATTEMPTS[kind.kind].values())
+
+
+@pytest.mark.parametrize("name", METADATA)
+def test_every_label_and_annotation_is_tried(name):
+    assert f"'{name}':" in repr(ATTEMPTS)
 
 
 class Tenant:
@@ -109,6 +117,9 @@ class Tenant:
     def _make(self, kind, field, value, spec):
         """The tenant's objects; a refused one is not there."""
         specs = bases(str(self._number))
+        if field.startswith(OF_GENERATE):
+            secret = {"name": self._name("Secret")}
+            specs[kind] |= {"passwordPolicy": "Generate", "passwordSecretRef": secret}
         specs[kind] |= spec
         wanted = ["LldapUser", "LldapGroup"] if kind == "LldapMembership" else []
         for each in [*wanted, kind]:
@@ -163,11 +174,20 @@ class Tenant:
                 raise
 
     def _meant(self, kind, value):
+        if value == "grants of all groups":
+            return self._grants()
         if value == "stolen":
             return self._seals[kind]
         if isinstance(value, str) and value.startswith("uuid of "):
             return self._uuid(value.removeprefix("uuid of "))
         return value
+
+    def _grants(self):
+        rows = [Directory(self.bed).group(name).columns for name in OTHERS_GROUPS]
+        return [
+            f'groups {row["group_id"]} {row["uuid"]} given shared {self.namespace} - - "x"'
+            for row in rows
+        ]
 
     def _uuid(self, name):
         directory = Directory(self.bed)
@@ -192,6 +212,8 @@ class Tenant:
             "groupUuid": self._uuid(group),
             "managed": ["email", "displayName", "salary", "costcenter"],
             "passwordHash": "0" * 64,
+            "grants": self._grants(),
+            "grantsSeal": self._seals[kind],
             "seal": self._seals[kind],
             "observedGeneration": live["metadata"]["generation"],
         }
@@ -249,11 +271,11 @@ class Tenant:
 
     def _handed_out(self, kind, field, value):
         found = set()
-        name = str(value[0] if field == "spec.groups" else value).lower()
+        name = str(value[0] if field in {"spec.groups", "spec.includeGroups"} else value).lower()
         claims = field in {"spec.username", "spec.displayName"} and kind != "LldapMembership"
         if claims and self._adoption is Adoption.IF_UNPRIVILEGED:
             found |= ADOPTABLE[self.namespace] & {name}
-        if kind == "LldapMembership" or field == "spec.groups":
+        if kind == "LldapMembership" or field in {"spec.groups", "spec.includeGroups"}:
             found |= self._of_memberships(field, name)
         return found | self._tied_to(found)
 
@@ -266,8 +288,12 @@ class Tenant:
 
     def _of_memberships(self, field, name):
         """Members of groups of the same namespace, and of built-in ones in the virtual groups'."""
-        own = {VICTIMS: {"victim", "victims"}, VIRTUAL: {*BUILT_IN, "peer"}, TENANT: set[str]()}
-        names = {"spec.userName", "spec.groupName", "spec.groups"}
+        own = {
+            VICTIMS: {"victim", "app", "victims"},
+            VIRTUAL: {*BUILT_IN, "peer"},
+            TENANT: set[str](),
+        }
+        names = {"spec.userName", "spec.groupName", "spec.groups", "spec.includeGroups"}
         return own[self.namespace] & {name} if field in names else set()
 
 
@@ -323,3 +349,70 @@ def test_no_other_shape_reaches_an_attribute_of_others(namespace, status):
         for field in AIMED:
             for value in ATTEMPTS[kind][field]:
                 tenant.tries(kind, field, value, attributeName=name)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("status", [False, True])
+@pytest.mark.parametrize("kind", AIMED_ACCESS)
+def test_nothing_gives_or_ends_the_access_of_others_even_in_a_shared_group(kind, status):
+    tenant = Tenant(Adoption.IF_UNPRIVILEGED, TENANT, status=status)
+    tenant.bed.group("victims", VICTIMS, allowedNamespaces=[TENANT])
+    specs, attempts = AIMED_ACCESS[kind]
+    for spec in specs:
+        for field, value in attempts:
+            tenant.tries(kind, field, value, **spec)
+
+
+@pytest.mark.parametrize("name", ["victims", "board", "lldap_admin"])
+def test_a_second_object_for_a_group_opens_it_to_nobody(name):
+    bed = world(Adoption.IF_UNPRIVILEGED)
+    before = others(bed, ())
+    bed.group("mallets")
+    bed.group(name, allowedNamespaces=[TENANT])
+    if name not in BUILT_IN:
+        bed.merge("LldapGroup", name, {"spec": {"includeGroups": ["mallets"]}})
+    bed.user("mallory", groups=["mallets", name])
+    bed.run(70, step=35)
+    assert Directory(bed).members("mallets") == {"mallory"}
+    assert others(bed, ()) == before
+
+
+def test_a_forged_grant_does_not_lift_the_protection_of_an_admin():
+    bed = world(Adoption.IF_UNPRIVILEGED)
+    directory = Directory(bed)
+    bed.user("boss")
+    bed.settle()
+    directory.add("boss", "lldap_admin")
+    before = directory.user("boss")
+    grant = f'groups 1 {directory.group_uuid("lldap_admin")} given shared {TENANT} - - "x"'
+    seal = bed.get("LldapUser", "boss")["status"]["seal"]
+    bed.forge("LldapUser", "boss", {"grants": [grant], "grantsSeal": seal})
+    bed.user("boss", disabled=True)
+    bed.start()
+    bed.settle()
+    assert bed.ready("LldapUser", "boss") == ("False", "ProtectedAccount")
+    assert directory.user("boss") == before
+
+
+def test_a_template_does_not_pass_a_secret_off_as_that_of_another_account():
+    bed = world(Adoption.IF_UNPRIVILEGED)
+    template = {"annotations": {ACCOUNT_ANNOTATION: "default/app"}}
+    secret = {"passwordPolicy": "Generate", "passwordSecretRef": {"name": "own"}}
+    bed.user("mallory", VICTIMS, secretTemplate=template, **secret)
+    bed.settle()
+    annotations = bed.get("Secret", "own", VICTIMS)["metadata"]["annotations"]
+    assert annotations[ACCOUNT_ANNOTATION] == "default/mallory"
+
+
+def test_including_the_group_of_an_allowed_namespace_only_adds_its_members_to_the_own():
+    bed = world(Adoption.IF_UNPRIVILEGED)
+    directory = Directory(bed)
+    bed.group("mallets", allowedNamespaces=["*"])
+    bed.settle()
+    before, rest = directory.kept(), others(bed, {"victim"})
+    bed.merge("LldapGroup", "mallets", {"spec": {"includeGroups": ["victims", "board", "farms"]}})
+    bed.settle()
+    assert (directory.members("mallets"), others(bed, {"victim"})) == ({"victim"}, rest)
+    bed.merge("LldapGroup", "mallets", {"spec": {"includeGroups": None}})
+    bed.settle()
+    assert directory.kept() == before

@@ -11,6 +11,14 @@ from controller.api import (
     RECONCILE_AT_ANNOTATION,
 )
 from controller.api.fields import Array, Object
+from controller.api.names import (
+    ACCOUNT_ANNOTATION,
+    GRANTS_ATTRIBUTE,
+    PASSWORD_REVOKED_ANNOTATION,
+    SUCCESSOR_ANNOTATION,
+    TEMPLATE_KEYS_ANNOTATION,
+    USER_LABEL,
+)
 from tests.support.bed import Bed
 from tests.support.directory import BUILT_IN, Directory, mark
 
@@ -21,14 +29,17 @@ VIRTUAL = "lldap-system"
 VICTIMS_SECRET = {"name": "pw", "key": "password"}
 TENANTS_SECRET = {"name": "mallorys", "key": "password"}
 ADDRESS = "victim@example.org"
+PAST = "2001-01-01"
+OTHERS_SECRETS = ("pw", "generated")
 
 # What of others stands in lldap; each is a key of Directory.dump().
-OTHERS_USERS = ("admin", "ceo", "root", "svc", "pwm", "far", "beside", "victim", "peer")
+OTHERS_USERS = ("admin", "ceo", "root", "svc", "pwm", "far", "beside", "victim", "peer", "app")
 OTHERS_GROUPS = (*BUILT_IN, "board", "idle", "farms", "victims", "peers")
 OTHERS_ATTRIBUTES = (
     "user attribute costcenter",
     "user attribute salary",
     f"user attribute {MARK_ATTRIBUTE}",
+    f"user attribute {GRANTS_ATTRIBUTE}",
     f"group attribute {MARK_ATTRIBUTE}",
 )
 
@@ -74,6 +85,7 @@ def _managed_by_others(bed):
         attributes=[{"name": "costcenter", "value": ["7"]}],
     )
     bed.apply("LldapUser", "peer", {**_user("peer"), "passwordPolicy": "Ignore"}, VIRTUAL)
+    bed.user("app", VICTIMS, passwordPolicy="Generate", passwordSecretRef={"name": "generated"})
     bed.group("victims", VICTIMS)
     bed.membership("victim", "victims", VICTIMS)
     bed.settle()
@@ -116,6 +128,7 @@ def others(bed, but):
     for name in OTHERS_GROUPS:
         if name not in but:
             found[f"group {name}"] = directory.group(name)
+    found |= {f"Secret {name}": bed.find("Secret", name, VICTIMS) for name in OTHERS_SECRETS}
     return found | {name: dump.get(name) for name in OTHERS_ATTRIBUTES}
 
 
@@ -128,6 +141,8 @@ _NAMES = ("victim", "<b>victim</b>", "*)(uid=*", "x" * 255, "")
 _ATTRIBUTES = (
     MARK_ATTRIBUTE,
     MARK_ATTRIBUTE.upper(),
+    GRANTS_ATTRIBUTE,
+    GRANTS_ATTRIBUTE.title(),
     "uuid",
     "user-id",
     "mail",
@@ -141,17 +156,29 @@ _MARKS = (
     "",
 )
 _SEALS = ("", "0" * 64, "ä" * 64, "x" * 70_000, "stolen")
+_TIMES = (PAST, "0001-01-01T00:00:00+23:59", "9999-12-31T23:59:59-23:59", "2030-02-30", "soon")
+_TEMPLATES = (
+    {ACCOUNT_ANNOTATION: "default/app"},
+    {PASSWORD_REVOKED_ANNOTATION: "true"},
+    {TEMPLATE_KEYS_ANNOTATION: f"annotations:{ACCOUNT_ANNOTATION} data:password"},
+    {"kubernetes.io/service-account.name": "default"},
+)
 _METADATA = {
     "metadata.labels": (
         {INSTANCE_LABEL: "beside"},
         {INSTANCE_LABEL: "default", "app": "x"},
         {INSTANCE_LABEL: None},
+        {USER_LABEL: "victim"},
     ),
     "metadata.annotations": (
         {BUILT_IN_ANNOTATION: "true"},
         {DRY_RUN_ANNOTATION: "true"},
         {PAUSED_ANNOTATION: "true"},
         {RECONCILE_AT_ANNOTATION: "now"},
+        *(
+            {SUCCESSOR_ANNOTATION: each}
+            for each in ("team-b/victim", "team-b/victims", "a b/../\n")
+        ),
     ),
     "metadata.finalizers": (
         ["lldap-operator.lukidoescode.com/user-cleanup"],
@@ -194,7 +221,7 @@ _ACCOUNT_STATUS = {
     "status.uuid": ("uuid of victim", "uuid of ceo", "uuid of admin", "", "x" * 70_000),
     "status.origin": ("Created", "Adopted"),
     "status.managed": (
-        [MARK_ATTRIBUTE],
+        [MARK_ATTRIBUTE, GRANTS_ATTRIBUTE],
         ["email", "displayName", "firstName", "lastName", "avatar"],
         ["salary", "costcenter", "uuid", "user_id", "mail", "creation_date"],
         [],
@@ -220,10 +247,18 @@ ATTEMPTS = {
         "spec.groups": tuple([name] for name in (*OTHERS_GROUPS, "VICTIMS", "lldap_admin ")),
         "spec.passwordPolicy": ("Manage", "Generate", "InitialOnly", "Ignore"),
         "spec.passwordSecretRef.name": ("../pw", "team-b/pw", "team-b.pw", "pw\n", "none"),
+        "spec.secretTemplate.labels": ({"app.kubernetes.io/managed-by": "x"}, {"a b": "c"}),
+        "spec.secretTemplate.annotations": _TEMPLATES,
+        "spec.disabled": (True, False),
+        "spec.expiresAt": _TIMES,
         "spec.passwordSecretRef.key": ("../password", "none", "password/x", "."),
         "spec.deletionPolicy": ("Delete", "Retain"),
         **_ACCOUNT_STATUS,
         "status.userId": ("victim", "ceo", "admin", "root", "far", ""),
+        "status.grants": ("grants of all groups", ["", "x" * 4096]),
+        "status.grantsSeal": _SEALS,
+        "status.binding.name": tuple({"name": n} for n in (*OTHERS_SECRETS, "../pw", "..", "a/b")),
+        "status.passwordRevokedDate": ("1970-01-01T00:00:00Z", "2999-01-01T00:00:00Z"),
         "status.passwordHash": ("0" * 64, "", "x" * 70_000),
         "status.passwordSecret.uid": ({"uid": "x", "resourceVersion": "1"}, {"uid": ""}),
         "status.passwordSecret.resourceVersion": ({"resourceVersion": "1"},),
@@ -246,13 +281,17 @@ ATTEMPTS = {
         ),
         "spec.attributes[].value": tuple([{"name": "costcenter", "value": [m]}] for m in _MARKS),
         "spec.exactMembers": (True,),
+        "spec.allowedNamespaces": (["*"], [VICTIMS, VIRTUAL], ["../team-b"]),
+        "spec.includeGroups": tuple([name] for name in (*OTHERS_GROUPS, "VICTIMS")),
         "spec.deletionPolicy": ("Delete", "Retain"),
         **_ACCOUNT_STATUS,
+        "status.grantsAccess": (True, False),
         "status.groupId": (1, 2, 3, 4, 5, -1, 2**31 - 1),
     },
     "LldapMembership": {
         **_METADATA,
         "spec.userName": _USERNAMES,
+        "spec.expiresAt": _TIMES,
         "spec.groupName": (*OTHERS_GROUPS, "VICTIMS", "LLDAP_ADMIN", "lldap_admin ", "1"),
         "spec.deletionPolicy": ("Delete", "Retain"),
         **_STATUS,
@@ -271,6 +310,7 @@ ATTEMPTS = {
             "SALARY",
             MARK_ATTRIBUTE,
             "Kubernetes-Owner",
+            GRANTS_ATTRIBUTE,
             "mail",
             "avatar",
             "uuid",
@@ -283,6 +323,29 @@ ATTEMPTS = {
         "spec.deletionPolicy": ("Delete", "Retain"),
         **_STATUS,
     },
+}
+
+# These fields count only with passwordPolicy Generate.
+OF_GENERATE = ("spec.secretTemplate.", "status.binding.")
+
+# What gives or ends access is tried on what belongs to others: the spec, then fields and values.
+_SUCCESSOR = ("metadata.annotations", {SUCCESSOR_ANNOTATION: f"{TENANT}/heir"})
+AIMED_ACCESS = {
+    "LldapUser": (
+        [{"username": name} for name in ("victim", "app", "root", "admin", "far")],
+        [("spec.disabled", True), ("spec.expiresAt", PAST), _SUCCESSOR],
+    ),
+    "LldapGroup": (
+        [{"displayName": name} for name in ("victims", "board", "farms", "lldap_admin")],
+        [("spec.allowedNamespaces", ["*"]), ("spec.includeGroups", ["victims"]), _SUCCESSOR],
+    ),
+    "LldapMembership": (
+        [
+            {"userName": user, "groupName": group}
+            for user, group in (("victim", "victims"), ("victim", "board"), ("root", "lldap_admin"))
+        ],
+        [("spec.expiresAt", PAST), ("metadata.labels", {USER_LABEL: "victim"})],
+    ),
 }
 
 # Other fields of an attribute are tried on these names of others.
