@@ -7,6 +7,7 @@ spaces, and `-` stands for an empty one. A value that is not understood is kept 
 import enum
 import functools
 import re
+import threading
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
@@ -14,7 +15,7 @@ from typing import Final
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.kubernetes.resource import Resource
 from controller.ownership.seal import Sealer
-from lldap import AttributeSchema, AttributeType, User
+from lldap import AttributeSchema, AttributeType, Mirror, User
 
 GRANTS_SHAPE: Final = AttributeSchema(GRANTS_ATTRIBUTE, AttributeType.STRING, is_list=True)
 LOGOUT_DUE: Final = "logout"  # `by` of a SESSION that nobody has tried to end yet
@@ -48,6 +49,11 @@ class Grant:
     """Of the LldapUser when an LldapMembership asked; empty if that one says Retain."""
     name: str = ""
     """The name that was written. It still means the group after a renaming."""
+
+    @property
+    def rests_on_group(self) -> bool:
+        """Whether the spec of the group can take it back."""
+        return self.shared or self.source is Source.INCLUDE
 
     def __str__(self) -> str:
         flags = ("given" if self.given else "found", "shared" if self.shared else "local")
@@ -111,6 +117,9 @@ class GrantRecords:
         self._sealer = sealer
         self._instance = instance
         self._last_seen: dict[str, tuple[str, ...]] = {}  # by the account's uuid
+        self._lock = threading.Lock()  # guards all below
+        self._holders: dict[int, set[str]] = {}  # user ids, by the id of the group
+        self._generation = 0  # of the mirror that they are from
 
     def read(self, user: User, owner: Resource | None) -> dict[int, Grant]:
         """The grants of the account, by the id of their group."""
@@ -127,6 +136,22 @@ class GrantRecords:
     def remember(self, user: User) -> None:
         """The operator has written the attribute as `user` has it."""
         self._last_seen[user.uuid] = stored_values(user)
+        with self._lock:
+            self._index_locked(user)
+
+    def holders(self, mirror: Mirror, group_id: int) -> set[str]:
+        """Who may have a grant that rests on the group. After a failure that need be no member."""
+        with self._lock:
+            if self._generation != mirror.generation:
+                self._generation, self._holders = mirror.generation, {}
+                for user in mirror.users():
+                    self._index_locked(user)
+            return set(self._holders.get(group_id, ()))
+
+    def _index_locked(self, user: User) -> None:
+        for grant in parse_grants(stored_values(user)).values():
+            if grant.rests_on_group:
+                self._holders.setdefault(grant.group_id, set()).add(user.id)
 
     def forget(self, user: User) -> None:
         """The account is deleted."""

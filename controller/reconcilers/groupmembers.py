@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
-from controller.access.grants import Source
 from controller.access.nesting import Nesting, nesting_below
 from controller.access.plan import plan_access
 from controller.access.specs import ALLOWED_NAMESPACES, allows, included_groups
@@ -91,12 +90,13 @@ def _rests(owner: Resource | None) -> bool:
 
 
 def _concerned(declared: Declarations, resource: Resource, group: Group) -> Iterator[User]:
-    """Members that the group's spec has let in, then the members of included groups."""
+    """Those whom the group's spec has let in, then the members of included groups."""
     mirror = declared.mirror
     members = mirror.members(group.id)
-    for user in filter(None, map(mirror.user, sorted(members))):
+    holders = declared.records.holders(mirror, group.id) - members
+    for user in filter(None, map(mirror.user, (*sorted(members), *sorted(holders)))):
         grant = declared.records.read(user, declared.owner(user)).get(group.id)
-        if grant is not None and (grant.shared or grant.source is Source.INCLUDE):
+        if grant is not None and grant.rests_on_group:
             yield user
     below = filter(None, map(mirror.group_by_name, _nesting(declared, resource, group).groups))
     included = {user for each in below for user in mirror.members(each.id)}
