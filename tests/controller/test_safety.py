@@ -416,3 +416,18 @@ def test_including_the_group_of_an_allowed_namespace_only_adds_its_members_to_th
     bed.merge("LldapGroup", "mallets", {"spec": {"includeGroups": None}})
     bed.settle()
     assert directory.kept() == before
+
+
+@pytest.mark.parametrize(("policy", "login"), [("Manage", 401), ("InitialOnly", 200)])
+def test_an_account_that_a_tenant_hands_over_keeps_its_password_unless_it_is_managed(policy, login):
+    bed = world(Adoption.NEVER)
+    bed.user("new", deletionPolicy="Retain")
+    bed.settle()
+    bed.lldap.set_password("new", "mallorys-password")
+    bed.annotate("LldapUser", "new", "successor", f"{VICTIMS}/new")
+    bed.delete("LldapUser", "new")
+    bed.settle()
+    bed.user("new", VICTIMS, passwordPolicy=policy, passwordSecretRef={"name": "pw"})
+    bed.run(2)
+    assert bed.ready("LldapUser", "new", VICTIMS) == ("True", "Verified")
+    assert bed.login("new", "mallorys-password") == login
