@@ -44,15 +44,17 @@ def _has(text: str, categories: frozenset[str]) -> bool:
     return not categories.isdisjoint(map(unicodedata.category, text))
 
 
+_SECRET_NAME: Final = String(
+    min_length=1,
+    max_length=253,
+    pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
+)
+
 _SECRET_REF: Final = Object(
     fields=(
         Field(
             name="name",
-            type=String(
-                min_length=1,
-                max_length=253,
-                pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
-            ),
+            type=_SECRET_NAME,
             required=True,
             description="Name of a Secret in the object's namespace.",
         ),
@@ -290,7 +292,7 @@ _STATUS: Final = status(
     ),
     Field(
         name="binding",
-        type=Object(fields=(Field(name="name", type=String(), description="Its name."),)),
+        type=Object(fields=(Field(name="name", type=_SECRET_NAME, description="Its name."),)),
         description="The generated Secret, as the Service Binding specification asks for it.",
     ),
     Field(

@@ -339,6 +339,9 @@ spec:
                   name:
                     description: Its name.
                     type: string
+                    minLength: 1
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
               grants:
                 description: A copy of entries of the attribute kubernetes-grants. It counts if somebody
                   removes that attribute from the account.
