@@ -129,8 +129,10 @@ class Reconcilers:
         generated = GeneratedSecrets(
             rules=rules, secrets=secrets, cache=cache, events=events, new_password=new_password
         )
+        confirmation = Confirmation(kube, cache, guard, clock)
         disabling = Disabling(
             directory=directory,
+            confirmation=confirmation,
             sessions=sessions,
             generated=generated,
             status=status,
@@ -153,7 +155,7 @@ class Reconcilers:
             directory=directory,
             attribute=OperatorAttribute(directory.client, mirror, GRANTS_SHAPE, [Target.USER]),
             records=grants,
-            confirmation=Confirmation(kube, cache, guard, clock),
+            confirmation=confirmation,
             sessions=sessions,
             queues=queues,
             reporter=reporter,

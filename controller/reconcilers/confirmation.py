@@ -48,7 +48,7 @@ class Confirmation:
         group = None if decision.cause is Cause.DISABLED else declared.owner(decision.group)
         objects = list({each.uid: each for each in (source, account.owner, group) if each}.values())
         for each in objects:
-            self._refuse_if_changed(each)
+            self.refuse_if_changed(each)
         if decision.cause is Cause.MEMBERSHIP_DELETED:
             if self._guard.uninstalling(LLDAP_MEMBERSHIP):
                 return False
@@ -61,7 +61,8 @@ class Confirmation:
             self._refuse_if_unseen(asker.namespace, claim, edited)
         return True
 
-    def _refuse_if_changed(self, cached: Resource) -> None:
+    def refuse_if_changed(self, cached: Resource) -> None:
+        """Raise StaleObject unless the object still says the same."""
         now = Resource(cached.raw)
         try:
             reread(self._kube, now)

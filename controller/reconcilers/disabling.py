@@ -11,6 +11,7 @@ from controller.harness import Outcome, progressing, ready_false
 from controller.kubernetes.updates import StatusWriter
 from controller.reconcilers.binding import strong_password
 from controller.reconcilers.changes import Disable, Update
+from controller.reconcilers.confirmation import Confirmation
 from controller.reconcilers.directory import LiveDirectory
 from controller.reconcilers.failures import Failures
 from controller.reconcilers.generated import GeneratedSecrets
@@ -29,6 +30,7 @@ class Disabling:
     """Any thread, one thread an object."""
 
     directory: LiveDirectory
+    confirmation: Confirmation
     sessions: Sessions
     generated: GeneratedSecrets
     status: StatusWriter
@@ -47,6 +49,7 @@ class Disabling:
         """See Step. The address goes first: "Forgot password" would undo the rest."""
         resource = task.resource
         refuse_protected(task.declarations, resource.namespace, task.user)
+        self.confirmation.refuse_if_changed(resource)  # nothing brings a person's password back
         keeps_first_password = _awaits_first_password(task)
         if not keeps_first_password:
             self._forget_password(task)
@@ -90,10 +93,11 @@ class Disabling:
     def _forget_password(self, task: UserPass) -> None:
         """After a crash, no status may vouch for the old password, or for an earlier lock-out."""
         resource = task.resource
-        resource.status.pop(REVOKED, None)
+        revoked = resource.status.pop(REVOKED, None)
         if task.spec.password_policy is not PasswordPolicy.IGNORE:
             record_date_only(resource.status, password_date(task.user))
-        if HASH in resource.recorded or REVOKED in resource.recorded:
+        is_precaution = revoked == password_date(task.user) and has_disabled_address(task.user)
+        if HASH in resource.recorded or (REVOKED in resource.recorded and not is_precaution):
             words = f"{task.words} is being disabled"
             ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
             self.status.persist(resource)

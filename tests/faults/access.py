@@ -2,7 +2,15 @@
 
 from controller.ownership.mark import Mark
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
-from tests.faults.stores import active, deleting, key_of, labelled, made_for_groups, mark
+from tests.faults.stores import (
+    active,
+    deleting,
+    key_of,
+    labelled,
+    made_for_groups,
+    mark,
+    sealed_account,
+)
 
 USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 
@@ -152,6 +160,8 @@ class Access:
 
     def _owner(self, row):
         found = mark(row)
+        if found is None:
+            return next((o for o in self._objects if sealed_account(o, row.columns["uuid"])), None)
         uid = found.uid if isinstance(found, Mark) else None
         return next((each for each in self._objects if each["metadata"]["uid"] == uid), None)
 

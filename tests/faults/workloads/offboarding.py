@@ -2,7 +2,7 @@
 
 from tests.faults.bed import NEW
 from tests.faults.workload import workload
-from tests.faults.workloads.common import FIRST, USER, alice, in_seconds, log_in
+from tests.faults.workloads.common import FIRST, OWN, USER, alice, in_seconds, log_in
 from tests.faults.workloads.users import foreign
 
 ENABLED = {"Manage": FIRST, "Generate": NEW, "InitialOnly": None, "Ignore": None}
@@ -86,6 +86,14 @@ def user_expires(bed):
     _at_work(bed, "Manage", expiresAt=in_seconds(bed, 40))
     yield
     bed.expect("alice", **LOCKED_OUT)
+
+
+@workload()
+def expiry_put_off_at_the_last_moment(bed):
+    _at_work(bed, "Ignore", expiresAt=in_seconds(bed, 36))
+    yield
+    _edit(bed, expiresAt=in_seconds(bed, 86_400))
+    bed.expect("alice", groups=["staff"], password=OWN, token="own")
 
 
 @workload()
