@@ -35,6 +35,7 @@ class FaultBed(Bed):
         self.sessions = {}
         self.expected = {}
         self._generated = 0
+        self._only_watching = False
         self._landings = []
         super().__init__(whole_seconds=whole_seconds, **rules)
         self.directory = Directory(self)
@@ -125,12 +126,20 @@ class FaultBed(Bed):
 
     def has_looked(self):
         """As the manager does: a kind that cannot be had does not hold up the others for long."""
+        if self._only_watching:
+            return False
         if self.operator.has_synced():
             return True
         reflectors = [r for informer in self.operator.all_informers for r in informer.reflectors]
         return self.clock.monotonic() >= self._patience and all(
             reflector.has_listed or not_to_be_had(reflector) for reflector in reflectors
         )
+
+    def deliver_events(self):
+        """Let the watches catch up before the next pass: a round reads one event of each."""
+        self._only_watching = True
+        self.settle()
+        self._only_watching = False
 
     def work(self, seconds, until=lambda: False, pace=PACE):
         """Let time pass until it is so; how long that took."""

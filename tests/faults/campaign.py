@@ -64,13 +64,13 @@ def run_batch(batch):
     for group, plan in every[batch.first :: batch.every]:
         result.tried[group] += 1
         if report := _in_child(functools.partial(_report, plan, prepared)):
-            result.failed.append(Failed(group, plan, report))
+            result.failed.append(Failed(group, plan, f"{plan}\n{report}"))
     return result
 
 
 def _report(plan, prepared):
     outcome = run(plan, prepared)
-    return "" if outcome.good else outcome.report()
+    return outcome.report().partition("\n")[2]
 
 
 def _in_child(work):

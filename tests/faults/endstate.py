@@ -183,7 +183,7 @@ class _Meaning:
         return sealed(obj, uuid) or sealed_edge(obj) is not None
 
     def _grants_seal(self, value, obj):
-        values = [GRANTS_ATTRIBUTE, obj["status"]["uuid"], *obj["status"]["grants"]]
+        values = [GRANTS_ATTRIBUTE, obj["status"].get("uuid"), *obj["status"]["grants"]]
         return SEALER.holds(value, obj["metadata"]["uid"], "default", values)
 
     def _password_hash(self, value, obj):

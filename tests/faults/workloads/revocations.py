@@ -32,6 +32,7 @@ def groups_given_and_taken_at_once(bed):
     alice(bed, groups=["staff"])
     bed.step()
     alice(bed)
+    bed.deliver_events()
     bed.expect("alice", groups=[])
 
 
