@@ -1,0 +1,58 @@
+"""What the tests of access do and look at."""
+
+import base64
+
+from tests.behaviour.looks import becomes
+from tests.support.directory import Directory
+
+
+def generate(secret):
+    """The fields of a user whose password is generated."""
+    return {"passwordPolicy": "Generate", "passwordSecretRef": {"name": secret}}
+
+
+def password_in(bed, secret):
+    """None if there is no such Secret."""
+    found = bed.find("Secret", secret)
+    return found and base64.b64decode(found["data"]["password"]).decode()
+
+
+def groups_of(bed, user):
+    with bed.lldap.database() as store:
+        rows = store.state.groups.rows.values()
+        return {row.columns["display_name"] for row in rows if user in row.links}
+
+
+def make_groups(bed, *names, **spec):
+    for name in names:
+        bed.group(name, **spec)
+        becomes(bed, "LldapGroup", name)
+    return Directory(bed)
+
+
+def joins(bed, user, groups, namespace="team-a", **spec):
+    """Apply a user, and work until it is in these groups."""
+    bed.user(user, namespace, groups=groups, **spec)
+    bed.until(lambda: groups_of(bed, user) >= set(groups))
+    becomes(bed, "LldapUser", user, namespace=namespace)
+
+
+def delete_unseen(bed, user, cascade, namespace="team-a"):
+    """Delete a user while the operator is down, and let the garbage collector do all it can."""
+
+    def is_collected():
+        metadata = (bed.find("LldapUser", user, namespace) or {}).get("metadata", {})
+        return not {"orphan", "foregroundDeletion"} & set(metadata.get("finalizers", ()))
+
+    bed.stop()
+    bed.delete("LldapUser", user, namespace, cascade=cascade)
+    bed.until_collected(is_collected)
+
+
+def wait_out(bed):
+    """Let every minute of grace pass."""
+    bed.run(130, step=65)
+
+
+def warnings(bed, reason):
+    return [note for _, kind, said, note in bed.events.seen if (kind, said) == ("Warning", reason)]

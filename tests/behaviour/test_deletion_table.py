@@ -1,0 +1,110 @@
+"""The table "Deleting an LldapUser" of docs/reference/access.md, with each propagation policy."""
+
+import pytest
+
+from controller.commands.release import Release
+from sandbox.lldap.faults import refuse
+from tests.behaviour.access import (
+    delete_unseen,
+    generate,
+    groups_of,
+    joins,
+    make_groups,
+    password_in,
+    wait_out,
+    warnings,
+)
+from tests.behaviour.looks import VIRTUAL, goes
+from tests.support.directory import Directory
+from tests.support.kubectl import CASCADES
+
+pytestmark = pytest.mark.parametrize("cascade", CASCADES)
+
+ALL = {"by-hand", "before", "given", "dropped"}
+ROWS = {  # whether it is adopted, its policy, and the groups that it stays in
+    "created": (False, None, None),
+    "doomed": (True, "Delete", None),
+    "retained": (False, "Retain", {"by-hand", "before", "given"}),
+    "adopted-retained": (True, "Retain", {"by-hand", "before", "given"}),
+    "adopted": (True, None, {"by-hand", "before"}),
+}
+
+
+@pytest.fixture
+def passwords(bed):
+    """A user for each row, in ALL groups, with a Secret of its name."""
+    directory = make_groups(bed, *sorted(ALL))
+    for name, (adopted, policy, _) in ROWS.items():
+        if adopted:
+            directory.make_user(name, "before")
+        spec = generate(name) | ({"deletionPolicy": policy} if policy else {})
+        joins(bed, name, ["before", "given", "dropped"], **spec)
+        directory.add(name, "by-hand")
+    bed.settle()
+    return {name: password_in(bed, name) for name in ROWS}
+
+
+def assert_stays(bed, name, password, groups):
+    assert (password_in(bed, name), groups_of(bed, name)) == (password, groups), name
+    assert bed.login(name, password) == 200
+
+
+def assert_all_stays(bed, passwords):
+    wait_out(bed)
+    for name, password in passwords.items():
+        assert_stays(bed, name, password, ALL)
+
+
+@pytest.mark.parametrize("down", ["nothing", "operator", "lldap"])
+def test_policy_and_origin_decide(bed, passwords, cascade, down):
+    if down == "lldap":
+        bed.lldap.hooks.append(refuse)
+    for name in ROWS:
+        bed.merge("LldapUser", name, {"spec": {"groups": ["before", "given"]}})
+        if down == "operator":
+            delete_unseen(bed, name, cascade)
+        else:
+            bed.delete("LldapUser", name, cascade=cascade)
+    if down == "operator":
+        bed.start()
+    wait_out(bed)
+    bed.lldap.hooks.clear()
+    wait_out(bed)
+    bed.until(lambda: not bed.names("LldapUser", "team-a"))
+    for name, (_, _, groups) in ROWS.items():
+        if groups is None:
+            assert not Directory(bed).has_user(name)
+            assert not bed.exists("Secret", name)
+        else:
+            assert_stays(bed, name, passwords[name], groups)
+    (warning,) = set(warnings(bed, "Retained"))
+    assert all(part in warning for part in ("adopted", "log in", "before", "by-hand"))
+    assert "given" not in warning
+
+
+@pytest.mark.parametrize("annotation", ["paused", "dry-run"])
+def test_all_stays_while_the_user_rests(bed, passwords, cascade, annotation):
+    for name in ROWS:
+        bed.annotate("LldapUser", name, annotation)
+        bed.merge("LldapUser", name, {"spec": {"groups": []}})
+        bed.delete("LldapUser", name, cascade=cascade)
+    assert_all_stays(bed, passwords)
+
+
+def test_all_stays_after_release(bed, passwords, cascade):
+    bed.stop()
+    Release(bed.admin, "default", None, print, moved=False, dry_run=False).release_objects()
+    bed.delete("LldapUser", "", cascade=cascade)
+    bed.until_collected(lambda: not bed.names("LldapUser", "team-a"))
+    bed.start()
+    assert_all_stays(bed, passwords)
+
+
+def test_all_stays_during_an_uninstall(bed, passwords, cascade):
+    # It keeps the namespace Terminating, as the operator's Pod would.
+    bed.apply("LldapGroup", "held", {"displayName": "held"}, VIRTUAL, finalizers=["example.org/a"])
+    bed.delete_namespace(VIRTUAL)
+    for name in ROWS:
+        bed.delete("LldapUser", name, cascade=cascade)
+        goes(bed, "LldapUser", name)
+    assert_all_stays(bed, passwords)

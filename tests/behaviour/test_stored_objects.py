@@ -1,0 +1,110 @@
+"""Memberships and Secrets as 1edcd8c stored them: known by an owner reference, with no record."""
+
+import hmac
+
+import pytest
+import yaml
+
+from controller.api.names import USER_LABEL
+from tests.behaviour.access import delete_unseen, groups_of, password_in, wait_out
+from tests.behaviour.looks import becomes, delete, goes
+from tests.support.backups import restore
+from tests.support.bed import HASH_KEY, ROOT
+from tests.support.directory import Directory, mark
+from tests.support.kubectl import APPLY, CASCADES
+
+STORED = ROOT / "tests/data/stored-1edcd8c.yaml"
+BOTH = {"staff", "vpn"}
+
+
+def seal(uid, status):
+    """The signature that 1edcd8c made: a server gives the objects new uids."""
+    fields = ("uuid", "origin") if "uuid" in status else ("userUuid", "groupId", "groupUuid")
+    parts = [uid, "default", *(str(status[field]) for field in fields)]
+    message = b"".join(len(part).to_bytes(2) + part.encode() for part in parts)
+    return hmac.digest(HASH_KEY, b"record" + message, "sha256").hex()
+
+
+def put_into_lldap(directory, obj, uid):
+    """Make what the object stands for; the uuids that its status has to name."""
+    name, spec = obj["metadata"]["name"], obj["spec"]
+    if obj["kind"] == "LldapMembership":
+        user, group = spec["userName"], spec["groupName"]
+        directory.add(user, group)
+        return {"userUuid": directory.uuid(user), "groupUuid": directory.group_uuid(group)}
+    owner = mark(uid, name, origin=obj["status"]["origin"].lower())
+    if obj["kind"] == "LldapGroup":
+        directory.make_group(name, mark=owner)
+        return {"uuid": directory.group_uuid(name)}
+    directory.make_user(name, mark=owner)
+    return {"uuid": directory.uuid(name)}
+
+
+@pytest.fixture
+def password(bed):
+    """Wiki, created, names both groups. Omar, adopted, names staff and has a membership in vpn."""
+    bed.stop()
+    directory, uids = Directory(bed), {}
+    for obj in yaml.safe_load_all(STORED.read_text()):
+        metadata, old = obj["metadata"], obj["metadata"].pop("uid")
+        for owner in metadata.get("ownerReferences", ()):
+            owner["uid"] = uids[owner["uid"]]
+        uid = uids[old] = bed.admin.post(bed.path(obj["kind"]), obj)["metadata"]["uid"]
+        if status := obj.get("status"):
+            assert status["seal"] == seal(old, status)
+            status |= put_into_lldap(directory, obj, uid)
+            status |= {"seal": seal(uid, status), "server": directory.group_uuid("lldap_admin")}
+            path = bed.path(obj["kind"], name=metadata["name"]) + "/status"
+            bed.admin.patch(path, obj, content_type=APPLY, field_manager="lldap-operator")
+    bed.lldap.set_password("wiki", password_in(bed, "wiki-ldap"))
+    return password_in(bed, "wiki-ldap")
+
+
+def upgrade(bed):
+    bed.start()
+    bed.settle()
+    wait_out(bed)
+
+
+@pytest.mark.parametrize("restored", [False, True], ids=["in place", "from a backup"])
+def test_they_are_migrated_with_no_change_of_a_password_or_group(bed, password, restored):
+    if restored:
+        restore(bed)
+    upgrade(bed)
+    for name in ("wiki", "omar"):
+        becomes(bed, "LldapUser", name)
+        assert groups_of(bed, name) == BOTH
+    assert set(bed.mutations()) <= {"addUserAttribute", "updateUser", "updateGroup"}
+    assert password_in(bed, "wiki-ldap") == password
+    assert "ownerReferences" not in bed.get("Secret", "wiki-ldap")["metadata"]
+    listed = [each["metadata"] for each in bed.admin.get(bed.path("LldapMembership"))["items"]]
+    assert {each["name"]: each.get("labels", {}).get(USER_LABEL) for each in listed} == {
+        "omar-12135ce88f": "omar",
+        "omar-vpn": None,
+        "wiki-28c8307804": "wiki",
+        "wiki-eac4ae2eee": "wiki",
+    }
+    delete(bed, "LldapUser", "wiki")
+    assert not bed.exists("Secret", "wiki-ldap")
+
+
+@pytest.mark.usefixtures("password")
+@pytest.mark.parametrize("when", ["before", "after"])
+def test_what_is_revoked_around_the_upgrade_is_taken_away(bed, when):
+    if when == "after":
+        upgrade(bed)
+    bed.merge("LldapUser", "wiki", {"spec": {"groups": ["staff"]}})
+    bed.delete("LldapMembership", "omar-vpn")
+    upgrade(bed)
+    assert groups_of(bed, "wiki") == groups_of(bed, "omar") == {"staff"}
+
+
+@pytest.mark.parametrize("cascade", CASCADES)
+def test_a_retained_user_keeps_its_migrated_secret_and_groups(bed, password, cascade):
+    bed.merge("LldapUser", "wiki", {"spec": {"deletionPolicy": "Retain"}})
+    upgrade(bed)
+    delete_unseen(bed, "wiki", cascade)
+    upgrade(bed)
+    goes(bed, "LldapUser", "wiki")
+    assert (password_in(bed, "wiki-ldap"), groups_of(bed, "wiki")) == (password, BOTH)
+    assert bed.login("wiki", password) == 200
