@@ -32,7 +32,9 @@ class DirectRules:
         is_grant = recorded is not None and recorded.source is not Source.SESSION
         self.grant = recorded if is_grant else self._implied_grant()
         self._names = self._names_of_group()
-        names = dict.fromkeys([*self._names, *([group_key(self.grant.name)] if self.grant else [])])
+        names = dict.fromkeys(self._names)
+        if self.grant and self.grant.source is not Source.INCLUDE:  # that names another group
+            names[group_key(self.grant.name)] = None
         found = [each for name in names for each in declared.memberships(account.user.id, name)]
         self._views = [each for each in found if is_view(each)]
         self._written = [each for each in found if each not in self._views]
@@ -102,7 +104,8 @@ class DirectRules:
         if grant is None or grant.source is not Source.GROUPS:
             return None
         if account.active_owner is None:
-            verdict = Verdict.KEEP if account.owner or self._is_restored() else Verdict.IGNORE
+            asked = account.owner or self._is_restored() or self._stays_by_membership()
+            verdict = Verdict.KEEP if asked else Verdict.IGNORE
             return self._say(verdict, Cause.GROUPS, account.owner, grant)
         if self._name_in_spec() is None:
             return None
@@ -193,8 +196,9 @@ class DirectRules:
         return owner if self._declared.retaining and self._declared.is_subject(owner) else None
 
     def _is_retained_by_spec(self) -> bool:
-        owner = self._finalizing_owner()
-        return owner is not None and _says_retain(owner) and self._name_in_spec() is not None
+        """In every pass: that of a membership may come after the user's last one."""
+        owner = self._account.active_owner
+        return bool(owner and owner.deleting and _says_retain(owner) and self._name_in_spec())
 
     def _is_given_back(self) -> bool:
         """Without a written Retain an account keeps only the groups that it came with."""
