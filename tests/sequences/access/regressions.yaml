@@ -1,0 +1,38 @@
+# Histories that once failed, in the form in which the test prints them.
+a name is removed after a restore:
+  steps:
+    - [create, green, {}]
+    - [create, ann, {groups: [green]}]
+    - [settle]
+    - [restore, []]
+    - [edit, ann, {groups: []}]
+    - [settle]
+a membership keeps a retained account in a shared group with exact members:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], exactMembers: true}]
+    - [create, bob, {deletionPolicy: Retain, groups: [blue]}]
+    - [create, bob-blue, {}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+a crash while a user is retained leaves its groups to no membership:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, ann, {deletionPolicy: Retain, groups: [red]}]
+    - [settle]
+    - [delete, ann, orphan]
+    - [create, ann-red, {deletionPolicy: Retain}]
+    - [crash_at_write, 1]
+    - [settle]
+    - [edit, ann-red, {expiresAt: '2030-01-01'}]
+    - [settle]
+a paused user leaves a group that no longer includes its group:
+  steps:
+    - [create, red, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [rest, ann, paused]
+    - [edit, green, {includeGroups: []}]
+    - [settle]

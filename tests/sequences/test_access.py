@@ -1,0 +1,62 @@
+"""Whatever happens, access ends up as the manual says; see tests/sequences/access."""
+
+import os
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.sequences.access.comparison import compare, report
+from tests.sequences.access.histories import History, random_history
+from tests.sequences.objects import MANY
+
+pytestmark = pytest.mark.timeout(0 if MANY else 600)
+
+FIRST = int(os.environ.get("SEED") or 0)
+NUMBERS = range(FIRST, FIRST + (MANY or 100))
+BATCH = 20
+WITHOUT = os.environ.get("WITHOUT", "").split()
+REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
+
+
+@pytest.fixture(autouse=True)
+def _no_unexpected_errors(caplog):
+    """The operator survives them, so no other check would tell."""
+    caplog.set_level("ERROR")
+    yield
+    assert [each.getMessage() for each in caplog.get_records("call") if each.exc_info] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", NUMBERS[::BATCH])
+def test_random_histories_end_as_the_model_says(first):
+    counts = Counter()
+    for number in range(first, min(first + BATCH, NUMBERS.stop)):
+        history = random_history(number, WITHOUT)
+        wrong, comparison = compare(history)
+        if wrong:
+            pytest.fail(f"history {number}, shrunk:\n{report(history)}", pytrace=False)
+        counts += comparison.counts
+    # A model that allows everything would pass too.
+    assert counts["open"] <= max(counts["rounds"] / 6, 5)
+
+
+@pytest.mark.parametrize("name", REGRESSIONS)
+def test_a_history_that_once_failed_ends_as_the_model_says(name):
+    history = History.of(REGRESSIONS[name])
+    wrong, comparison = compare(history)
+    assert (wrong, comparison.played) == ([], history.steps)
+
+
+@pytest.mark.slow
+def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch):
+    monkeypatch.setattr("lldap.Client.remove_user_from_group", lambda *_: None)
+    histories = (random_history(number, ["disabled", "expiresAt"]) for number in range(50))
+    text = report(next(each for each in histories if compare(each)[0]))
+    shrunk = History.of(yaml.safe_load(text))
+    assert "# unwanted: " in text
+    assert len(shrunk.steps) <= 8
+    assert compare(shrunk)[0]
+    monkeypatch.undo()
+    assert not compare(shrunk)[0]
