@@ -74,8 +74,8 @@ real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one;
 faults: $(STAMP) ## every fault at every outward call, half an hour; PLAN=file replays one
 	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--objects 10000 --save build/faults)
 
-sequences: $(STAMP) ## any sequence of states, 1,000 of each kind; COUNT= (or STEPS=, 25 a sequence), SEED=
-	SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences $(if $(SEED),--hypothesis-seed=$(SEED))
+sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
+	SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
 
 mutants: $(STAMP) ## small errors put into the product, an hour and more; COUNT=, SEED=
 	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED))
