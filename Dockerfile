@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# linux/amd64 and linux/arm64; how to build, and what is in it: docs/operations/image.md
+# linux/amd64 and linux/arm64; how to build, and what is in it: docs/run/image.md
 
 # The index of Python 3.13 on Debian trixie, both architectures.
 ARG PYTHON=python:3.13-slim@sha256:7c61056e61ac89e852de05f3dc6fa51a6dd2181797bceed46aa725dd7cb2cd3b
@@ -10,7 +10,7 @@ WORKDIR /src
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ONLY_BINARY=:all: PIP_ROOT_USER_ACTION=ignore
 COPY requirements/run.lock requirements/dev.lock requirements/
 RUN python -m venv --without-pip /opt/lldap-operator \
-    && python -m pip --python /opt/lldap-operator/bin/python install --require-hashes -r requirements/run.lock
+    && python -m pip --python /opt/lldap-operator/bin/python install --no-compile --require-hashes -r requirements/run.lock
 RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements/dev.lock > requirements/build.lock \
     && python -m venv /src/tools \
     && /src/tools/bin/python -m pip install --require-hashes -r requirements/build.lock
@@ -24,15 +24,11 @@ COPY controller controller
 RUN /src/tools/bin/python -m pip wheel --no-deps --no-build-isolation --wheel-dir /src/wheel . \
     && python -m pip --python /opt/lldap-operator/bin/python install --no-deps --no-index /src/wheel/*.whl \
     && rm /opt/lldap-operator/bin/lldap-operator-sandbox
-# Half of the kubernetes package is an asynchronous twin, with packages that only it needs, and much
-# of the rest are classes for single APIs and their objects. The operator uses none of them, nor
-# sgqlc's generator of code, which needs graphql-core.
+# These serve only the asynchronous client of the kubernetes package and sgqlc's generator of code.
+# The Pod cannot write bytecode, so it is made here, but not for classes that are never imported.
 RUN python -m pip --python /opt/lldap-operator/bin/python uninstall --yes \
         aiohappyeyeballs aiohttp aiohttp-retry aiosignal attrs frozenlist graphql-core multidict propcache yarl \
-    && rm -r /opt/lldap-operator/lib/python3*/site-packages/kubernetes/aio \
-    && find /opt/lldap-operator/lib/python3*/site-packages/kubernetes/client/api \
-            /opt/lldap-operator/lib/python3*/site-packages/kubernetes/client/models \
-            -mindepth 1 -name '[a-z]*' -delete
+    && python -m compileall -q -x 'kubernetes/(aio|client/(api|models)/[a-z])' /opt/lldap-operator/lib
 
 FROM ${PYTHON}
 LABEL org.opencontainers.image.title="lldap-operator" \

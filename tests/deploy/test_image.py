@@ -83,14 +83,12 @@ sys.meta_path.insert(0, Removed)
 
 
 @pytest.mark.slow
-def test_what_is_left_of_the_packages_makes_a_person_who_can_log_in(tmp_path):
+def test_the_operator_imports_nothing_that_is_removed_or_left_uncompiled(tmp_path):
     (removal,) = [text for text in texts("RUN") if " uninstall " in text]
     packages = re.search(r"--yes ([^&]*) &&", removal)[1].replace("-", "_")
-    assert re.search(
-        r"/kubernetes/aio .*/client/api .*/client/models .*'\[a-z\]\*' -delete", removal
-    )
+    uncompiled = re.search(r"compileall -q -x '(.*)'", DOCKERFILE)[1].replace("/", r"\.")
     modules = packages.replace("attrs", "attrs?").replace("graphql_core", "graphql").split()
-    pattern = rf"kubernetes\.(aio|client\.(api|models)\.[a-z])|({'|'.join(modules)})(\.|$)"
+    pattern = rf"{uncompiled}|({'|'.join(modules)})(\.|$)"
     (tmp_path / "sitecustomize.py").write_text(REMOVED.format(pattern=pattern))
     sandbox, lldap = Sandbox(), new_lldap()
     with sandbox.served() as server, lldap.door() as url:
