@@ -1,10 +1,12 @@
 """`make cluster-test`: the operator as Pods on a real cluster, from its install to its end.
 
 CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
-to one that has the images lldap-operator:VERSION and lldap-operator:released already.
+to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
+two releases, and ldap-utils for any image with ldapsearch.
 """
 
 import os
+import re
 import secrets
 import sys
 import tempfile
@@ -12,22 +14,18 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
-from controller.api.names import API_VERSION, INSTANCE_LABEL
-from controller.version import VERSION
+from controller.api import KINDS
+from controller.api.names import RECONCILE_AT_ANNOTATION
+from tests.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.cluster.population import APPS, PEOPLE, Population, group, manifest, person, program
+from tests.support.docpages import DOCS, blocks
+from tests.support.docshell import shows
 
-RELEASED = "8d090c2"  # the manifests and the image to upgrade from
-OF_INSTANCE = f"{INSTANCE_LABEL}: default"  # which every object of that release needs
-HOME = "lldap-operator"
-PEOPLE = "people"
-INSTALL = ROOT / "dist" / "install.yaml"
-IMAGE = f"lldap-operator:{VERSION}"
-APPLY = ("apply", "--server-side", "--force-conflicts")
-UNINSTALL = [
-    block.text for block in blocks(DOCS / "run" / "uninstall.md") if block.language == "sh"
-]
-DELETE_KINDS, FREE = UNINSTALL[0].strip(), UNINSTALL[-1]
+FIRST_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c"
+SHARED = "security"
+NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
+GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
 
 
 class Walk:
@@ -38,283 +36,271 @@ class Walk:
         self.count = count
         self.password = secrets.token_hex(16)
         self.lldap = Lldap(place, self.password)
-
-    # --- what the steps share ------------------------------------------------------------------
-
-    def people(self, count, prefix, labels=""):
-        """Make people with passwords, and wait until all can log in."""
-        text = "".join(person(f"{prefix}{number:05}", labels) for number in range(count))
-        self.place.kubectl(*APPLY, "-f", "-", text=text)
-        self.ready("lldapusers", f"--selector=batch={prefix}")
-
-    def ready(self, *what):
-        self.place.kubectl(
-            *("wait", "--for=condition=Ready", "--timeout=500s", f"--namespace={PEOPLE}", *what)
-        )
-
-    def rolled_out(self):
-        for namespace, name in (("lldap", "lldap"), (HOME, "lldap-operator")):
-            self.place.kubectl(
-                *("rollout", "status", "--timeout=300s", f"--namespace={namespace}"),
-                f"deployment/{name}",
-            )
-
-    def operator_secret(self):
-        self.secret(HOME, "lldap-operator", "password", "hash-key")
-
-    def secret(self, namespace, name, password, *keys):
-        values = [f"--from-literal={key}={secrets.token_hex(32)}" for key in keys]
-        values.append(f"--from-literal={password}={self.password}")
-        self.place.kubectl("create", "secret", "generic", name, f"--namespace={namespace}", *values)
-
-    def leader(self, but=""):
-        """The Pod that holds the Lease, when it is another than `but`."""
-
-        def holder():
-            lease = self.place.get(f"--namespace={HOME}", "lease/lldap-operator-default")
-            return str(lease["spec"].get("holderIdentity", "")).partition("_")[0]
-
-        wait(lambda: holder() not in {"", but}, "a leader")
-        return holder()
-
-    def versions(self):
-        found = self.place.get("lldap", f"--namespace={PEOPLE}")["items"]
-        return {
-            (item["kind"], item["metadata"]["name"]): item["metadata"]["resourceVersion"]
-            for item in found
-        }
+        self.people = Population(place, self.lldap)
+        self.operator = Installation(place)
+        self.shared = Installation(place, SHARED)
+        self.was_empty = False
 
     @contextmanager
-    def all_stays(self):
-        """No object is written again for the time of the block, and nobody is lost in lldap."""
-        before, content = self.versions(), self.lldap.content()
-        yield
-        after = self.versions()
-        written = [name for name in before if after[name] != before[name]]
-        assert not written, f"written again: {written[:5]}"
-        assert content.items() <= self.lldap.content().items()
-
-    def change_is_seen(self, name):
-        """Seconds until a new person is Ready."""
-        started = time.monotonic()
-        self.people(1, name)
-        return time.monotonic() - started
-
-    # --- the steps -----------------------------------------------------------------------------
-
-    def released(self):
-        """The released version, installed by a plain `kubectl apply`."""
+    def checkout(self, commit):
+        """The files of a release, whose image the cluster then has."""
         with tempfile.TemporaryDirectory() as folder:
-            source = Path(folder)
-            run("sh", "-ec", f"git archive {RELEASED} | tar -x -C '{source}'")
-            if isinstance(self.place, OwnCluster):
-                self.place.build(source, "released")
+            run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
+            self.place.build(folder, commit)
+            yield Path(folder)
+
+    def start(self):
+        said = self.place.start()
+        found = self.place.kubectl("get", "--ignore-not-found", "-o", "name", "ns", *NAMESPACES)
+        found = [*found.split(), *self.operator.cluster_objects()]
+        assert not found, f"use an empty cluster: the test would delete {found}"
+        self.was_empty = True
+        for name in (PEOPLE, APPS):
+            self.place.kubectl("create", "namespace", name)
+        return said
+
+    def first_release(self):
+        """Installed by a plain `kubectl apply`."""
+        with self.checkout(FIRST_RELEASE) as source:
             for part in ("crds", "all-in-one"):
                 text = self.place.kubectl("kustomize", str(source / "deploy" / part))
-                text = text.replace(f"image: {IMAGE}", "image: lldap-operator:released")
+                text = text.replace(f"{NAME}:0.1.0", f"{NAME}:{FIRST_RELEASE}")
                 self.place.kubectl("apply", "-f", "-", text=text)
-        self.secret(
-            "lldap", "lldap", "admin-password", "jwt-secret", "key-seed", "postgres-password"
+        server = Installation(self.place, "lldap", "lldap")
+        keys = ("jwt-secret", "key-seed", "postgres-password")
+        server.create_secret("admin-password", self.password, *keys)
+        self.operator.create_secret("password", self.password, "hash-key")
+        server.wait_rolled_out()
+        self.operator.wait_rolled_out()
+        self.people.declare(
+            *(each for number in range(20) for each in person(f"first{number}")),
+            group("staff"),
+            manifest("LldapMembership", "first-staff", userName="first0", groupName="staff"),
         )
-        self.operator_secret()
-        self.rolled_out()
-        self.place.kubectl("create", "namespace", PEOPLE)
-        self.people(20, "first", f", {OF_INSTANCE}")
-        self.place.kubectl(*APPLY, "-f", "-", text=GROUP)
-        self.ready("lldapgroup/staff", "lldapmembership/first-staff")
         return "20 people, a group"
 
-    def upgrade(self):
-        with self.all_stays():
-            self.place.kubectl(*APPLY, "-f", str(INSTALL))
-            self.place.kubectl(*APPLY, "-k", str(ROOT / "deploy" / "lldap"))
-            self.rolled_out()
-            taken = self.change_is_seen("upgraded")
-        pod = self.place.get(f"--namespace={HOME}", "deployment/lldap-operator")["spec"]["template"]
-        assert pod["spec"]["containers"][0]["image"] == IMAGE
-        assert "runAsUser" not in pod["spec"]["securityContext"], "what was left out is still there"
-        assert self.lldap.login("first00000", "password of first00000")
-        return f"no object was written again; a new person after {taken:.1f} s"
+    def upgrade_first(self):
+        with self.people.access_stays() as kept:
+            self.place.apply("-f", "dist/install.yaml")
+            self.place.apply("-k", "deploy/lldap")
+            Installation(self.place, "lldap", "lldap").wait_rolled_out()
+            self.operator.wait_rolled_out()
+            self.operator.doctor()
+            self.operator.kustomize()
+            seen = self.people.exercise("upgraded")
+        pod = self.place.get("-n", NAME, self.operator.deployment)["spec"]["template"]["spec"]
+        assert pod["containers"][0]["image"] == IMAGE
+        assert "runAsUser" not in pod["securityContext"], "what was left out is still there"
+        assert self.lldap.login("first0", "password of first0")
+        return f"{kept}; {seen}"
 
     def image(self):
         """What is in the image that runs."""
-        inside = ("exec", f"--namespace={HOME}", "deployment/lldap-operator", "--")
         for name in ("pip", "pytest"):
-            said = self.place.kubectl(*inside, "/usr/local/bin/python", "-m", name, check=False)
+            said = self.operator.execute("/usr/local/bin/python", "-m", name, check=False)
             assert not said, f"{name} is in the image"
-        programs = self.place.kubectl(*inside, "sh", "-c", "command -v cc gcc make", check=False)
+        programs = self.operator.execute("sh", "-c", "which cc gcc make", check=False)
         assert not programs, programs
-        said = self.place.kubectl(*inside, "lldap-operator", "doctor")
-        return f"{said.strip().splitlines()[-1]}"
+        return self.operator.doctor()
+
+    def application(self):
+        """The guide as it is written, but for the image."""
+        allow, build, objects, search, found = (
+            block.text for block in blocks(DOCS / "guides/applications.md")
+        )
+        with tempfile.TemporaryDirectory() as folder:
+            install = re.search("RUN .*", build)[0]
+            Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{install}\n")
+            self.place.build(folder, "ldap-utils")
+            objects = re.sub("image: .*", f"image: {NAME}:ldap-utils", objects)
+            Path(folder, "application.yaml").write_text(objects)
+            another = allow.replace("auth", APPS)  # must not take auth off the list
+            said = self.place.shell(f"cd '{folder}'\n{allow}{another}{search}")
+        assert not shows(found, said), said
+        return f"a Pod in auth binds and finds {said.count('dn: ')} accounts"
+
+    def groups(self):
+        self.people.add_team("exact")
+        self.lldap.add_member("first1", "exact")
+        self.place.kubectl("annotate", "-n", PEOPLE, "llg/exact", f"{RECONCILE_AT_ANNOTATION}=1")
+        taken = self.people.wait_for_groups({"first1": [], "exact-app": ["exact"]})
+        self.people.declare(group("exact", exactMembers=True))
+        self.people.wait_for_groups({"exact": ["exact"], "exact-app": []})
+        self.people.revoke_and_delete("exact-app")
+        return f"a member added in lldap is out after {taken:.0f} s; so is an unlisted namespace"
 
     def any_user(self):
         """As OpenShift has it: a user of the namespace's own, in the group 0."""
         ids = '{"runAsUser":1000680000,"runAsGroup":0,"fsGroup":1000680000}'
         patch = f'{{"spec":{{"template":{{"spec":{{"securityContext":{ids}}}}}}}}}'
-        where = (f"--namespace={HOME}", "deployment/lldap-operator")
-        self.place.kubectl("patch", *where, f"--patch={patch}")
-        self.rolled_out()
-        taken = self.change_is_seen("openshift")
-        self.place.kubectl("rollout", "undo", *where)
-        self.rolled_out()
-        return f"a new person after {taken:.1f} s"
+        self.operator.kubectl("patch", self.operator.deployment, f"--patch={patch}")
+        self.operator.wait_rolled_out()
+        seen = self.people.exercise("openshift")
+        self.operator.kubectl("rollout", "undo", self.operator.deployment)
+        self.operator.wait_rolled_out()
+        return seen
 
     def hand_over(self):
         said = []
         for how in ("deleted", "killed"):
-            leader = self.leader()
+            leader = self.operator.leader()
             if how == "deleted":
-                self.place.kubectl("delete", "pod", leader, f"--namespace={HOME}", "--wait=false")
+                self.operator.kubectl("delete", "pod", leader, "--wait=false")
             elif isinstance(self.place, OwnCluster):
                 self.place.kill(leader)
             else:
                 break
             started = time.monotonic()
-            self.leader(but=leader)
+            self.operator.leader(but=leader)
             said.append(f"{how}: {time.monotonic() - started:.1f} s")
-            self.change_is_seen(how)
-            self.rolled_out()
+            self.people.exercise(how)
+            self.operator.wait_rolled_out()
         return ", ".join(said)
 
     def many(self):
         started = time.monotonic()
-        self.people(self.count, "many")
+        crowd = (person(f"many{number}", groups=["many"]) for number in range(self.count))
+        self.people.declare(group("many", exactMembers=True), *(o for two in crowd for o in two))
+        self.place.kubectl(
+            *("wait", "-n", PEOPLE, "--for=condition=GroupsReady", "--timeout=300s", "lldapusers"),
+            *(f"many{number}" for number in range(self.count)),
+        )
         taken = time.monotonic() - started
-        return f"{self.count} people with passwords in {taken:.0f} s; {self.used(self.leader())}"
-
-    def used(self, pod):
-        """Memory and CPU time of an operator since its start."""
-        inside = ("exec", f"--namespace={HOME}", pod, "--", "cat")
-        status = self.place.kubectl(*inside, "/proc/1/status").split()
-        peak = int(status[status.index("VmHWM:") + 1]) / 1024
-        ticks = self.place.kubectl(*inside, "/proc/1/stat").rpartition(")")[2].split()[11:13]
-        return f"peak {peak:.0f} MiB, {sum(map(int, ticks)) / 100:.0f} s of CPU"
+        return f"{self.count} with password and group in {taken:.0f} s; {self.operator.usage()}"
 
     def api_server(self):
         if not isinstance(self.place, OwnCluster):
             return "not tried: needs CLUSTER"
-        with self.all_stays():
+        with self.people.access_stays(), self.people.nothing_is_written():
             self.place.stop_api_server()
             time.sleep(30)  # longer than a Lease
             self.place.start_api_server()
             ready = ("get", "--raw=/readyz")
             wait(lambda: self.place.kubectl(*ready, check=False) == "ok", "the server")
-            started = time.monotonic()
-            self.change_is_seen("restarted")
-            seen = time.monotonic() - started
-            self.rolled_out()
-            ready = time.monotonic() - started
-        return f"30 s away; a new person after {seen:.0f} s, all replicas ready after {ready:.0f} s"
+            seen = self.people.exercise("restarted")
+            self.operator.wait_rolled_out()
+        return f"30 s away; no object written again; {seen}"
 
     def uninstall(self):
-        """As documented: the kinds first, while the operator is there to let go."""
-        content, started = self.lldap.content(), time.monotonic()
-        run("sh", "-c", DELETE_KINDS, KUBECONFIG=self.place.kubeconfig)
-        taken = time.monotonic() - started
-        self.place.kubectl("delete", "--ignore-not-found", "--timeout=120s", "-f", str(INSTALL))
-        return self.nothing_is_left(content, taken)
+        with self.people.access_stays() as kept:
+            self.operator.uninstall()
+        return kept
 
-    def quick_start(self):
-        started = time.monotonic()
-        self.place.kubectl(*APPLY, "-f", str(INSTALL))
-        deployment = (f"--namespace={HOME}", "deployment/lldap-operator")
-        self.place.kubectl("set", "image", *deployment, f"operator={IMAGE}")
-        self.place.kubectl("set", "env", *deployment, "LLDAP_URL=http://lldap.lldap.svc:17170")
-        self.operator_secret()
-        self.rolled_out()
-        installed = time.monotonic() - started
-        self.people(1, "alice")
-        taken = time.monotonic() - started
-        assert self.lldap.login("alice00000", "password of alice00000")
-        return f"installed after {installed:.0f} s, a person can log in after {taken:.0f} s"
+    def last_release(self):
+        with self.checkout(LAST_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}")
+        self.people.declare(
+            group("old", exactMembers=True),
+            group("open"),
+            *person("old", groups=["old", "open"]),
+            program("old-leaver", PEOPLE, groups=["old", "open"]),
+            program("old-reader", NAME, groups=["lldap_strict_readonly"]),
+        )
+        assert self.secret_owners()
+        return "spec.groups, exactMembers, two generated Secrets with owner references"
+
+    def secret_owners(self):
+        return self.place.kubectl("get", "secrets", "-A", "-o", "jsonpath={..ownerReferences}")
+
+    def upgrade_last(self):
+        with self.people.access_stays() as kept:
+            self.operator.kustomize()
+            wait(lambda: not self.secret_owners(), "Secrets without owner references")
+            seen = self.people.exercise("migrated")
+        assert self.lldap.login("old", "password of old")
+        self.people.revoke_and_delete("old-leaver", PEOPLE)
+        return f"{kept}; {seen}, also what the old version made"
+
+    def keep_objects(self):
+        with self.people.access_stays() as kept, self.people.nothing_is_written():
+            self.operator.delete_operator()
+            self.operator.kustomize()
+            self.people.exercise("again")
+        return f"{kept}; no object written again"
 
     def one_namespace(self):
         """The operator's rights are narrowed, and a namespace goes without its accounts."""
-        deploy, where = ROOT / "deploy", f"--namespace={PEOPLE}"
-        account = f"--as=system:serviceaccount:{HOME}:lldap-operator"
-        reads = ("auth", "can-i", "get", "secrets", account, where)
-        self.place.kubectl(*APPLY, "-k", str(deploy / "operator-namespaced"))
-        self.rolled_out()
-        assert self.place.kubectl(*reads, check=False).strip() == "no"
-        self.place.kubectl(*APPLY, where, "-k", str(deploy / "watched-namespace"))
-        release = ("lldap-operator", "release", f"--namespace={PEOPLE}")
-        inside = ("exec", f"--namespace={HOME}", "deployment/lldap-operator", "--")
-        said = self.place.kubectl(*inside, *release).strip().splitlines()[-1]
-        self.place.kubectl("delete", "namespace", PEOPLE, "--timeout=60s")
-        assert self.lldap.login("alice00000", "password of alice00000")
+        account = f"--as=system:serviceaccount:{NAME}:{NAME}"
+        reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
+        with self.people.access_stays() as kept:
+            self.operator.kustomize("operator-namespaced")
+            assert self.place.kubectl(*reads, check=False).strip() == "no"
+            said = self.operator.execute(NAME, "doctor", check=False)
+            assert f"WRONG   namespace {PEOPLE}" in said, said
+            for name in (PEOPLE, APPS):
+                self.place.apply("-n", name, "-k", "deploy/watched-namespace")
+                self.operator.execute(NAME, "release", f"--namespace={name}")
+            self.place.kubectl("delete", "namespace", PEOPLE, "--timeout=180s")
+            self.place.kubectl("delete", "-n", APPS, "lldap", "--all", "--timeout=60s")
         self.place.kubectl("create", "namespace", PEOPLE)
-        self.place.kubectl(*APPLY, "-f", str(INSTALL))
-        self.rolled_out()
-        self.people(1, "bob")
-        return said
+        return f"{kept}; {self.operator.doctor()}"
 
     def uninstall_backwards(self):
-        """The operator goes first, and nobody is left to take the finalizers off."""
-        content, started = self.lldap.content(), time.monotonic()
-        self.delete_backwards()
-        return self.nothing_is_left(content, time.monotonic() - started)
+        self.operator.kustomize()
+        self.people.add_team("backwards")
+        with self.people.access_stays() as kept:
+            self.operator.uninstall_backwards()
+        return kept
 
-    @property
-    def left(self):
-        """What there is of the operator, that is in no namespace."""
-        kinds = "namespaces,crds,clusterroles,clusterrolebindings,validatingadmissionpolicies"
-        found = self.place.kubectl("get", kinds, "--output=name").split()
-        return [name for name in found if "lldap-operator" in name]
+    def neighbours(self):
+        """The shared namespace, and what is not the operator's in it."""
+        names = (f"namespace/{SHARED}", "configmap/neighbour", f"secret/{NAME}")
+        return self.place.get("-n", SHARED, *names)
 
-    def nothing_is_left(self, content, taken):
-        wait(lambda: not self.left, f"an end of {self.left}")
-        assert self.lldap.content() == content, "lldap is not as it was"
-        assert self.lldap.login("first00000", "password of first00000")
-        return f"{taken:.0f} s; lldap has all {len(content)} accounts as they were"
+    def shared_overlay(self):
+        self.place.kubectl("create", "namespace", SHARED)
+        self.shared.kubectl("create", "configmap", "neighbour")
+        self.shared.create_secret("password", self.password, "hash-key")
+        before = self.neighbours()
+        self.shared.kustomize()
+        seen = f"{self.people.exercise('overlay')}; {self.shared.doctor()}"
+        with self.people.access_stays():
+            self.shared.uninstall()
+        assert self.neighbours() == before
+        return f"{seen}; uninstalled, the namespace as it was"
 
-    def delete_backwards(self):
-        self.place.kubectl("delete", "--ignore-not-found", "--wait=false", "-f", str(INSTALL))
-        where = f"--namespace={HOME}"
-        wait(lambda: not self.place.get(where, "pods")["items"], "the operator is gone")
-        run("sh", "-c", FREE, check=False, KUBECONFIG=self.place.kubeconfig)
+    def helm_install(self):
+        self.shared.helm_upgrade()
+        self.people.declare(group("chart", exactMembers=True), *person("chart", groups=["chart"]))
+        assert self.lldap.login("chart", "password of chart")
+        return f"two values, in a shared namespace; {self.shared.doctor()}"
+
+    def helm_upgrade(self):
+        with self.people.access_stays():
+            self.shared.helm_upgrade(**GENERATED, watchNamespaces=[PEOPLE, APPS])
+            seen = self.people.exercise("helm")
+        return f"to generated passwords and two namespaces; {seen}; {self.shared.doctor()}"
+
+    def helm_second_instance(self):
+        second = Installation(self.place, SHARED, f"{NAME}-team")
+        off = {part: {"enabled": False} for part in ("crds", "policies", "userRoles")}
+        with self.people.access_stays():
+            second.helm_upgrade(**GENERATED, **off, instance="team", replicaCount=1)
+            seen = f"{self.people.exercise('team', instance='team')}; {second.doctor()}"
+            second.helm("uninstall")
+        return seen
+
+    def helm_uninstall(self):
+        before = self.neighbours()
+        with self.people.access_stays() as kept, self.people.nothing_is_written():
+            self.shared.helm("uninstall")
+            wait(lambda: not self.shared.pods(), "the operator is gone")
+        left = {name.partition("/")[2] for name in self.shared.cluster_objects()}
+        assert left == {kind.crd_name for kind in KINDS}, left
+        assert self.neighbours() == before
+        return f"CRDs, objects, namespace, {kept}"
 
     def close(self):
         """Take away all that the test brought, wherever it ended."""
-        if self.left:
-            uninstall = f"{DELETE_KINDS} --timeout=120s"
-            run("sh", "-c", uninstall, check=False, KUBECONFIG=self.place.kubeconfig)
-            self.delete_backwards()
-        self.place.kubectl("delete", "--ignore-not-found", "namespace", PEOPLE, "lldap")
-        self.place.close()
+        try:
+            if self.was_empty:
+                self.shared.delete_operator()
+                self.operator.uninstall_backwards()
+                self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
+                self.place.free_volume()
+        finally:
+            self.place.close()
         return "the cluster is as it was"
-
-
-def person(name, labels):
-    return f"""---
-apiVersion: v1
-kind: Secret
-metadata: {{name: {name}, namespace: {PEOPLE}}}
-stringData: {{password: password of {name}}}
----
-apiVersion: {API_VERSION}
-kind: LldapUser
-metadata:
-  name: {name}
-  namespace: {PEOPLE}
-  labels: {{batch: {name.rstrip("0123456789")}{labels}}}
-spec:
-  username: {name}
-  email: {name}@example.org
-  passwordSecretRef: {{name: {name}, key: password}}
-"""
-
-
-GROUP = f"""
-apiVersion: {API_VERSION}
-kind: LldapGroup
-metadata: {{name: staff, namespace: {PEOPLE}, labels: {{{OF_INSTANCE}}}}}
-spec: {{displayName: staff}}
----
-apiVersion: {API_VERSION}
-kind: LldapMembership
-metadata: {{name: first-staff, namespace: {PEOPLE}, labels: {{{OF_INSTANCE}}}}}
-spec: {{userName: first00000, groupName: staff}}
-"""
 
 
 def row(name, step):
@@ -335,18 +321,27 @@ def main():
     test = Walk(place, int(os.environ.get("USERS") or 600))
     rows = []
     for name, step in [
-        ("make release", place.start),
-        (f"install {RELEASED}", test.released),
-        ("upgrade", test.upgrade),
+        ("make release", test.start),
+        (f"install {FIRST_RELEASE}", test.first_release),
+        (f"upgrade from {FIRST_RELEASE}", test.upgrade_first),
         ("what the image holds", test.image),
+        ("connect an application", test.application),
+        ("exact and shared group", test.groups),
         ("any user id", test.any_user),
         ("hand-over", test.hand_over),
         ("many people", test.many),
         ("API server restarts", test.api_server),
         ("uninstall", test.uninstall),
-        ("quick start", test.quick_start),
+        (f"install {LAST_RELEASE}", test.last_release),
+        (f"upgrade from {LAST_RELEASE}", test.upgrade_last),
+        ("keep the objects", test.keep_objects),
         ("a namespace goes", test.one_namespace),
         ("operator deleted first", test.uninstall_backwards),
+        ("a shared namespace", test.shared_overlay),
+        ("helm install", test.helm_install),
+        ("helm upgrade", test.helm_upgrade),
+        ("helm, second instance", test.helm_second_instance),
+        ("helm uninstall", test.helm_uninstall),
     ]:
         rows.append(row(name, step))
         if rows[-1][1].startswith("FAILED"):

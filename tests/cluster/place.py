@@ -8,6 +8,7 @@ import tarfile
 import time
 from contextlib import contextmanager
 from pathlib import Path
+from typing import NamedTuple
 
 import requests
 
@@ -15,7 +16,7 @@ from controller.version import VERSION
 from tests.support.kustomize import KUBECTL, ROOT
 
 SECONDS = 1800.0  # an image on a busy machine
-LARGEST_MB = 60
+LARGEST_MB = 140
 
 
 def run(*command, text=None, check=True, **environ):
@@ -60,6 +61,21 @@ class Place:
 
     def kubectl(self, *arguments, text=None, check=True):
         return run(KUBECTL, f"--kubeconfig={self.kubeconfig}", *arguments, text=text, check=check)
+
+    def apply(self, *arguments, text=None):
+        self.kubectl("apply", "--server-side", "--force-conflicts", *arguments, text=text)
+
+    def shell(self, script, *, check=True):
+        """Run commands of the manual; with `check`, the first that fails ends them."""
+        return run(
+            "bash", "-ec" if check else "-c", script, check=check, KUBECONFIG=self.kubeconfig
+        )
+
+    def build(self, source, tag):
+        """Nothing to do: the image is there."""
+
+    def free_volume(self):
+        """Nothing to do: the cluster's storage class sees to it."""
 
     def get(self, *arguments):
         """What `kubectl get` finds, as JSON."""
@@ -138,8 +154,8 @@ class OwnCluster(Place):
     def close(self):
         if not self._was_up:
             run(str(self._folder / "down"), "--all")
-            return
-        # Its volume is free again, and empty.
+
+    def free_volume(self):
         self._settings('rm -rf "${WORK:?}"/volume/*')
         self.kubectl(
             "patch", "pv", "postgres", "--type=merge", '--patch={"spec":{"claimRef":null}}'
@@ -151,6 +167,12 @@ def own_size(archive):
     with tarfile.open(archive) as tar:
         layers = json.load(tar.extractfile("manifest.json"))[0]["Layers"][-2:]
         return sum(tar.getmember(layer).size for layer in layers)
+
+
+class Account(NamedTuple):
+    uuid: str
+    email: str
+    groups: list[str]
 
 
 class Lldap:
@@ -171,15 +193,26 @@ class Lldap:
         answer = requests.post(f"{url}/auth/simple/login", json=body, timeout=30)
         return str(answer.json()["token"]) if answer.ok else ""
 
-    def content(self):
-        """Every account with its address and groups."""
-        query = "{users{id email groups{displayName}}}"
+    def _graphql(self, query):
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
             headers = {"authorization": f"Bearer {self._token(url, 'admin', self._password)}"}
             answer = requests.post(
                 f"{url}/api/graphql", json={"query": query}, headers=headers, timeout=60
             )
+        assert answer.json().get("data"), answer.text
+        return answer.json()["data"]
+
+    def content(self):
+        """Every account by its name."""
         return {
-            user["id"]: (user["email"], sorted(group["displayName"] for group in user["groups"]))
-            for user in answer.json()["data"]["users"]
+            user["id"]: Account(
+                user["uuid"], user["email"], sorted(each["displayName"] for each in user["groups"])
+            )
+            for user in self._graphql("{users{id uuid email groups{displayName}}}")["users"]
         }
+
+    def add_member(self, user, group):
+        """As an admin does in lldap's web page."""
+        groups = self._graphql("{groups{id displayName}}")["groups"]
+        (number,) = (each["id"] for each in groups if each["displayName"] == group)
+        self._graphql(f'mutation{{addUserToGroup(userId:"{user}",groupId:{number}){{ok}}}}')
