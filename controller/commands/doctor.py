@@ -2,9 +2,9 @@
 
 import argparse
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
 from functools import partial
 
+from controller.access.grants import GRANTS_SHAPE
 from controller.api import KINDS, MARK_ATTRIBUTE, Kind
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.schema import custom_resource_definition
@@ -52,7 +52,6 @@ POLICIES = (
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 _DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 SHOWN = 20
-_GRANTS_SHAPE = replace(SHAPE, name=GRANTS_ATTRIBUTE, is_list=True)
 
 # What is wrong when lldap cannot be read, and what to do; the first that fits.
 _AGREE = "make the Secret and lldap agree; no restart is needed"
@@ -188,7 +187,7 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
         if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
             found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
             findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
-    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, _GRANTS_SHAPE) != _GRANTS_SHAPE:
+    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
         found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
         findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
