@@ -25,6 +25,7 @@ from tests.support.docshell import shows
 FIRST_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
+ALLOW_AUTH, *GUIDE = (block.text for block in blocks(DOCS / "guides/applications.md"))
 GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
 
 
@@ -48,6 +49,12 @@ class Walk:
             run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
             self.place.build(folder, commit)
             yield Path(folder)
+
+    def allow_auth_again(self, home):
+        """As the uninstall page asks of an install that follows one."""
+        listed = ("get", "lldapgroups", "-n", home)
+        wait(lambda: "lldap_strict_readonly" in self.place.kubectl(*listed), "the built-in groups")
+        self.place.shell(ALLOW_AUTH.replace(f"namespace: {NAME}", f"namespace: {home}"))
 
     def start(self):
         said = self.place.start()
@@ -105,17 +112,15 @@ class Walk:
 
     def application(self):
         """The guide as it is written, but for the image."""
-        allow, build, objects, search, found = (
-            block.text for block in blocks(DOCS / "guides/applications.md")
-        )
+        build, objects, search, found = GUIDE
         with tempfile.TemporaryDirectory() as folder:
             install = re.search("RUN .*", build)[0]
             Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{install}\n")
             self.place.build(folder, "ldap-utils")
             objects = re.sub("image: .*", f"image: {NAME}:ldap-utils", objects)
             Path(folder, "application.yaml").write_text(objects)
-            another = allow.replace("auth", APPS)  # must not take auth off the list
-            said = self.place.shell(f"cd '{folder}'\n{allow}{another}{search}")
+            another = ALLOW_AUTH.replace("auth", APPS)  # must not take auth off the list
+            said = self.place.shell(f"cd '{folder}'\n{ALLOW_AUTH}{another}{search}")
         assert not shows(found, said), said
         return f"a Pod in auth binds and finds {said.count('dn: ')} accounts"
 
@@ -205,6 +210,7 @@ class Walk:
     def upgrade_last(self):
         with self.people.access_stays() as kept:
             self.operator.kustomize()
+            self.allow_auth_again(NAME)
             wait(lambda: not self.secret_owners(), "Secrets without owner references")
             seen = self.people.exercise("migrated")
         assert self.lldap.login("old", "password of old")
@@ -253,6 +259,7 @@ class Walk:
         self.shared.create_secret("password", self.password, "hash-key")
         before = self.neighbours()
         self.shared.kustomize()
+        self.allow_auth_again(SHARED)
         seen = f"{self.people.exercise('overlay')}; {self.shared.doctor()}"
         with self.people.access_stays():
             self.shared.uninstall()
@@ -261,6 +268,7 @@ class Walk:
 
     def helm_install(self):
         self.shared.helm_upgrade()
+        self.allow_auth_again(SHARED)
         self.people.declare(group("chart", exactMembers=True), *person("chart", groups=["chart"]))
         assert self.lldap.login("chart", "password of chart")
         return f"two values, in a shared namespace; {self.shared.doctor()}"
@@ -288,6 +296,7 @@ class Walk:
         left = {name.partition("/")[2] for name in self.shared.cluster_objects()}
         assert left == {kind.crd_name for kind in KINDS}, left
         assert self.neighbours() == before
+        assert self.lldap.content()["authelia"].groups == ["lldap_strict_readonly"]
         return f"CRDs, objects, namespace, {kept}"
 
     def close(self):
