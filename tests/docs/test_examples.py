@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION
-from controller.api.names import MARK_ATTRIBUTE
+from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS
@@ -60,7 +60,9 @@ def test_an_account_has_what_linux_asks_for(bed):
     mia, family = Directory(bed).user("mia"), Directory(bed).group("family")
     assert mia
     assert family
-    held = {name: value for name, (value,) in mia.attributes.items() if name != MARK_ATTRIBUTE}
+    held = {
+        name: value for name, (value,) in mia.attributes.items() if name not in OPERATOR_ATTRIBUTES
+    }
     assert held.pop("gidnumber") == family.attributes["gidnumber"][0]
     assert held == {"uidnumber": "5001", "homedirectory": "/home/mia", "loginshell": "/bin/bash"}
     assert Directory(bed).members("family") == {"mia"}

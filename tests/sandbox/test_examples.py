@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from controller.api import KINDS
-from controller.api.names import MARK_ATTRIBUTE
+from controller.api.names import OPERATOR_ATTRIBUTES
 from informers import StatusError
 from tests.support.bed import Bed
 from tests.support.examples import FOLDER, OPERATOR_NAMESPACE, documents, path_of
@@ -68,7 +68,11 @@ def everything(bed):
                 for key, row in table.rows.items()
             },
             [row.attributes for row in table.rows.values()],
-            [attribute for name, attribute in table.stored.items() if name != MARK_ATTRIBUTE],
+            [
+                attribute
+                for name, attribute in table.stored.items()
+                if name not in OPERATOR_ATTRIBUTES
+            ],
         )
         for table in (state.users, state.groups)
     ]
