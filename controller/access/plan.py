@@ -62,9 +62,9 @@ def plan_access(
         group_id, recorded = decision.group.id, account.grant(decision.group)
         is_member = group_id in account.group_ids
         is_granted = recorded is not None and recorded.source is not Source.SESSION
-        is_logout_due = recorded is not None and recorded.by == LOGOUT_DUE and not is_member
-        if decision.verdict is Verdict.LEAVE or is_logout_due:
-            if is_member or is_granted or is_logout_due:
+        has_left = not is_member and _is_left_over(account, decision)
+        if decision.verdict is Verdict.LEAVE or has_left:
+            if is_member or is_granted or has_left:
                 leave.append(decision)
             continue
         if decision.verdict is Verdict.JOIN and not is_member:
@@ -91,6 +91,17 @@ def _decide(
     if exact is not None and exact.id == group.id and is_stranger(declared, account, decision):
         return Decision(group, Verdict.LEAVE, Cause.NOT_EXACT, declared.owner(group))
     return decision
+
+
+def _is_left_over(account: Account, decision: Decision) -> bool:
+    """Whether what is recorded for a group that the account is not in remains of a revocation."""
+    recorded = account.grant(decision.group)
+    if recorded is None:
+        return False
+    if recorded.source is Source.SESSION:
+        return recorded.by == LOGOUT_DUE
+    # Memory and status may still have the last grant when the operator itself has erased it.
+    return decision.verdict is not Verdict.JOIN and not stored_values(account.user)
 
 
 def _is_due(

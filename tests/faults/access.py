@@ -62,11 +62,6 @@ class Access:
             if group in self._row.links and not self._grants[group].retained:
                 yield f"it is forgotten before the account has left group {group}"
 
-    def has_lost_rights(self):
-        """Whether the record shows a built-in group that the account has left."""
-        left = self._grants.keys() - self._row.links
-        return any(self._name(group) in BUILT_IN_GROUPS for group in left)
-
     def rights_are_open_to(self, namespace):
         """Whether each of its built-in groups lets the namespace in, or did when it joined."""
         return all(

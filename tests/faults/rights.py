@@ -59,6 +59,7 @@ class Rights:
         self.guarded = {}
         self.registered = set()
         self.registering = ""
+        self._demoted = set()
         self.is_disturbed = False
 
     def guard(self, *users):
@@ -66,6 +67,13 @@ class Rights:
         for user in users:
             row = self._stores.user(user)
             self.guarded[user] = copy.deepcopy(row)
+
+    def note(self, write):
+        """Remember who loses rights, also by a write that lands late."""
+        if write.operation == "removeUserFromGroup":
+            group = self._stores.group(write.variables["groupId"])
+            if group and group_key(group.columns["display_name"]) in BUILT_IN_GROUPS:
+                self._demoted.add(user_key(write.variables["userId"]))
 
     def damages(self):
         """What was changed that nobody may change."""
@@ -156,7 +164,7 @@ class Rights:
         row = self._stores.user(user_id)
         if row is not None and obj["kind"] != LLDAP_USER.kind:
             access = self._access(user_id)
-            if access.disabled and access.has_lost_rights():  # whichever pass took them away
+            if access.disabled and user_id in self._demoted:  # whichever pass took its rights
                 obj = access.user
         yield from self._claims(obj, LLDAP_USER.kind, user_id)
         if row is None or obj["kind"] != LLDAP_USER.kind:
@@ -173,8 +181,8 @@ class Rights:
     def _logout(self, variables, _obj):
         def against(access):
             goes = access.user is not None and deleting(access.user)
-            if not (goes or access.disabled or access.has_lost_rights()):
-                yield "nothing says that it has lost rights"
+            if not (goes or access.disabled or variables["userId"] in self._demoted):
+                yield "it has lost no rights"
 
         yield from self._by_access(variables["userId"], against)
 

@@ -105,9 +105,12 @@ class Safety:
         """Look at a call of the operator, then let it be carried out."""
         if call.operation == "users" and b"groupSchema" in call.data:  # all of lldap
             self._disturbed = self._rights.is_disturbed = False
-        if self._landing or lldap_category(call.operation) is not Category.LLDAP_WRITE:
+        if lldap_category(call.operation) is not Category.LLDAP_WRITE:
             return forward(call)
         write = _write(call)
+        self._rights.note(write)
+        if self._landing:
+            return forward(call)
         wrongs = self._rights.wrongs(write, self.current)
         who = "/".join(self.current_key)
         self.violations += [f"{who}: {write}: {wrong}" for wrong in wrongs]
