@@ -4,7 +4,7 @@ from controller.api import KINDS, Kind
 from controller.api.names import API_VERSION, CONDITION_TYPES, FIELD_MANAGER
 from controller.harness.client import KEPT, ObjectClient, path_segment, require_object
 from controller.kubernetes.resource import Object
-from informers import RestClient
+from informers import PatchType, RestClient
 
 __all__ = ["GROUP_PATH", "KEPT", "Kube"]
 
@@ -31,6 +31,17 @@ class Kube(ObjectClient):
     def create_secret(self, secret: Object) -> None:
         """Create a Secret. Raises StatusError if the name is taken."""
         self._rest.post(_secrets(secret["metadata"]["namespace"]), secret, query=self._query)
+
+    def update_secret(self, read: Object, *, data: Object, owners: list[Object]) -> None:
+        """Change a Secret. Raises StatusError if it has changed since it was `read`."""
+        metadata = read["metadata"]
+        same = {name: metadata[name] for name in ("uid", "resourceVersion")}
+        self._rest.patch(
+            f"{_secrets(metadata['namespace'])}/{path_segment(metadata['name'])}",
+            {"metadata": {**same, "ownerReferences": owners}, "data": data},
+            content_type=PatchType.MERGE,
+            field_manager=FIELD_MANAGER,
+        )
 
     def custom_resource_definition(self, kind: Kind) -> Object:
         """Read the metadata of a CRD, without its large schema."""

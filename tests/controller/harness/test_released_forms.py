@@ -49,3 +49,10 @@ def test_with_keywords_a_handler_without_a_policy_retains():
     assert bed.run(handler, bed.create()).terminal
     bed.run(handler, bed.delete())
     assert (handler.deleted, bed.exists()) == (False, False)
+
+
+def test_a_handler_can_update_a_secret():
+    kube, metadata = KubeBed().kube, {"namespace": "team-a", "name": "s"}
+    kube.create_secret({"apiVersion": "v1", "kind": "Secret", "metadata": metadata})
+    kube.update_secret(kube.secret("team-a", "s"), data={"a": "Yg=="}, owners=[])
+    assert kube.secret("team-a", "s")["data"] == {"a": "Yg=="}
