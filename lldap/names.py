@@ -47,3 +47,17 @@ def group_key(display_name: str) -> str:
 def email_key(email: str) -> str:
     """What lldap takes for the same e-mail: Unicode lower case, as for `group_key`."""
     return email.lower()
+
+
+def member_of_problem(display_name: str) -> str | None:
+    """Why an LDAP search by `memberOf` finds nobody in a group of this name; None if it does.
+
+    lldap splits the name in a filter at every comma and `=` and trims the parts.
+    """
+    if "," in display_name or "=" in display_name:
+        cause = "has a comma or ="
+    elif display_name != display_name.strip():
+        cause = "begins or ends with a blank"
+    else:
+        return None
+    return f"its name {cause}, so applications that filter by memberOf find nobody in it: rename it"

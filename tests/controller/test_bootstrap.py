@@ -262,8 +262,9 @@ def test_a_picture_that_cannot_be_had_is_reported_and_none_is_none(folder, field
 # --- folder and command -----------------------------------------------------------------------
 
 
-def test_files_that_bash_does_not_see_are_not_read(folder):
+def test_files_that_bash_does_not_see_are_named_and_not_read(folder):
     folder.user("alice")
+    folder.write("group-config/misspelt.json", "{")
     folder.write("user-configs/.hidden.json", "{")
     folder.write("user-configs/readme.txt", "{")
     folder.write("user-configs/bob.json.txt", "{")
@@ -273,9 +274,42 @@ def test_files_that_bash_does_not_see_are_not_read(folder):
     run = folder.run()
     assert list(run.of("LldapUser")) == ["alice"]
     assert run.left_out == []
-    assert run.notes == [
-        'note: "user-configs/bob.json.txt" is not read, since its name does not end in .json'
-    ]
+    unread = [".hidden.json", "bob.json.txt", "deeper", "folder.json", "linked.json", "readme.txt"]
+    named = [note.split('"')[1] for note in run.notes]
+    assert named == ["group-config", *(f"user-configs/{name}" for name in unread)]
+
+
+def test_finding_nothing_is_no_success_unless_the_files_say_so(folder):
+    folder.write("user-configs/people.csv", "id,email")
+    folder.write("user-configs/empty.json", "")
+    found = command(folder)
+    assert found.code == 1
+    assert '"user-configs/empty.json" is empty' in found.said
+    folder.write("user-configs/empty.json", "{}")
+    assert command(folder).code == 0
+
+
+def test_a_config_map_is_read_unless_there_are_json_files_beside_it(folder):
+    data = {"ida.json": '{"id": "ida", "email": "ida@example.org"}'}
+    folder.write("user-configs/map.yaml", yaml.safe_dump({"kind": "ConfigMap", "data": data}))
+    assert list(folder.run().of("LldapUser")) == ["ida"]
+    folder.user("alice")
+    assert list(folder.run().of("LldapUser")) == ["alice"]
+
+
+def test_a_repeated_entry_that_loses_nothing_is_only_noted(folder):
+    for groups in (["a", "b"], ["b", "a"]):
+        folder.group("a")
+        folder.user("alice", groups=groups)
+    run = folder.run()
+    assert run.left_out == []
+    assert run.said.count("is there twice") == 2
+
+
+def test_group_names_that_break_member_of_filters_are_noted(folder):
+    for name in ("Sales, EMEA", "tier=gold", "R&D (Zürich) + friends"):
+        folder.group(name)
+    assert [note.split('"')[1] for note in folder.run().notes] == ["Sales, EMEA", "tier=gold"]
 
 
 def test_a_folder_of_something_else_is_refused(folder):
@@ -357,5 +391,5 @@ def test_users_can_name_their_groups_instead_of_memberships(folder):
     assert users["bob"]["groups"] == many[:128]
     (left,) = [each["spec"] for each in objects if each["kind"] == "LldapMembership"]
     assert left == {"userName": "bob", "groupName": many[128]}
-    assert users["carol"]["groups"] == ["lldap_admin"]  # devs is in another namespace
-    assert found.code == 1
+    assert users["carol"]["groups"] == ["devs", "lldap_admin"]
+    assert found.code == 0

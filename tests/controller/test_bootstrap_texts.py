@@ -192,6 +192,15 @@ def test_values_that_lldap_refuses_or_that_are_unclear_are_reported(folder, kind
     assert CANARY not in run.said
 
 
+def test_every_json_spelling_of_a_whole_number_is_taken_exactly(folder):
+    folder.schema("x", "INTEGER", isList=1.0)
+    folder.schema("huge", "INTEGER")
+    numbers = "1e3, 1.0001E+4, 100e-1, -0, -0.0e5, 9.223372036854775807e18"
+    folder.write("user-configs/a.json", f'{ANN[:-1]}, "x": [{numbers}], "huge": 1e999999}}')
+    (entry,) = folder.run().spec("LldapUser", "ann")["attributes"]
+    assert entry["value"] == ["1000", "10001", "10", "0", "0", "9223372036854775807"]
+
+
 def test_of_two_values_of_one_field_the_one_that_bootstrap_reads_counts(folder):
     folder.schema("x")
     user = {"mail": "other@example.org", "id": "alice", "email": "alice@example.org"}

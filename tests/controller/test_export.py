@@ -149,22 +149,15 @@ def privileged(bed):
     client.add_user_to_group("alice", 1)
 
 
-def test_memberships_of_built_in_groups_and_their_users_go_to_the_virtual_namespace():
+def test_admins_stay_beside_everybody_else_and_their_built_in_group_allows_it():
     bed = Bed()
     privileged(bed)
     run = exported(bed, ELSEWHERE)
-    namespaces = {
-        (each.kind, each.name): each.namespace
-        for each in run.manifests
-        if each.namespace == VIRTUAL
-    }
-    assert namespaces.keys() == {
-        ("LldapUser", "alice"),
-        ("LldapMembership", "alice--lldap-admin"),
-    }
-    assert len(run.left_out) == 1
-    assert run.left_out[0].startswith('not carried over: user "alice" in group "devs": ')
-    assert "--namespace lldap-system" in run.left_out[0]
+    assert run.left_out == []
+    (outside,) = [each for each in run.manifests if each.namespace != "team-a"]
+    assert (outside.namespace, outside.name) == (VIRTUAL, "default--lldap-admin")
+    assert outside.body["spec"] == {"displayName": "lldap_admin", "allowedNamespaces": ["team-a"]}
+    assert 'group "lldap_admin" allows team-a: whoever may write' in run.said
 
 
 # --- selection ----------------------------------------------------------------------------------

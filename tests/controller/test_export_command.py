@@ -9,8 +9,11 @@ import pytest
 import yaml
 
 from controller.commands.migrate.manifest import Manifest
+from controller.commands.migrate.manifests import Content
+from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
+from lldap import Directory, Schema
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.migration import Outcome, client_of
@@ -141,7 +144,7 @@ def test_a_second_run_keeps_what_lldap_cannot_tell(bed, url, tmp_path):
     alice.write_text("<<<<<<< HEAD\nspec: {}\n=======\n")
     found = exported(url, output)
     assert found.code == 3
-    assert "alice.yaml: this is no valid YAML" in found.said
+    assert "alice.yaml:2: this is no valid YAML" in found.said
 
 
 # --- parts ------------------------------------------------------------------------------------
@@ -152,12 +155,17 @@ def secret(name="pw"):
     return Manifest({"kind": "Secret", "metadata": metadata, "data": {"password": "c2VjcmV0"}})
 
 
+def write_secret(path):
+    merger = Merger(Content(directory=Directory([], [], Schema()), passwords={}))
+    Folder(path, "default", Report(io.StringIO())).write([secret()], merger, dry_run=False)
+
+
 def test_a_secret_s_file_is_its_owner_s_alone_also_where_one_was_everybody_s(tmp_path):
     path = tmp_path / "team-a/secrets/pw.yaml"
     path.parent.mkdir(parents=True)
-    path.write_text("old")
+    path.write_text(secret().text().replace("c2VjcmV0", "b2xk"))
     path.chmod(0o644)
-    Folder(tmp_path).write([secret()], Report(io.StringIO()), dry_run=False)
+    write_secret(tmp_path)
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
     assert path.read_text() == secret().text()
 
@@ -172,7 +180,7 @@ def test_a_write_that_fails_leaves_nothing_half_written(tmp_path, monkeypatch):
 
     monkeypatch.setattr(Path, "replace", full)
     with pytest.raises(OutputError, match="No space left on device"):
-        Folder(tmp_path).write([secret()], Report(io.StringIO()), dry_run=False)
+        write_secret(tmp_path)
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == []
 
 

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from controller.commands.migrate.manifest import document
-from controller.commands.migrate.manifests import ObjectNames
-from controller.commands.migrate.report import quoted
+from controller.commands.migrate.objectnames import ObjectNames
+from controller.commands.words import quoted
 
 SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 

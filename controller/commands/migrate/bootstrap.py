@@ -5,24 +5,25 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
+from decimal import Decimal
 from typing import Final
 
 from controller.commands.migrate.bootstrapfolder import (
     GROUP_CONFIGS,
     GROUP_SCHEMAS,
-    MAYBE_CHANGED,
     USER_CONFIGS,
     USER_SCHEMAS,
     BootstrapFolder,
     NoFile,
     Record,
-    maybe_changed,
     mended,
     spelling,
+    why_unclear,
 )
 from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.report import Report, group_words, quoted
+from controller.commands.migrate.report import Report, group_words
+from controller.commands.words import quoted
 from controller.configuration.values import decoded
 from lldap import (
     Attributes,
@@ -71,7 +72,7 @@ _TYPES: Final = {spelling(each.value): each for each in AttributeType} | {
 }
 _AVATAR: Final = AttributeSchema("avatar", AttributeType.JPEG_PHOTO, is_hardcoded=True)
 _JPEG: Final = b"\xff\xd8\xff"
-_WHOLE: Final = re.compile(r"\s*([+-]?\d+)(?:\.0*)?\s*")
+_NUMBER: Final = re.compile(r"\s*[+-]?[0-9]+(\.[0-9]*)?([eE][+-]?0*[0-9]{1,6})?\s*")
 _YES_OR_NO: Final = {
     **dict.fromkeys(("true", "yes", "1"), True),
     **dict.fromkeys(("false", "no", "0", "", "none"), False),
@@ -80,7 +81,15 @@ _YES_OR_NO: Final = {
 
 def _flag(value: object) -> bool | None:
     """Whether it says yes, as people and spreadsheets write it; None for anything else."""
-    return None if isinstance(value, (list, dict)) else _YES_OR_NO.get(str(value).lower())
+    return _YES_OR_NO.get(_whole_number(str(value)) or str(value).strip().lower())
+
+
+def _whole_number(text: str) -> str | None:
+    """The digits of `1000.0`, `1e3` or `10000e-1`; None for what is no whole number of lldap's."""
+    if not _NUMBER.fullmatch(text):
+        return None
+    number = Decimal(text)
+    return str(int(number)) if number.copy_abs() <= 2**63 and number == int(number) else None
 
 
 def read_content(
@@ -91,7 +100,9 @@ def read_content(
         user={_AVATAR.name: _AVATAR, **_schemas(folder.records(USER_SCHEMAS))},
         group=_schemas(folder.records(GROUP_SCHEMAS)),
     )
-    return _Reading(folder, schema, report, passwords=passwords).content(own_user)
+    content = _Reading(folder, schema, report, passwords=passwords).content(own_user)
+    folder.report_unread()
+    return content
 
 
 def _named(
@@ -104,10 +115,8 @@ def _named(
     """The records that have a name, which is in `field`, and that name."""
     for each in records:
         record = each.with_names(spellings, declared)
-        name = record.text(field)
-        if name is None:
-            record.left_out(f"it has no {field}")
-        else:
+        name = record.required_text(field)
+        if name is not None:
             yield name, replace(record, words=f"{kind} {quoted(name)}")
 
 
@@ -143,6 +152,18 @@ def _schema(name: str, record: Record) -> AttributeSchema | None:
 # --- groups and users ---------------------------------------------------------------------------
 
 
+def _repeats(later: Record, earlier: Record, name_field: str) -> bool:
+    """Whether nothing is lost if only the later one counts."""
+    for name, value in earlier.fields.items():
+        again = later.fields.get(name)
+        if name == "groups" and isinstance(value, list) and isinstance(again, list):
+            if not set(map(str, value)) <= set(map(str, again)):
+                return False
+        elif name != name_field and value not in (None, again):
+            return False
+    return True
+
+
 class _Reading:
     """One reading of groups and users."""
 
@@ -164,9 +185,9 @@ class _Reading:
         groups = [group.with_members(self._members[key]) for key, group in self._groups.items()]
         return Content(
             directory=Directory(users, groups, self._schema),
-            privileged={user for key in BUILT_IN_GROUPS for user in self._members[key]},
             passwords=self._passwords,
             undeclared=self._undeclared,
+            has_all_memberships=True,
         )
 
     def _last(
@@ -179,7 +200,10 @@ class _Reading:
         for name, record in _named(records, field, kind, _SPELLINGS[target], declared):
             if key(name) in found:
                 _, earlier = found[key(name)]
-                earlier.left_out(f"{record.where} has it again, and the later counts: keep one")
+                if _repeats(record, earlier, field):
+                    self._report.note(f"{record.words} is there twice; see {record.where}")
+                else:
+                    earlier.left_out(f"{record.where} has it again, and the later counts: keep one")
             found[key(name)] = name, record
         yield from found.values()
 
@@ -193,12 +217,10 @@ class _Reading:
 
     def _users(self, own: str) -> Iterator[User]:
         for name, record in self._last(USER_CONFIGS, Target.USER, "id", user_key):
-            key, email = user_key(name), record.text("email")
+            key = user_key(name)
             if key == own:
                 record.left_out("it is the operator's own account, which no object manages")
-            elif email is None:
-                record.left_out("it has no email")
-            else:
+            elif (email := record.required_text("email")) is not None:
                 self._join(key, record)
                 self._read_password(key, record)
                 attributes = {**self._attributes(Target.USER, record), **self._avatar(record)}
@@ -222,7 +244,9 @@ class _Reading:
             return
         for group in groups:
             if isinstance(group, str):
-                if name := mended(group):
+                if why := why_unclear(str(group)):
+                    record.left_out(why, "one of the groups")
+                elif name := mended(group):
                     self._members[self._group(name)].add(user)
             elif group is not None:
                 record.left_out("one of them is no name", "groups")
@@ -273,12 +297,15 @@ class _Reading:
             return "true" if value else "false"
         if not isinstance(value, str):
             raise InvalidValue(name, "is neither text, number, true or false nor a list of these")
-        if is_integer and (whole := _WHOLE.fullmatch(value)):
-            if whole[1] != value:
-                self._report.note(f"numbers of {quoted(name)} such as 1.0 are read as 1")
-            return whole[1]
-        if maybe_changed(value):
-            raise InvalidValue(name, f"is unclear: {MAYBE_CHANGED}")
+        if is_integer and (whole := _whole_number(value)):
+            if whole != value:
+                self._report.note(
+                    f"numbers of {quoted(name)} such as 1000.0 or 1e3 are read as 1000: see that "
+                    "no spreadsheet has rounded them"
+                )
+            return whole
+        if why := why_unclear(value):
+            raise InvalidValue(name, f"is unclear: {why}")
         return str(value)
 
     # --- files -------------------------------------------------------------------------------
@@ -320,13 +347,15 @@ def _password(folder: BootstrapFolder, field: str, given: object) -> bytes:
     """The password that a field has or names a file of. Raises NoFile."""
     if not isinstance(given, str):
         raise NoFile("it is no text")
-    if maybe_changed(given):
-        raise NoFile(MAYBE_CHANGED)
+    if why := why_unclear(given):
+        raise NoFile(why)
     if field == "password_file":
         try:
             text = decoded(folder.read_named(given, 4 * LONGEST_PASSWORD))
         except UnicodeDecodeError:
             raise NoFile("the file is not UTF-8") from None
+        if why := why_unclear(text):
+            raise NoFile(why)
         given, *others = re.split("[\r\n]", text)
         if "".join(others).strip():
             raise NoFile("the file has several lines: write the password alone into it")

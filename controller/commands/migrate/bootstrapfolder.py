@@ -1,5 +1,6 @@
 """The folder of lldap's bootstrap.sh: its files, and the objects in them."""
 
+import os
 import re
 import unicodedata
 from collections.abc import Container, Iterator, Mapping
@@ -8,7 +9,11 @@ from pathlib import Path, PurePosixPath
 from typing import Final
 
 from controller.commands.migrate.jsontext import NotJson, Number, read_json
-from controller.commands.migrate.report import Report, quoted
+from controller.commands.migrate.report import Report
+from controller.commands.reading.documents import Fields, UnreadableError, read_documents
+from controller.commands.reading.files import decode_text, objects_in, read_bytes
+from controller.commands.reading.placeholders import describe_placeholder
+from controller.commands.words import quoted
 from lldap.names import attribute_key
 
 GROUP_SCHEMAS: Final = "group-schemas"
@@ -23,8 +28,8 @@ PARTS: Final = {  # and the variables by which bootstrap.sh gives them other nam
 }
 
 LARGEST_FILE: Final = 200_000_000  # bytes; 20,000 users have 5,000,000
-MAYBE_CHANGED: Final = "a spreadsheet may have changed this number, so write it in double quotes"
 
+_OUTSIDE: Final = f"it is none of the folders {', '.join(PARTS)}"
 _IN_CONTAINER: Final = PurePosixPath("/bootstrap")
 _CHANGED_NUMBER: Final = re.compile(r"-?\d+(\.0+|(\.\d+)?[eE][+-]?\d+)")
 
@@ -60,13 +65,20 @@ class Record:
         if not isinstance(value, str):
             self.left_out("it is no text", name)
             return None
-        if maybe_changed(value):
-            self.left_out(MAYBE_CHANGED, name)
+        if why := why_unclear(value):
+            self.left_out(why, name)
             return None
         plain = mended(value, wide=name in {"id", "email"})
         if plain != value:
             self.report.note(f"blanks around {name}, and odd forms of letters in it, are mended")
         return plain
+
+    def required_text(self, name: str) -> str | None:
+        """The same of a field without which the whole object is left out."""
+        text = self.text(name)
+        if text is None:
+            self.left_out(f"it has no {name}{' to use' if self.fields.get(name) else ''}")
+        return text
 
     def left_out(self, why: str, part: str = "") -> None:
         """Report what has to be corrected in this object, or in a part of it."""
@@ -102,9 +114,13 @@ def mended(text: str, *, wide: bool = False) -> str:
     return unicodedata.normalize("NFKC" if wide else "NFC", plain)
 
 
-def maybe_changed(value: object) -> bool:
-    """Whether it is a number such as `10001.0` or `4.1E+10`, which may have had other digits."""
-    return isinstance(value, Number) and _CHANGED_NUMBER.fullmatch(value) is not None
+def why_unclear(value: str) -> str | None:
+    """Why a text or number may not be the value that is meant, and what to do."""
+    if isinstance(value, Number) and _CHANGED_NUMBER.fullmatch(value):
+        return "a spreadsheet may have changed this number, so write it in double quotes"
+    if what := describe_placeholder(value):
+        return f"it holds {what}: import the files after they are filled in or decrypted"
+    return None
 
 
 def spelling(word: str) -> str:
@@ -125,6 +141,8 @@ class BootstrapFolder:
         """`folders` are those with other names, by the usual ones. Raises FolderError."""
         self._path = path
         self._report = report
+        self._used: set[Path] = set()
+        self._has_json = False
         try:
             self._folders = {part: self._folder(part, folders.get(part)) for part in PARTS}
             is_one = any(folder.is_dir() for folder in self._folders.values())
@@ -139,20 +157,38 @@ class BootstrapFolder:
 
     def records(self, part: str) -> Iterator[Record]:
         """The objects of one folder's files, whether they stand in lists or not."""
-        for file in self._files(self._folders[part]):
-            name = quoted(f"{part}/{file.name}")
-            for place, value in self._read(file, name):
+        folder = self._folders[part]
+        files = [path for path in _entries(folder) if _is_visible_file(path)]
+        sources = dict(self._json_files(part, files)) or dict(self._config_maps(part, files))
+        for name, content in sources.items():
+            for place, value in self._parse(name, content):
                 record = Record(f"{name}, {place}", {}, self._report)
                 if isinstance(value, dict) and value:
                     yield replace(record, fields=value)
                 elif value not in ({}, None):
                     record.left_out("it is not an object: write it in { }")
 
+    def report_unread(self) -> None:
+        """Name all that was not read; call it last. Raises FolderError."""
+        parts = {folder.resolve() for folder in self._folders.values()}
+        used = {each for path in self._used | parts for each in (path, *path.parents)}
+        for folder in dict.fromkeys((self._path, *self._folders.values())):
+            for path in _entries(folder):
+                is_noise = path.name.startswith(".") and ".json" not in path.name
+                if not is_noise and Path(os.path.realpath(path)) not in used:
+                    name = path.name if folder == self._path else f"{folder.name}/{path.name}"
+                    why = _why_unread(path) if folder.resolve() in parts else _OUTSIDE
+                    self._report.note(f"{quoted(name)} is not read, since {why}")
+        if not self._has_json:
+            why = "there is no JSON in it: users belong into user-configs/NAME.json"
+            self._report.left_out(f"folder {quoted(str(self._path))}", why)
+
     def read_named(self, name: str, limit: int) -> bytes:
         """The content of the file that a user names, at most `limit` + 1 bytes. Raises NoFile."""
         for path in self._candidates(name):
             try:
                 if path.is_file():
+                    self._used.add(path.resolve())
                     with path.open("rb") as file:
                         return file.read(limit + 1)
             except (OSError, ValueError):
@@ -178,35 +214,73 @@ class BootstrapFolder:
         elif path.is_relative_to(_IN_CONTAINER):
             yield self._path / path.relative_to(_IN_CONTAINER)
 
-    def _files(self, folder: Path) -> Iterator[Path]:
-        try:
-            found = sorted(folder.iterdir()) if folder.is_dir() or folder.is_symlink() else []
-            # A link that leads nowhere is not there either; reading it says so.
-            found = [file for file in found if file.is_file() or not file.exists()]
-        except OSError as error:
-            raise FolderError(f"{folder}: {error.strerror}") from None
-        for file in found:
-            name = file.name.lower()
-            if name.startswith("."):
-                continue
-            if name.endswith(".json"):
-                yield file
-            elif ".json" in name:
-                shown = quoted(f"{folder.name}/{file.name}")
-                self._report.note(f"{shown} is not read, since its name does not end in .json")
+    def _json_files(self, part: str, files: list[Path]) -> Iterator[tuple[str, bytes]]:
+        for file in (each for each in files if each.name.lower().endswith(".json")):
+            name = quoted(f"{part}/{file.name}")
+            self._used.add(Path(os.path.realpath(file)))
+            try:
+                if file.stat().st_size > LARGEST_FILE:
+                    self._report.left_out(name, f"it has more than {LARGEST_FILE} bytes: split it")
+                elif (content := file.read_bytes()).strip():
+                    yield name, content
+                else:
+                    self._report.note(f"{name} is empty")
+            except OSError as error:
+                self._report.left_out(name, f"it cannot be read ({error.strerror})")
 
-    def _read(self, file: Path, name: str) -> list[tuple[str, object]]:
+    def _config_maps(self, part: str, files: list[Path]) -> Iterator[tuple[str, bytes]]:
+        """The JSON files that a Pod would get. Beside real ones they could be an old copy."""
+        for file in (each for each in files if each.suffix.lower() in {".yaml", ".yml"}):
+            name = quoted(f"{part}/{file.name}")
+            try:
+                for line, key, text in _mounted_json(file):
+                    self._used.add(file.resolve())
+                    yield f"{name}:{line}, key {quoted(key)}", text.encode()
+            except UnreadableError as error:
+                self._report.left_out(f"{name}:{error.line or 1}", str(error))
+
+    def _parse(self, name: str, content: bytes) -> list[tuple[str, object]]:
+        self._has_json = True
         try:
-            if file.stat().st_size > LARGEST_FILE:
-                self._report.left_out(name, f"it has more than {LARGEST_FILE} bytes: split it")
-                return []
-            values, notes = read_json(file.read_bytes())
+            values, notes = read_json(content)
         except NotJson as error:
             self._report.left_out(name, f"{error}; nothing of the file counts")
-            return []
-        except OSError as error:
-            self._report.left_out(name, f"it cannot be read ({error.strerror})")
             return []
         for note in notes:
             self._report.note(f"{name}, {note}")
         return values
+
+
+def _entries(folder: Path) -> list[Path]:
+    try:
+        return sorted(folder.iterdir()) if folder.is_dir() or folder.is_symlink() else []
+    except OSError as error:
+        raise FolderError(f"{folder}: {error.strerror}") from None
+
+
+def _is_visible_file(path: Path) -> bool:
+    """A link that leads nowhere counts: reading it says so."""
+    try:
+        return not path.name.startswith(".") and (path.is_file() or not path.exists())
+    except OSError as error:
+        raise FolderError(f"{path.parent}: {error.strerror}") from None
+
+
+def _why_unread(path: Path) -> str:
+    if path.is_dir():
+        return "bootstrap.sh reads no subfolders: move its files up if they count"
+    if not _is_visible_file(path):
+        return "it is hidden, or no ordinary file"
+    return "its name does not end in .json"
+
+
+def _mounted_json(file: Path) -> Iterator[tuple[int, str, str]]:
+    """Line, key and text of each `*.json` in the file's ConfigMaps. Raises UnreadableError."""
+    for document in read_documents(decode_text(read_bytes(file))):
+        if document.error is not None:
+            raise document.error
+        for body in objects_in(document.value):
+            data = body.get("data")
+            if body.get("kind") == "ConfigMap" and isinstance(data, Fields):
+                keys = sorted(key for key in data if key.endswith(".json"))
+                yield from ((data.lines[key], key, str(data[key])) for key in keys)

@@ -11,8 +11,10 @@ from controller.commands.migrate import bootstrap, export
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
 from controller.commands.migrate.manifest import KINDS
 from controller.commands.migrate.manifests import Content, Place, manifests
+from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
-from controller.commands.migrate.report import Report, counted
+from controller.commands.migrate.report import Report
+from controller.commands.words import counted
 from controller.configuration.config import (
     ConfigError,
     CredentialsError,
@@ -119,7 +121,7 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
         type=Path,
         metavar="DIR",
         help="Write NAMESPACE/KIND/NAME.yaml below this folder instead of one stream of "
-        "documents to standard output; files that are right already stay untouched.",
+        "documents to standard output; what you wrote into the files stays.",
     )
     parser.add_argument(
         "--dry-run", action="store_true", help="Say what would be written, and write nothing."
@@ -127,8 +129,9 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--namespace",
         metavar="NAME",
-        help="Namespace of the objects. Default: that of lldap's built-in groups, where their "
-        "members go in any case.",
+        help="Namespace of the objects, best one of their own such as people. The built-in "
+        "groups that have members get manifests that allow it. Default: that of the built-in "
+        "groups.",
     )
     parser.add_argument(
         "--groups-in-users",
@@ -166,18 +169,24 @@ def _run(
     arguments: argparse.Namespace, environ: Mapping[str, str], out: TextIO, report: Report
 ) -> None:
     place = _place(arguments, environ)
-    if arguments.output is not None and not arguments.dry_run:
-        Folder(arguments.output).check()
+    folder = None if arguments.output is None else Folder(arguments.output, place.instance, report)
+    if folder is not None and not arguments.dry_run:
+        folder.check()
     content = arguments.read(arguments, environ, report)
-    made = manifests(content, place, report, groups_in_users=arguments.groups_in_users)
+    existing = folder.existing if folder else None
+    made = manifests(
+        content, place, report, groups_in_users=arguments.groups_in_users, existing=existing
+    )
+    if made and not arguments.namespace:
+        report.note(
+            f"new objects go into {place.namespace}, beside the operator. With --namespace people "
+            "they outlast that namespace"
+        )
     counts = Counter(manifest.kind for manifest in made)
     parts = [counted(counts[kind], thing) for kind, thing in KINDS.items() if counts[kind]]
     report.say(f"manifests: {', '.join(parts) or 'none'}")
-    if arguments.output is not None:
-        folder = Folder(arguments.output)
-        if arguments.read is _read_lldap:
-            made = folder.completed(made)
-        folder.write(made, report, dry_run=arguments.dry_run)
+    if folder is not None:
+        folder.write(made, Merger(content), dry_run=arguments.dry_run)
     elif not arguments.dry_run:
         print_documents(made, out)
 

@@ -10,7 +10,8 @@ from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
 from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.report import Report, group_words, quoted, user_words
+from controller.commands.migrate.report import Report, group_words, user_words
+from controller.commands.words import quoted
 from lldap import (
     Attributes,
     AttributeSchema,
@@ -24,7 +25,7 @@ from lldap import (
     User,
 )
 from lldap.models import Digest, digested
-from lldap.names import BUILT_IN_GROUPS, attribute_key, group_key, user_key
+from lldap.names import attribute_key, group_key, user_key
 from lldap.values import parse
 
 TOLD_EVERY: Final = 500
@@ -54,7 +55,6 @@ def read_content(
     everything, and what `client` raises.
     """
     directory, own = whole_directory(client, own_user), user_key(own_user)
-    built_in = [each for each in directory.groups if each.display_name in BUILT_IN_GROUPS]
     report.note(
         f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
         "object manages, and left out"
@@ -63,7 +63,6 @@ def read_content(
     directory = _whole(_selected(directory, selection, report), selection, client, report)
     return Content(
         directory=_with_attributes(directory, selection, report),
-        privileged={user for group in built_in for user in group.members},
         passwords={user.id: b"" for user in directory.users} if secrets else {},
     )
 

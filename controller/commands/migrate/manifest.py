@@ -9,7 +9,8 @@ import orjson
 
 from controller.api import LLDAP_USER, InvalidSpec, Kind
 from controller.api.specs import read_object
-from controller.commands.migrate.report import Report, quoted
+from controller.commands.migrate.report import Report
+from controller.commands.words import quoted
 
 SECRET: Final = "Secret"  # noqa: S105 - the name of a kind
 KINDS: Final = {  # in words
@@ -67,26 +68,34 @@ def document(manifest: dict[str, Any], comment: str = "") -> str:
     and takes a second for a picture: the output has to diff well.
     """
     lines = ["---", f"# {comment}"] if comment else ["---"]
-    _write(lines, manifest, "")
-    return "\n".join([*lines, ""])
+    return "\n".join([*lines, *block_lines(manifest), ""])
 
 
-def _write(lines: list[str], mapping: dict[str, Any], indent: str) -> None:
-    for key, value in mapping.items():
-        if not value or not isinstance(value, (dict, list)):
+def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[str]:
+    """A mapping or list with one entry a line."""
+    lines = []
+    if isinstance(entries, list):
+        for item in entries:
+            first, *rest = block_lines(item, f"{indent}  ") if _nests(item) else [_scalar(item)]
+            lines += [f"{indent}- {first.lstrip()}", *rest]
+        return lines
+    for key, value in entries.items():
+        if _nests(value):
+            lines += [f"{indent}{key}:", *block_lines(value, f"{indent}  ")]
+        else:
             lines.append(f"{indent}{key}: {_scalar(value)}")
-            continue
-        lines.append(f"{indent}{key}:")
-        if isinstance(value, dict):
-            _write(lines, value, f"{indent}  ")
-            continue
-        for item in value:
-            if isinstance(item, dict):
-                first = len(lines)
-                _write(lines, item, f"{indent}    ")
-                lines[first] = f"{indent}  - {lines[first].lstrip()}"
-            else:
-                lines.append(f"{indent}  - {_scalar(item)}")
+    return lines
+
+
+def flow_text(value: object) -> str:
+    """A value on one line."""
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{_scalar(k)}: {flow_text(v)}" for k, v in value.items()) + "}"
+    return f"[{', '.join(map(flow_text, value))}]" if isinstance(value, list) else _scalar(value)
+
+
+def _nests(value: object) -> bool:
+    return isinstance(value, (dict, list)) and bool(value)
 
 
 def _scalar(value: object) -> str:

@@ -1,10 +1,7 @@
-"""Manifests of what lldap holds, or of what a folder asks for, and the names of the objects."""
+"""Manifests of what lldap holds, or of what a folder asks for."""
 
 import base64
-import hashlib
-import re
-import unicodedata
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
@@ -22,71 +19,17 @@ from controller.api import (
     PasswordPolicy,
 )
 from controller.api import Target as ApiTarget
+from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import SECRET, Manifest, fit
-from controller.commands.migrate.report import Report, group_words, quoted, user_words
+from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
+from controller.commands.migrate.report import Report, group_words, user_words
+from controller.commands.words import quoted
+from controller.reconcilers.virtualgroups import virtual_name
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
-from lldap.names import BUILT_IN_GROUPS, group_key
+from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem
 
 PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
-
-
-# --- names --------------------------------------------------------------------------------------
-
-# Characters before the digest. A membership has a user's, a group's, a digest for each and one for
-# both in its name, which stays below Kubernetes' 253, and with a suffix below a file name's 255.
-_LONGEST: Final = 80
-_LONGEST_OF_USERS: Final = 64
-
-_DIGITS: Final = (8, 16, 32)  # the longer ones for names that were made to look like a digest's
-_NOT_ALLOWED: Final = re.compile(r"[^a-z0-9.-]+")
-_AROUND_DOTS: Final = re.compile(r"-*\.[-.]*")
-_BETWEEN: Final = "--"
-
-
-class ObjectNames:
-    """Gives out names of one kind's objects: valid, no two the same, the same each time.
-
-    A name that is valid in Kubernetes stays what it is. Any other is written with what is left of
-    it and the beginning of a digest, so that it does not depend on what else there is.
-    """
-
-    def __init__(self, kind: str, longest: int = _LONGEST) -> None:
-        """`kind` stands for a name of which nothing is left."""
-        self._kind = kind
-        self._longest = longest
-        self._taken: set[str] = set()
-
-    def give(self, names: Iterable[str]) -> dict[str, str]:
-        """The object's name for each of `names`, which are compared as they are."""
-        given: dict[str, str] = {}
-        # The valid ones first: a digest that looks like one of them has to give way.
-        for name in sorted(set(names), key=lambda name: (not self._is_valid(name), name)):
-            stem = self._stem(name) or self._kind
-            given[name] = self._free(stem, name, plain=self._is_valid(name))
-        return given
-
-    def give_pair(self, user: str, group: str) -> str:
-        """A name for a pair of objects' names."""
-        plain = _BETWEEN not in user  # else "a--b" and "c" would be called as "a" and "b--c"
-        return self._free(f"{user}{_BETWEEN}{group}", f"{user}/{group}", plain=plain)
-
-    def _is_valid(self, name: str) -> bool:
-        return self._stem(name) == name != ""
-
-    def _stem(self, name: str) -> str:
-        """What of `name` an object's name can hold: a DNS subdomain, or nothing at all."""
-        folded = unicodedata.normalize("NFKD", name.casefold()).encode("ascii", "ignore").decode()
-        dashed = _NOT_ALLOWED.sub("-", folded.lower())
-        return _AROUND_DOTS.sub(".", dashed).strip("-.")[: self._longest].strip("-.")
-
-    def _free(self, stem: str, name: str, *, plain: bool) -> str:
-        digest = hashlib.sha256(name.encode()).hexdigest()
-        candidates = [stem] if plain else []
-        candidates += [f"{stem}-{digest[:digits]}" for digits in _DIGITS]
-        free = next(each for each in candidates if each not in self._taken)
-        self._taken.add(free)
-        return free
 
 
 # --- what is to become objects, and where -------------------------------------------------------
@@ -96,53 +39,59 @@ class ObjectNames:
 class Content:
     """What lldap holds or is to hold, without the operator's own account.
 
-    `privileged` are the users in a built-in group. Groups that are `undeclared` have members and
-    get no object.
+    Groups that are `undeclared` have members and get no object.
 
     `passwords` by user: b"" is one that somebody has to fill in before the operator uses it, None
     one whose Secret somebody makes. Of who is not there the operator leaves the password alone.
+
+    `includes` has, by group, the names of the groups that it is known to include. With
+    `has_all_memberships` its users are in no group but those that it has.
     """
 
     directory: Directory
-    privileged: Collection[str]
     passwords: Mapping[str, bytes | None] = field(repr=False)
     undeclared: Collection[str] = ()
+    has_all_memberships: bool = False
+    disabled: Collection[str] = ()
+    includes: Mapping[str, Collection[str]] = field(default_factory=dict)
+
+    @property
+    def members(self) -> dict[str, frozenset[str]]:
+        """The ids of users, by the key of their group."""
+        return {group_key(group.display_name): group.members for group in self.directory.groups}
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """The instance and the namespaces of the objects.
-
-    Rights in lldap are handed out only in the namespace of the virtual groups, and a membership
-    needs its user beside it: so users in a built-in group go there.
-    """
+    """The instance, the namespace of new objects, and that of the built-in groups' objects."""
 
     instance: str
     namespace: str
     virtual_namespace: str
-
-    def of(self, *, privileged: bool) -> str:
-        """The namespace of a built-in group and of its members, or of all others."""
-        return self.virtual_namespace if privileged else self.namespace
 
 
 # --- the objects --------------------------------------------------------------------------------
 
 
 def manifests(
-    content: Content, place: Place, report: Report, *, groups_in_users: bool = False
+    content: Content,
+    place: Place,
+    report: Report,
+    *,
+    groups_in_users: bool = False,
+    existing: Existing | None = None,
 ) -> list[Manifest]:
     """The manifests of `content`, what others need first; always in the same order.
 
     With `groups_in_users` spec.groups of the users has the memberships, as far as there is room.
-    The report learns what the API does not take.
+    What is `existing` keeps its namespace, and a membership its form. The report learns what the
+    API does not take.
     """
-    making = _Making(content, place, report)
+    making = _Making(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}
-    memberships = list(making.memberships(users))
-    if groups_in_users:
-        memberships = [each for each in memberships if not _named_by(users, each)]
-    parts = (making.schemas(), making.secrets(users), making.groups(), users.values(), memberships)
+    memberships = list(making.memberships(users, groups_in_users=groups_in_users))
+    groups = making.groups(users)
+    parts = (making.schemas(), making.secrets(users), groups, users.values(), memberships)
     return [
         manifest
         for part in parts
@@ -150,23 +99,23 @@ def manifests(
     ]
 
 
-def _named_by(users: Mapping[str, Manifest], membership: Manifest) -> bool:
+def _add_to_groups(user: Manifest, group: str) -> bool:
     """Write the group into the user's spec.groups, if that has room."""
-    edge = membership.body["spec"]
-    groups = users[edge["userName"]].body["spec"].setdefault("groups", [])
+    groups = user.body["spec"].setdefault("groups", [])
     if len(groups) == MAX_GROUPS:
         return False
-    groups.append(edge["groupName"])
+    groups.append(group)
     return True
 
 
 class _Making:
     """One making of manifests: what the API does not take is reported and left out."""
 
-    def __init__(self, content: Content, place: Place, report: Report) -> None:
+    def __init__(self, content: Content, place: Place, report: Report, existing: Existing) -> None:
         self._content = content
         self._place = place
         self._report = report
+        self._existing = existing
         self._groups = {group_key(each.display_name): each for each in content.directory.groups}
         self._names = ObjectNames("group").give(self._groups.keys() - BUILT_IN_GROUPS)
         self._names |= {name: name.replace("_", "-") for name in BUILT_IN_GROUPS}
@@ -184,19 +133,42 @@ class _Making:
                 words = f"attribute {quoted(attributes[key].name)} of {prefix}s"
                 yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, words)
 
-    def groups(self) -> Iterator[Manifest]:
+    def groups(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, group in sorted(self._groups.items()):
-            if key not in BUILT_IN_GROUPS and key not in self._content.undeclared:
-                words = group_words(group.display_name)
-                yield from self._made(LLDAP_GROUP, self._names[key], _group_spec(group), words)
+            words = group_words(group.display_name)
+            if problem := member_of_problem(group.display_name):
+                self._report.note(f"{words}: {problem}")
+            joining = {users[user].namespace for user in group.members if user in users}
+            for made in self._group(key, words):
+                guests = sorted(joining - {made.namespace})
+                if guests:
+                    made.body["spec"]["allowedNamespaces"] = guests
+                    self._report.note(
+                        f"{words} allows {', '.join(guests)}: whoever may write objects there can "
+                        "put accounts into it. If its object in the cluster allows other "
+                        "namespaces, add them before you apply, or their users leave the group"
+                    )
+                if guests or key not in BUILT_IN_GROUPS:  # the operator makes these itself
+                    yield made
+
+    def _group(self, key: str, words: str) -> Iterator[Manifest]:
+        if key in BUILT_IN_GROUPS:
+            name, namespace = virtual_name(self._place.instance, key), self._place.virtual_namespace
+            yield from self._made(LLDAP_GROUP, name, {"displayName": key}, words, namespace)
+        elif key not in self._content.undeclared:
+            spec = _group_spec(self._groups[key])
+            if included := self._content.includes.get(key):
+                spec["includeGroups"] = sorted(included)
+            yield from self._made(LLDAP_GROUP, self._names[key], spec, words)
 
     def users(self) -> Iterator[Manifest]:
         users = {user.id: user for user in self._content.directory.users}
-        names = ObjectNames("user", _LONGEST_OF_USERS).give(users)
+        names = ObjectNames("user", LONGEST_OF_USERS).give(users)
         for key, user in sorted(users.items()):
             spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
-            privileged = key in self._content.privileged
-            yield from self._made(LLDAP_USER, names[key], spec, words, privileged=privileged)
+            if key in self._content.disabled:
+                spec["disabled"] = True
+            yield from self._made(LLDAP_USER, names[key], spec, words)
 
     def _password_spec(self, user: str, name: str) -> dict[str, Any]:
         password = self._content.passwords.get(user, b"")
@@ -212,32 +184,30 @@ class _Making:
             if password is not None:
                 yield _secret(user, password)
 
-    def memberships(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
+    def memberships(
+        self, users: Mapping[str, Manifest], *, groups_in_users: bool
+    ) -> Iterator[Manifest]:
         names = ObjectNames("membership")
         edges = [(user, key) for key, group in self._groups.items() for user in group.members]
-        for user, key in sorted(edges):
-            if user not in users:
-                continue
-            group, namespace = self._groups[key].display_name, users[user].namespace
-            words = f"{user_words(user)} in {group_words(group)}"
-            privileged = key in BUILT_IN_GROUPS
-            if namespace != self._place.of(privileged=privileged):
-                self._report.left_out(
-                    words,
-                    f"a membership needs both in one namespace, and the user, who is in a built-in "
-                    f"group, has to be in {namespace}: do this again with --namespace "
-                    f"{namespace}, or take the user out of the built-in group",
-                )
-                continue
-            name = names.give_pair(users[user].name, self._names[key])
-            spec = {"userName": user, "groupName": group}
-            yield from self._made(LLDAP_MEMBERSHIP, name, spec, words, privileged=privileged)
+        for user_id, key in sorted(edge for edge in edges if edge[0] in users):
+            user, group = users[user_id], self._groups[key].display_name
+            words = f"{user_words(user_id)} in {group_words(group)}"
+            name = names.give_pair(user.name, self._names[key])
+            spec = {"userName": user_id, "groupName": group}
+            written = self._existing.find(user.body, user.namespace)
+            names_groups = groups_in_users or (written and "groups" in written.body["spec"])
+            for made in self._made(LLDAP_MEMBERSHIP, name, spec, words, user.namespace):
+                # As a name in spec.groups, one that expires would last for ever.
+                there = self._existing.find(made.body, made.namespace)
+                stays = there and (not groups_in_users or there.body["spec"].get("expiresAt"))
+                if stays or not (names_groups and _add_to_groups(user, group)):
+                    yield made
 
     def _made(
-        self, kind: Kind, name: str, spec: dict[str, Any], words: str, *, privileged: bool = False
+        self, kind: Kind, name: str, spec: dict[str, Any], words: str, namespace: str = ""
     ) -> Iterator[Manifest]:
         """The object, or none if the API does not take it."""
-        namespace = self._place.of(privileged=privileged)
+        namespace = namespace or self._namespace_of(kind, spec)
         metadata: dict[str, Any] = {"name": name, "namespace": namespace}
         if self._place.instance != DEFAULT_INSTANCE:
             metadata["labels"] = {INSTANCE_LABEL: self._place.instance}
@@ -249,6 +219,14 @@ class _Making:
         }
         if fit(kind, body, words, self._report):
             yield Manifest(body)
+
+    def _namespace_of(self, kind: Kind, spec: dict[str, Any]) -> str:
+        wanted = self._place.namespace
+        written = self._existing.find({"kind": kind.kind, "spec": spec}, wanted)
+        if written is None or written.namespace in {wanted, ""}:
+            return wanted
+        self._report.note(f"objects that the folder has in {written.namespace} stay there")
+        return written.namespace
 
 
 def _schema_spec(target: Target, attribute: AttributeSchema) -> dict[str, Any]:

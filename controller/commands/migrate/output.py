@@ -2,22 +2,29 @@
 
 import io
 import os
-from collections.abc import Sequence
+import stat
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-import yaml
+from controller.api import KINDS, InvalidSpec
+from controller.api.specs import read_object
+from controller.commands.migrate.editing import edit_document
+from controller.commands.migrate.existing import FOLDERS, Existing, File, Written
+from controller.commands.migrate.manifest import SECRET, Manifest
+from controller.commands.migrate.merging import Merger
+from controller.commands.migrate.report import Report
+from controller.commands.reading.files import is_encrypted, objects_in
+from controller.commands.words import counted
 
-from controller.commands.migrate.manifest import KINDS, SECRET, Manifest
-from controller.commands.migrate.report import Report, counted
-
-FOLDERS: Final = {kind: f"{words.lower().replace(' ', '-')}s" for kind, words in KINDS.items()}
+_SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
-_NOT_IN_LLDAP: Final = ("passwordPolicy", "passwordSecretRef", "deletionPolicy", "exactMembers")
-_LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # the other is slow on pictures
 _SHOWN: Final = 10
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
+
+_Updates = Sequence[tuple[Written, Manifest]]
 
 
 class OutputError(Exception):
@@ -38,8 +45,14 @@ def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
 class Folder:
     """`NAMESPACE/KIND/NAME.yaml` below a path; only files that differ are written. One thread."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, instance: str, report: Report) -> None:
+        """Reads what is there. Raises OutputError."""
         self._path = path
+        self._report = report
+        try:
+            self.existing = Existing(path, instance)
+        except OSError as error:
+            raise OutputError(f"{error.filename}: {error.strerror}") from None
 
     def check(self) -> None:
         """Make the folder, so that what forbids it is known before all is read. OutputError."""
@@ -50,88 +63,104 @@ class Folder:
         if not os.access(self._path, os.W_OK | os.X_OK):
             raise OutputError(f"{self._path}: no file can be made there")
 
-    def completed(self, manifests: Sequence[Manifest]) -> list[Manifest]:
-        """`manifests` of a live lldap, with what it cannot tell as the files there have it.
-
-        Raises OutputError.
-        """
-        return [self._completed(manifest) for manifest in manifests]
-
-    def _completed(self, manifest: Manifest) -> Manifest:
-        there = {} if manifest.kind == SECRET else _spec(self._file(manifest), manifest.kind)
-        if not there:
-            return manifest
-        spec = dict(manifest.body["spec"])
-        spec.pop("passwordPolicy", None)  # a file without it means its default
-        spec |= {name: there[name] for name in _NOT_IN_LLDAP if name in there}
-        in_order = {name: spec[name] for name in (*there, *spec) if name in spec}
-        return Manifest({**manifest.body, "spec": in_order})
-
-    def write(self, manifests: Sequence[Manifest], report: Report, *, dry_run: bool) -> None:
+    def write(self, manifests: Sequence[Manifest], merger: Merger, *, dry_run: bool) -> None:
         """Write what is new or differs, or only say so. Raises OutputError."""
-        created = changed = 0
-        wanted = {self._file(manifest): manifest for manifest in manifests}
-        for path, manifest in wanted.items():
-            there = _text(path)
-            if there == manifest.text() or (there is not None and manifest.comment):
-                continue  # one to fill in replaces none
-            created += there is None
-            changed += there is not None
-            if not dry_run:
-                _write(path, manifest)
-        verb, same = "to write" if dry_run else "written", len(wanted) - created - changed
-        files = f"{counted(created, 'new file')} and {counted(changed, 'changed file')}"
-        report.say(f"{files} {verb}, {same} as they were")
-        others = sorted(str(path) for path in set(self._files()) - wanted.keys())
+        created: dict[Path, Manifest] = {}
+        updates: dict[File, list[tuple[Written, Manifest]]] = defaultdict(list)
+        for manifest in manifests:
+            path = (
+                self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
+            )
+            if written := self.existing.find(manifest.body, manifest.namespace):
+                updates[written.file].append((written, manifest))
+            elif path in self.existing.files:
+                self._report_occupied(self.existing.files[path], manifest)
+            else:
+                created[path] = manifest
+        texts = {file: self._updated_text(file, each, merger) for file, each in updates.items()}
+        changed = {file: text for file, text in texts.items() if text is not None}
+        if not dry_run:
+            for path, manifest in created.items():
+                _write(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
+            for file, text in changed.items():
+                is_secret = any(manifest.kind == SECRET for _, manifest in updates[file])
+                _write(file.path, file.encode(text), is_secret=is_secret)
+        files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
+        verb = "to write" if dry_run else "written"
+        self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
+        self._report_others([file for file in self.existing.files.values() if file not in updates])
+
+    def _report_occupied(self, file: File, manifest: Manifest) -> None:
+        if not manifest.comment:  # a Secret to fill in has been filled in, or sealed
+            _require_readable(file)
+            why = f"{file.path} holds something else, and stays: rename or delete the file"
+            self._report.left_out(f"{manifest.kind} {manifest.name}", why)
+
+    def _updated_text(self, file: File, updates: _Updates, merger: Merger) -> str | None:
+        """None if the file stays as it is."""
+        _require_readable(file)
+        merged = {id(written.body): self._merge(written, each, merger) for written, each in updates}
+        texts = []
+        for document in file.documents:
+            wanted = _with_objects(document.value, merged)
+            is_same = wanted is document.value or wanted == document.value
+            text = document.text if is_same else edit_document(document, wanted)
+            if text is None:
+                why = "it cannot be edited in place, as with anchors: change it by hand"
+                self._report.left_out(f"changes of {file.path}:{document.line}", why)
+            texts.append(text or document.text)
+        return None if texts == [each.text for each in file.documents] else "".join(texts)
+
+    def _merge(self, written: Written, manifest: Manifest, merger: Merger) -> dict[str, Any]:
+        what = f"changes of {manifest.kind} {manifest.name} in {written.file.path}"
+        try:
+            if manifest.kind != SECRET:
+                read_object(_SPECS[manifest.kind], written.body["spec"], "spec")
+        except InvalidSpec as error:
+            self._report.left_out(what, f"{error}; correct the file")
+            return written.body
+        merged = merger.merge(written.body, manifest)
+        if merged != written.body and is_encrypted(written.body):
+            self._report.left_out(what, "the file is encrypted: change it with sops")
+            return written.body
+        return merged
+
+    def _report_others(self, files: Sequence[File]) -> None:
+        others = sorted(
+            str(file.path) for file in files if file.path.parent.name in FOLDERS.values()
+        )
         if others:
             more = ["…"] if len(others) > _SHOWN else []
-            report.note(
+            self._report.note(
                 f"{counted(len(others), 'file')} there that this run does not make, of what "
                 f"is gone or was not asked for: {', '.join(others[:_SHOWN] + more)}"
             )
 
-    def _file(self, manifest: Manifest) -> Path:
-        folder = self._path / manifest.namespace / FOLDERS[manifest.kind]
-        return folder / f"{manifest.name}{_SUFFIX}"
 
-    def _files(self) -> list[Path]:
-        patterns = [f"*/{folder}/*{_SUFFIX}" for folder in FOLDERS.values()]
-        return [path for pattern in patterns for path in self._path.glob(pattern)]
+def _require_readable(file: File) -> None:
+    if file.error is not None:
+        raise OutputError(f"{file.path}:{file.error.line or 1}: {file.error}")
 
 
-def _text(path: Path) -> str | None:
+def _with_objects(value: Any, merged: Mapping[int, object]) -> object:  # noqa: ANN401 - of a document
+    """The value of a document with the objects that `merged` has by the id of the old ones."""
+    if id(value) in merged or not any(id(each) in merged for each in objects_in(value)):
+        return merged.get(id(value), value)
+    return {**value, "items": [_with_objects(item, merged) for item in value["items"]]}
+
+
+def _write(path: Path, content: bytes, *, is_secret: bool) -> None:
+    target = path.resolve()  # a link stays one
+    temporary = target.with_name(f".{os.getpid()}.tmp")
     try:
-        return path.read_text(encoding="utf-8")
-    except FileNotFoundError:
-        return None
-    except UnicodeDecodeError:
-        return ""  # somebody else's: it differs
-    except OSError as error:
-        raise OutputError(f"{path}: {error.strerror}") from None
-
-
-def _spec(path: Path, kind: str) -> dict[str, Any]:
-    """The spec of the object of `kind` in a file; empty if there is none. Raises OutputError."""
-    try:
-        documents = list(yaml.load_all(_text(path) or "", _LOADER))
-    except (yaml.YAMLError, ValueError):
-        raise OutputError(f"{path}: this is no valid YAML: correct or delete the file") from None
-    for each in documents:
-        if isinstance(each, dict) and each.get("kind") == kind:
-            return each.get("spec") or {}
-    return {}
-
-
-def _write(path: Path, manifest: Manifest) -> None:
-    mode = _ONLY_OWNER if manifest.kind == SECRET else _EVERYBODY
-    temporary = path.with_name(f".{os.getpid()}.tmp")
-    try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        handle = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
+        target.parent.mkdir(parents=True, exist_ok=True)
+        mode = stat.S_IMODE(target.stat().st_mode) if target.exists() else _EVERYBODY
+        flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+        handle = os.open(temporary, flags, _ONLY_OWNER if is_secret else mode)
         try:
-            with os.fdopen(handle, "w", encoding="utf-8", newline="\n") as file:
-                file.write(manifest.text())
-            temporary.replace(path)
+            with os.fdopen(handle, "wb") as file:
+                file.write(content)
+            temporary.replace(target)
         except BaseException:
             temporary.unlink(missing_ok=True)
             raise

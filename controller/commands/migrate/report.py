@@ -1,13 +1,8 @@
 """What the two commands say to the person who runs them."""
 
-import json
-import re
-from typing import Final, TextIO
+from typing import TextIO
 
-# What YAML takes for a line's end, a byte order mark or no character at all.
-_UNPRINTABLE: Final = re.compile(
-    r"[^\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]|[\u2028\u2029\ufeff]"
-)
+from controller.commands.words import printable, quoted
 
 
 class Report:
@@ -35,13 +30,8 @@ class Report:
 
     def say(self, text: str) -> None:
         """Write the lines of `text` now."""
-        self._stream.write("".join(f"# {line}\n" for line in text.splitlines()))
+        self._stream.write("".join(f"# {printable(line)}\n" for line in text.splitlines()))
         self._stream.flush()
-
-
-def quoted(text: str) -> str:
-    """`text` in quotes, on one line, nothing in it that could steer a terminal."""
-    return _UNPRINTABLE.sub(_escaped, json.dumps(text, ensure_ascii=False))
 
 
 def user_words(user_id: str) -> str:
@@ -52,13 +42,3 @@ def user_words(user_id: str) -> str:
 def group_words(name: str) -> str:
     """A group, named for people."""
     return f"group {quoted(name)}"
-
-
-def counted(number: int, thing: str) -> str:
-    """`3 groups`, `1 group`."""
-    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
-
-
-def _escaped(found: re.Match[str]) -> str:
-    code = ord(found[0])
-    return f"\\u{code:04x}" if code < 0x10000 else f"\\U{code:08x}"

@@ -1,0 +1,123 @@
+"""What becomes of an object in a file when its source is read again.
+
+Only what the source can tell, and was asked for, is changed. All else is the person's.
+"""
+
+import base64
+from collections.abc import Mapping
+from typing import Any, Final
+
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, PasswordPolicy
+from controller.api.names import ALL_NAMESPACES
+from controller.commands.migrate.manifest import SECRET, Manifest
+from controller.commands.migrate.manifests import PASSWORD_KEY, Content
+from lldap import AttributeSchema, InvalidValue
+from lldap.names import attribute_key, group_key
+from lldap.values import equal
+
+Spec = dict[str, Any]
+
+_NAMES: Final = ("displayName", "firstName", "lastName")
+
+
+class Merger:
+    """Merges the manifests of one `Content` into written objects."""
+
+    def __init__(self, content: Content) -> None:
+        self._schema = content.directory.schema
+        self._members = content.members
+        self._has_all_memberships = content.has_all_memberships
+
+    def merge(self, written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
+        """The object as the file is to have it."""
+        if manifest.kind == SECRET:
+            return _merge_secret(written, manifest)
+        spec, new = dict(written["spec"]), manifest.body["spec"]
+        if manifest.kind == LLDAP_USER.kind:
+            self._merge_user(spec, new)
+        elif manifest.kind == LLDAP_GROUP.kind:
+            self._merge_group(spec, new)
+        elif manifest.kind == LLDAP_ATTRIBUTE_SCHEMA.kind:
+            differing = [key for key in new if new[key] != (spec.get(key) or False)]
+            spec |= {key: new[key] for key in differing if key != "attributeName"}
+        return {**written, "spec": spec}
+
+    def _merge_user(self, spec: Spec, new: Spec) -> None:
+        for name in _NAMES:
+            _set_field(spec, name, new.get(name))
+        _merge_attributes(spec, new, self._schema.user)
+        if "passwordSecretRef" in new and not spec.get("passwordSecretRef"):
+            spec["passwordSecretRef"] = new["passwordSecretRef"]
+            if new["passwordPolicy"] != PasswordPolicy.IGNORE:
+                spec["passwordPolicy"] = new["passwordPolicy"]
+        if new.get("disabled"):  # only the file knows the address and groups to give back
+            if not spec.get("expiresAt"):
+                spec["disabled"] = True
+            return
+        spec["email"], user = new["email"], new["username"]
+        kept = [name for name in names_in(spec, "groups") if self._may_be_in(user, name)]
+        _set_field(spec, "groups", _union(kept, new.get("groups", [])))
+
+    def _may_be_in(self, user: str, group: str) -> bool:
+        members = self._members.get(group_key(group))
+        return not self._has_all_memberships if members is None else user in members
+
+    def _merge_group(self, spec: Spec, new: Spec) -> None:
+        spec["displayName"] = new["displayName"]
+        _merge_attributes(spec, new, self._schema.group)
+        for name in ("allowedNamespaces", "includeGroups"):
+            if ALL_NAMESPACES not in (named := names_in(spec, name)):
+                _set_field(spec, name, _union(named, new.get(name, [])))
+
+
+def names_in(spec: Spec, name: str) -> list[str]:
+    """The texts of a list."""
+    return list(spec.get(name) or ())
+
+
+def _set_field(spec: Spec, name: str, value: object) -> None:
+    """An empty value that is written stays: it declares that there is none."""
+    if value:
+        spec[name] = value
+    elif spec.get(name):
+        del spec[name]
+
+
+def _union(written: list[str], new: list[str]) -> list[str]:
+    known = set(map(group_key, written))
+    return [*written, *(name for name in new if group_key(name) not in known)]
+
+
+def _merge_attributes(spec: Spec, new: Spec, schemas: Mapping[str, AttributeSchema]) -> None:
+    fresh = {entry["name"]: entry for entry in new.get("attributes", ())}
+    entries = []
+    for entry in spec.get("attributes") or ():
+        name = attribute_key(entry["name"])
+        value = fresh.pop(name, {}).get("value")
+        if _still_holds(schemas.get(name), entry["value"], value):
+            entries.append(entry)
+        elif value is not None:
+            entries.append({**entry, "value": value})
+    _set_field(spec, "attributes", [*entries, *fresh.values()])
+
+
+def _still_holds(schema: AttributeSchema | None, written: list[str], new: list[str] | None) -> bool:
+    if schema is None:
+        return new is None
+    try:
+        return equal(schema, written, new)
+    except InvalidValue:
+        return new is None
+
+
+def _merge_secret(written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
+    if "data" not in manifest.body:  # one to fill in replaces none
+        return written
+    encoded, plain = manifest.body["data"][PASSWORD_KEY], written.get("stringData")
+    if isinstance(plain, dict) and PASSWORD_KEY in plain:
+        return {
+            **written,
+            "stringData": {**plain, PASSWORD_KEY: base64.b64decode(encoded).decode()},
+        }
+    data = written.get("data")
+    return {**written, "data": {**(data if isinstance(data, dict) else {}), PASSWORD_KEY: encoded}}

@@ -1,0 +1,243 @@
+"""The documents of a text in YAML or JSON, read as kubectl does, with the line of every value.
+
+Values are built from the events of PyYAML's parser: its loaders keep no lines, and limit neither
+nesting nor aliases.
+"""
+
+import base64
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+import yaml
+
+from controller.commands.reading.scalars import resolve_plain
+from controller.commands.words import quoted
+
+MAX_DEPTH: Final = 100
+MAX_VALUES: Final = 5_000_000
+MAX_EXPANSION: Final = 100  # times the size of the document
+
+_LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+_SEPARATOR: Final = re.compile(r"(?<=[\r\n])(?=\ufeff?---(?:\s|\Z))")
+_JSON_BEGINS: Final = re.compile(r"\s*(?=[{\[])")
+_JSON_STRING: Final = re.compile(r'("(?:[^"\\]++|\\.)*+")(?:(\s*+):)?')
+_TAG: Final = "tag:yaml.org,2002:"
+_RESOLVED_TAGS: Final = {_TAG + name for name in ("null", "bool", "int", "float")}
+_TEMPLATE: Final = "this is a template: give the output of the tool that fills it in"
+
+
+class Fields(dict[str, Any]):
+    """A mapping, and the line of each key."""
+
+    __slots__ = ("lines",)
+    lines: dict[str, int]
+
+
+class Items(list[Any]):
+    """A list, and the line of each entry."""
+
+    __slots__ = ("lines",)
+    lines: dict[int, int]
+
+
+class UnreadableError(Exception):
+    """Says what to correct, and quotes no value. `line` is 0 if it concerns the whole file."""
+
+    def __init__(self, line: int, message: str) -> None:
+        super().__init__(message)
+        self.line = line
+
+
+@dataclass(slots=True, eq=False, repr=False)
+class Document:
+    """One document, which may hold a password. The texts of all documents make the whole text."""
+
+    text: str
+    line: int
+    is_json: bool
+    value: Any = None
+    error: UnreadableError | None = None
+    repeated_keys: list[tuple[int, str]] = field(default_factory=list)
+
+
+def read_documents(text: str) -> Iterator[Document]:
+    """All documents; one with an error does not stop the others. Raises UnreadableError."""
+    json_values = _split_json(text)
+    line, values_left = 1, MAX_VALUES
+    for part in json_values or _SEPARATOR.split(text):
+        document = Document(part, line, is_json=bool(json_values))
+        builder = _Builder(document, values_left)
+        try:
+            document.value = builder.build()
+        except UnreadableError as error:
+            if not error.line:
+                raise
+            document.error = error
+        yield document
+        line, values_left = line + part.count("\n"), builder.values_left
+
+
+def _split_json(text: str) -> list[str]:
+    """JSON values that follow each other, as jq writes them; none if the text is anything else."""
+    decoder, parts, start = json.JSONDecoder(object_pairs_hook=len), [], 0
+    while found := _JSON_BEGINS.match(text, start):
+        try:
+            _, end = decoder.raw_decode(text, found.end())
+        except (ValueError, RecursionError):
+            return []
+        parts.append(text[start:end])
+        start = end
+    return [*parts, text[start:]] if parts and not text[start:].strip() else []
+
+
+def _as_yaml(text: str) -> str:
+    """JSON is YAML, but for tabs, surrogate pairs and line breaks before a colon."""
+
+    def rewrite(found: re.Match[str]) -> str:
+        return quoted(json.loads(found[1])) + ("" if found[2] is None else f":{found[2]}")
+
+    return _JSON_STRING.sub(rewrite, text).replace("\t", " ")
+
+
+class _Builder:
+    """Builds the value of one document."""
+
+    def __init__(self, document: Document, values_left: int) -> None:
+        self.values_left = values_left
+        self._document = document
+        self._text = _as_yaml(document.text) if document.is_json else document.text
+        self._events: Iterator[Any] = yaml.parse(self._text, _LOADER)
+        self._anchors: dict[str, tuple[object, int, int]] = {}  # value, size and levels
+        self._size = 0  # in characters, as if aliases were written out
+        self._deepest = 0
+
+    def build(self) -> object:
+        roots = (event for event in self._events if isinstance(event, yaml.NodeEvent))
+        try:
+            values = [self._value(event, 0) for event in roots]
+        except yaml.MarkedYAMLError as error:
+            raise self._explain(error) from None
+        except yaml.reader.ReaderError as error:
+            line = self._document.line + self._text.encode().count(b"\n", 0, error.position)
+            why = "a control character is here: remove it, and save the file as UTF-8"
+            raise UnreadableError(line, why) from None
+        if len(values) > 1:
+            raise UnreadableError(self._document.line, "write --- on a line of its own")
+        return values[0] if values else None
+
+    def _line(self, event: yaml.Event) -> int:
+        assert event.start_mark is not None, "the parser marks every event"
+        return self._document.line + event.start_mark.line
+
+    def _value(self, event: Any, depth: int) -> object:  # noqa: ANN401 - PyYAML's events are untyped
+        self.values_left -= 1
+        if self.values_left < 0:
+            raise UnreadableError(0, f"it has more than {MAX_VALUES:,} keys and values: split it")
+        if isinstance(event, yaml.AliasEvent):
+            return self._alias(event, depth)
+        if event.anchor is None:
+            return self._node(event, depth)
+        size, deepest, self._deepest = self._size, self._deepest, depth
+        value = self._node(event, depth)
+        self._anchors[event.anchor] = value, self._size - size, self._deepest - depth
+        self._deepest = max(self._deepest, deepest)
+        return value
+
+    def _node(self, event: yaml.Event, depth: int) -> object:
+        self._size += 1
+        if isinstance(event, yaml.ScalarEvent):
+            self._size += len(event.value)
+            return self._scalar(event)
+        self._descend(event, depth + 1)
+        is_mapping = isinstance(event, yaml.MappingStartEvent)
+        return self._mapping(depth + 1) if is_mapping else self._sequence(depth + 1)
+
+    def _descend(self, event: yaml.Event, depth: int) -> None:
+        self._deepest = max(self._deepest, depth)
+        if depth > MAX_DEPTH:
+            raise UnreadableError(
+                self._line(event), f"it is nested more than {MAX_DEPTH} levels deep"
+            )
+
+    def _alias(self, event: yaml.AliasEvent, depth: int) -> object:
+        if event.anchor not in self._anchors:
+            why = "this alias has no anchor before it in its document; text with * needs quotes"
+            raise UnreadableError(self._line(event), why)
+        value, size, levels = self._anchors[event.anchor]
+        self._descend(event, depth + levels)
+        self._size += size
+        if self._size > MAX_EXPANSION * len(self._text):
+            why = f"aliases make the document more than {MAX_EXPANSION} times as large: use fewer"
+            raise UnreadableError(self._line(event), why)
+        return value
+
+    def _scalar(self, event: yaml.ScalarEvent) -> object:
+        if (event.tag is None and not event.style) or event.tag in _RESOLVED_TAGS:
+            return resolve_plain(event.value)
+        if event.tag != f"{_TAG}binary":
+            return event.value
+        try:
+            return base64.b64decode(event.value).decode(errors="replace")
+        except ValueError:
+            raise UnreadableError(self._line(event), "!!binary needs base64") from None
+
+    def _sequence(self, depth: int) -> Items:
+        items = Items()
+        items.lines = {}
+        while not isinstance(event := next(self._events), yaml.SequenceEndEvent):
+            items.lines[len(items)] = self._line(event)
+            items.append(self._value(event, depth))
+        return items
+
+    def _mapping(self, depth: int) -> Fields:
+        fields, written = Fields(), set()
+        fields.lines = {}
+        while not isinstance(event := next(self._events), yaml.MappingEndEvent):
+            line, key = self._line(event), self._value(event, depth)
+            if isinstance(key, (dict, list)):
+                raise UnreadableError(
+                    line, _TEMPLATE if "{{" in self._text else "a key must be text"
+                )
+            value = self._value(next(self._events), depth)
+            if key == "<<" and not getattr(event, "style", None):
+                _merge(fields, value, line)
+                continue
+            name = key if isinstance(key, str) else json.dumps(key)
+            if name in written:
+                self._document.repeated_keys.append((line, name))
+            written.add(name)
+            fields[name], fields.lines[name] = value, line
+        return fields
+
+    def _explain(self, error: yaml.MarkedYAMLError) -> UnreadableError:
+        # Of a quote or key without an end, the parser marks where it gave up.
+        is_open = error.context in {"while scanning a quoted scalar", "while scanning a simple key"}
+        mark = error.context_mark if is_open else error.problem_mark
+        lines = self._text.splitlines()
+        index = min(mark.line if mark else 0, len(lines) - 1)
+        why = f"this is no valid YAML or JSON ({error.problem}): {_advise(lines[index])}"
+        return UnreadableError(self._document.line + index, why)
+
+
+def _merge(fields: Fields, value: object, line: int) -> None:
+    """As kubectl does it: `<<` replaces the keys above it too."""
+    for source in reversed(value) if isinstance(value, list) else [value]:
+        if not isinstance(source, Fields):
+            raise UnreadableError(line, "<< needs a mapping, or a list of them")
+        fields.update(source)
+        fields.lines.update(source.lines)
+
+
+def _advise(line: str) -> str:
+    if "{{" in line or "{%" in line:
+        return _TEMPLATE
+    if line.startswith(("<<<<<<<", "=======", ">>>>>>>")):
+        return "resolve the merge conflict"
+    if line.startswith("```"):
+        return "remove the Markdown fence"
+    if re.search(r"[^\S ]", line):
+        return "write plain spaces for tabs and other blanks"
+    return "check indentation and brackets, and put text with special characters in quotes"

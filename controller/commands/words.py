@@ -1,0 +1,32 @@
+"""Names and numbers as commands print them."""
+
+import json
+import re
+from typing import Final
+
+# What YAML takes for a line's end, a byte order mark or no character at all.
+_NOT_IN_YAML: Final = re.compile(
+    r"[^\x20-\x7e\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]|[\u2028\u2029\ufeff]"
+)
+
+
+def printable(text: str) -> str:
+    """`text` on one line, with nothing in it that could steer a terminal or hide."""
+    return text if text.isprintable() else "".join(map(_escaped, text))
+
+
+def quoted(text: str) -> str:
+    """`text` in quotes, as YAML reads it: on one line, without control characters."""
+    return _NOT_IN_YAML.sub(lambda found: _escaped(found[0]), json.dumps(text, ensure_ascii=False))
+
+
+def counted(number: int, thing: str) -> str:
+    """`3 groups`, `1 group`."""
+    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
+
+
+def _escaped(character: str) -> str:
+    if character.isprintable():
+        return character
+    code = ord(character)
+    return f"\\u{code:04x}" if code < 0x10000 else f"\\U{code:08x}"

@@ -1,0 +1,152 @@
+"""A second run into a folder loses nothing that a person wrote there."""
+
+import pytest
+import yaml
+from hypothesis import given
+from hypothesis import strategies as st
+
+from controller.api import API_VERSION
+from controller.commands.migrate.editing import edit_document
+from controller.commands.reading.documents import read_documents
+from sandbox.lldap.http import LldapServer
+from tests.controller.test_bootstrap import command
+from tests.controller.test_export_command import exported
+from tests.support.bed import Bed
+from tests.support.bootstrapfolder import Bootstrap
+from tests.support.migration import VIRTUAL, built_in_id, client_of, declare
+
+IDA = f"""\
+# contract ends in May
+apiVersion: {API_VERSION}
+kind: LldapUser
+metadata:
+    name: ida-from-data
+    labels: {{team: data}}
+    annotations: {{argocd.argoproj.io/sync-options: Prune=false}}
+spec:
+    username: 'Ida'
+    email: ida@example.org   # at work
+    firstName: ""
+    expiresAt: 2099-05-31
+
+    attributes: [{{name: Size, value: ["007"]}}]
+    groups:
+    - Devs  # since March
+    - coming-soon
+    passwordSecretRef: {{name: ida-password}}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{name: ida-password}}
+"""
+
+
+@pytest.fixture
+def bed():
+    bed = Bed()
+    client = client_of(bed)
+    declare(client)
+    client.create_user("ida", "ida@example.org", attributes={"size": ["7"]})
+    client.add_user_to_group("ida", client.create_group_with_details("devs").id)
+    client.create_group_with_details("ops")
+    return bed
+
+
+@pytest.fixture
+def export(bed, tmp_path):
+    with LldapServer(bed.lldap) as server:
+        yield lambda *more: exported(
+            server.url, f"--output={tmp_path}", "--namespace=people", *more
+        )
+
+
+@pytest.fixture
+def ida(tmp_path):
+    (tmp_path / "team.yml").write_text(IDA)
+    return tmp_path / "team.yml"
+
+
+@pytest.mark.parametrize(
+    "flags",
+    [[], ["--groups-in-users", "--secrets"], ["--user=ida", "--group=ops", "--attribute=phone"]],
+)
+def test_without_a_change_in_lldap_the_file_stays_and_gets_no_twin(export, ida, tmp_path, flags):
+    assert export(*flags).code == 0
+    assert ida.read_text() == IDA
+    assert list(tmp_path.rglob("ida*")) == []
+
+
+@pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\n"), ("utf-16", "\r\n")])
+def test_only_the_values_that_changed_are_rewritten(bed, export, ida, encoding, newline):
+    ida.write_text(IDA, encoding, newline=newline)
+    client = client_of(bed)
+    client.update_user("ida", email="ida@example.net", display_name="Ida Ö")
+    client.remove_user_from_group("ida", built_in_id(bed, "devs"))
+    client.add_user_to_group("ida", built_in_id(bed, "ops"))
+    assert export().code == 0
+    wanted = IDA.replace("example.org", "example.net").replace("- Devs  #", "#")
+    wanted = wanted.replace("soon\n", "soon\n    - ops\n").replace(
+        "---", '    displayName: "Ida Ö"\n---'
+    )
+    assert ida.read_bytes() == wanted.replace("\n", newline).encode(encoding)
+
+
+def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
+    shared = IDA.replace("ida@example.org", "*mail").replace("data}", "&mail old@example.org}")
+    ida.write_text(shared)
+    found = export()
+    assert (found.code, ida.read_text()) == (1, shared)
+    assert "team.yml:1: it cannot be edited in place" in found.said
+
+
+def test_an_object_keeps_its_namespace_and_its_groups_allow_that(export, ida, tmp_path):
+    ida.write_text(IDA.replace("    labels", "    namespace: data\n    labels"))
+    export()
+    devs = tmp_path / "people/groups/devs.yaml"
+    devs.write_text(devs.read_text().replace("- data", "- auth"))
+    export()
+    assert yaml.safe_load(devs.read_text())["spec"]["allowedNamespaces"] == ["auth", "data"]
+
+
+def test_a_membership_that_expires_does_not_become_a_lasting_one(export, tmp_path):
+    export()
+    with (tmp_path / "people/memberships/ida--devs.yaml").open("a") as file:
+        file.write("  expiresAt: 2099-01-01\n")
+    assert "0 new files and 0 changed files" in export("--groups-in-users").said
+
+
+@pytest.mark.parametrize("kind", ["SealedSecret", "Secret\nsops: {version: 3.9.0}"])
+def test_an_import_puts_no_password_into_an_encrypted_file(tmp_path, kind):
+    folder, path = Bootstrap(tmp_path), f"out/{VIRTUAL}/secrets/alice-password.yaml"
+    text = f"kind: {kind}\nmetadata: {{name: alice-password}}\n"
+    folder.user("alice", password="her password")
+    folder.write(path, text)
+    assert command(folder, "--passwords", f"--output={tmp_path / 'out'}").code == 1
+    assert (tmp_path / path).read_text() == text
+
+
+def test_a_second_import_takes_away_a_group_that_no_file_names_any_more(tmp_path):
+    for groups in (["devs", "ops"], ["devs"]):
+        folder = Bootstrap(tmp_path)
+        folder.user("alice", groups=groups)
+        command(folder, "--groups-in-users", f"--output={tmp_path / 'out'}")
+        (file,) = tmp_path.rglob("alice.yaml")
+        assert yaml.safe_load(file.read_text())["spec"]["groups"] == groups
+
+
+TEXTS = st.sampled_from(["a", "b", "", "no", "x #y", "ü: 😀", "1"])
+LISTS = st.lists(TEXTS, max_size=3)
+ENTRIES = st.lists(st.fixed_dictionaries({"name": TEXTS, "value": LISTS}), max_size=3)
+SPECS = st.fixed_dictionaries(
+    {"email": TEXTS}, optional={"attributes": ENTRIES, "firstName": TEXTS, "groups": LISTS}
+)
+
+
+@given(SPECS, SPECS, st.sampled_from([True, False, None]), st.sampled_from([2, 4]))
+def test_any_change_in_any_style_keeps_every_comment(old, new, flow, indent):
+    text = yaml.safe_dump({"spec": old}, default_flow_style=flow, indent=indent, width=999)
+    comments = [f"# <{number}>" for number in range(text.count("\n"))]
+    (document,) = read_documents("\n".join(map("{} {}".format, text.splitlines(), comments)))
+    edited = edit_document(document, {"spec": new})
+    assert yaml.safe_load(edited) == {"spec": new}
+    assert {edited.count(comment) for comment in comments} == {1}
