@@ -171,42 +171,65 @@ def read_object(kind: Object, value: object, path: str) -> dict[str, Any]:
 
     Fields that are not described are dropped: a newer version may have put them there.
     """
-    if not isinstance(value, Mapping):
-        raise InvalidSpec(path, "must be an object")
-    found = {}
-    for field in kind.fields:
-        given = value.get(field.name)
-        if given is not None:
-            found[field.name] = _read(field.type, given, f"{path}.{field.name}")
-        elif field.default is not None:
-            found[field.name] = field.default
-        elif field.required:
-            raise InvalidSpec(f"{path}.{field.name}", "is required")
-    for rule in kind.rules:
-        if not rule.holds(found):
-            raise InvalidSpec(f"{path}.{rule.field}", rule.message)
+    errors: list[InvalidSpec] = []
+    found = _object(kind, value, path, errors)
+    if errors:
+        raise errors[0]
     return found
 
 
-def _read(kind: Type, value: object, path: str) -> object:
-    match kind:
-        case String():
-            return _string(kind, value, path)
-        case Boolean():
-            return _boolean(value, path)
-        case Array():
-            return _array(kind, value, path)
-        case Map():
-            return _map(kind, value, path)
-        case Object():
-            return read_object(kind, value, path)
-        case Integer():
-            raise TypeError("no spec has a whole number")
+def find_violations(kind: Object, value: object, path: str) -> list[InvalidSpec]:
+    """All limits and rules that `value` breaks, of which `read_object` raises the first."""
+    errors: list[InvalidSpec] = []
+    _read(kind, value, path, errors)
+    return errors
+
+
+def _object(kind: Object, value: object, path: str, errors: list[InvalidSpec]) -> dict[str, Any]:
+    if not isinstance(value, Mapping):
+        raise InvalidSpec(path, "must be an object")
+    found, invalid = {}, set()
+    for field in kind.fields:
+        given, before = value.get(field.name), len(errors)
+        if given is not None:
+            found[field.name] = _read(field.type, given, f"{path}.{field.name}", errors)
+        elif field.default is not None:
+            found[field.name] = field.default
+        elif field.required:
+            errors.append(InvalidSpec(f"{path}.{field.name}", "is required"))
+        if len(errors) > before:
+            invalid.add(field.name)
+    for rule in kind.rules:
+        reads_invalid = invalid and any(f"self.{name}" in rule.expression for name in invalid)
+        if not reads_invalid and not rule.holds(found):
+            errors.append(InvalidSpec(f"{path}.{rule.field}", rule.message))
+    return found
+
+
+def _read(kind: Type, value: object, path: str, errors: list[InvalidSpec]) -> object:
+    try:
+        match kind:
+            case String():
+                return _string(kind, value, path)
+            case Boolean():
+                return _boolean(value, path)
+            case Array():
+                return _array(kind, value, path, errors)
+            case Map():
+                return _map(kind, value, path, errors)
+            case Object():
+                return _object(kind, value, path, errors)
+            case Integer():
+                raise TypeError("no spec has a whole number")
+    except InvalidSpec as error:
+        errors.append(error)
+        return None
 
 
 def _string(kind: String, value: object, path: str) -> str:
     if not isinstance(value, str):
-        raise InvalidSpec(path, "must be text")
+        advice = ": put it in quotes" if isinstance(value, int | float) else ""
+        raise InvalidSpec(path, f"must be text{advice}")
     if kind.enum and value not in kind.enum:
         raise InvalidSpec(path, f"must be one of {', '.join(kind.enum)}")
     if len(value) < kind.min_length:
@@ -220,24 +243,24 @@ def _string(kind: String, value: object, path: str) -> str:
 
 def _boolean(value: object, path: str) -> bool:
     if not isinstance(value, bool):
-        raise InvalidSpec(path, "must be true or false")
+        raise InvalidSpec(path, "must be true or false, without quotes")
     return value
 
 
-def _array(kind: Array, value: object, path: str) -> list[object]:
+def _array(kind: Array, value: object, path: str, errors: list[InvalidSpec]) -> list[object]:
     if not isinstance(value, list):
         raise InvalidSpec(path, "must be a list")
     if kind.max_items is not None and len(value) > kind.max_items:
         raise InvalidSpec(path, f"must have at most {kind.max_items} entries")
     if kind.is_set and any(item in value[:index] for index, item in enumerate(value)):
         raise InvalidSpec(path, "must have no entry twice")
-    return [_read(kind.items, item, f"{path}[{index}]") for index, item in enumerate(value)]
+    return [_read(kind.items, item, f"{path}[{index}]", errors) for index, item in enumerate(value)]
 
 
-def _map(kind: Map, value: object, path: str) -> dict[str, str]:
+def _map(kind: Map, value: object, path: str, errors: list[InvalidSpec]) -> dict[str, object]:
     if not isinstance(value, Mapping):
         raise InvalidSpec(path, "must be an object")
     if len(value) > kind.max_items:
         raise InvalidSpec(path, f"must have at most {kind.max_items} entries")
     given = {name: text for name, text in value.items() if text is not None}
-    return {name: _string(kind.values, text, f"{path}.{name}") for name, text in given.items()}
+    return {name: _read(kind.values, text, f"{path}.{name}", errors) for name, text in given.items()}

@@ -1,7 +1,8 @@
-"""The command line: `lldap-operator run`, `doctor`, `release`, `export`, `import-bootstrap`."""
+"""The command line of `lldap-operator`."""
 
 import argparse
 import gc
+import io
 import logging
 import os
 import signal
@@ -14,6 +15,7 @@ from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.release import add_release, run_release
 from controller.commands.run import Assembly
+from controller.commands.validate.command import add_validate, run_validate
 from controller.configuration.config import ConfigError, add_flags, detect, ignored_variables, load
 from controller.manager import Stop
 from controller.telemetry.log import configure
@@ -35,6 +37,9 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def _command(arguments: argparse.Namespace) -> int:
+    gc.set_threshold(*GC_THRESHOLDS)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
     detected = detect(os.environ, terminal=sys.stderr.isatty())
     try:
         match arguments.command:
@@ -42,6 +47,8 @@ def _command(arguments: argparse.Namespace) -> int:
                 return run_doctor(arguments, os.environ, detected, _say)
             case "release":
                 return run_release(arguments, os.environ, detected, _say)
+            case "validate":
+                return run_validate(arguments, os.environ, sys.stdin.buffer, _say)
             case "export" | "import-bootstrap":
                 return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
         return _run(arguments, detected)
@@ -111,6 +118,15 @@ def _parser() -> argparse.ArgumentParser:
         allow_abbrev=False,
     )
     add_release(release)
+    validate = commands.add_parser(
+        "validate",
+        help="find the mistakes in manifests",
+        description="Reports all mistakes in manifests. Needs no cluster, lldap or settings.",
+        epilog="Exit codes: 0 without mistakes, 1 with mistakes or without any object, 2 when the "
+        "command line cannot be used.",
+        allow_abbrev=False,
+    )
+    add_validate(validate)
     add_commands(commands)
     return parser
 
@@ -121,7 +137,6 @@ def _run(arguments: argparse.Namespace, detected: Mapping[str, str]) -> int:
     for ignored in ignored_variables(os.environ):
         logging.getLogger(__name__).warning("%s", ignored)
     gc.freeze()  # what was imported stays
-    gc.set_threshold(*GC_THRESHOLDS)
     stop = Stop()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: stop.request())

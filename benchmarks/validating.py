@@ -1,0 +1,66 @@
+"""`lldap-operator validate` as a process: `python -m benchmarks.validating`. It needs no server."""
+
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from controller.api import API_VERSION
+
+SIZES = (1_000, 10_000)
+REPETITIONS = 5
+MAX_SECONDS, MAX_RATIO = 10, 12
+
+_HEAD = f"---\napiVersion: {API_VERSION}\nkind: Lldap{{}}\nmetadata:\n  name: {{}}\nspec:\n"
+_USER = """\
+  username: user-{0}
+  email: user-{0}@example.org
+  displayName: User {0}
+  groups: [group-{1}, group-{2}]
+  attributes:
+    - name: badge
+      value: ["{0}"]
+  passwordSecretRef:
+    name: user-{0}
+"""
+
+
+def documents(users: int) -> list[str]:
+    """Users with an attribute and two groups each; a group for every twenty users."""
+    groups = users // 20
+    schema = "  attributeName: badge\n  attributeType: Integer\n  target: User\n"
+    return [
+        _HEAD.format("AttributeSchema", "badge") + schema,
+        *(_HEAD.format("Group", f"g{n}") + f"  displayName: group-{n}\n" for n in range(groups)),
+        *(_HEAD.format("User", f"u{n}") + _USER.format(n, n % groups, (n + 1) % groups) for n in range(users)),
+    ]
+
+
+def measure(users: int, *, one_file: bool) -> float:
+    """The median of the seconds from start to exit."""
+    texts, seconds = documents(users), []
+    with tempfile.TemporaryDirectory() as folder:
+        for number, text in enumerate(["".join(texts)] if one_file else texts):
+            Path(folder, f"{number}.yaml").write_text(text, encoding="utf-8")
+        for _ in range(REPETITIONS):
+            began = time.monotonic()
+            said = subprocess.check_output([sys.executable, "-m", "controller", "validate", folder])
+            seconds.append(time.monotonic() - began)
+            assert said.startswith(b"%d objects, 0 mistakes" % len(texts)), said
+    return statistics.median(seconds)
+
+
+def main() -> int:
+    """Print the times; 1 if one misses its goal."""
+    missed = False
+    for name, one_file in (("one file", True), ("a file for each object", False)):
+        small, large = (measure(users, one_file=one_file) for users in SIZES)
+        print(f"{name}: {SIZES[0]:,} users {small:.2f} s, {SIZES[1]:,} users {large:.2f} s")
+        missed |= large >= MAX_SECONDS or large > MAX_RATIO * small
+    return int(missed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

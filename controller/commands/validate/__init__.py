@@ -1,0 +1,1 @@
+"""`lldap-operator validate`: the mistakes in manifests, found without a cluster or an lldap."""

@@ -1,0 +1,226 @@
+"""What the objects of one instance say of each other, by the operator's own rules."""
+
+import contextlib
+import itertools
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
+
+from controller.access.nesting import nesting_below
+from controller.access.specs import allows, included_groups, is_exact
+from controller.api import (
+    KINDS, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, AttributeSchemaSpec, InvalidSpec, Kind, Target,
+)
+from controller.api.group import MAX_INCLUDE_DEPTH
+from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.commands.validate.findings import FileObject, Findings
+from controller.commands.words import quoted
+from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
+from controller.kubernetes.resource import Resource, instance_of
+from controller.ownership.entries import claim_of, is_built_in, virtual_name
+from controller.reconcilers.attributes import shape_of
+from lldap import AttributeSchema, AttributeType, InvalidValue
+from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem, user_key
+from lldap.values import parse
+
+MAX_NESTED_GROUPS: Final = 1000  # every group walks through all that lie below it
+
+_NAMED_BY: Final = {
+    LLDAP_USER: "username",
+    LLDAP_GROUP: "displayName",
+    LLDAP_MEMBERSHIP: "groupName",
+    LLDAP_ATTRIBUTE_SCHEMA: "attributeName",
+}
+_AVATAR: Final = AttributeSchema("avatar", AttributeType.JPEG_PHOTO)
+_DEFAULT_HOME: Final = "lldap-operator"
+
+
+class References:
+    """The checks of one instance's objects.
+
+    `home` is the namespace of the built-in groups, if it is known. With `allow_external`, a name
+    that no object declares is no mistake.
+    """
+
+    def __init__(self, objects: Sequence[FileObject], findings: Findings, *, home: str | None, allow_external: bool) -> None:
+        self._findings = findings
+        self._allow_external = allow_external
+        self._instance = instance_of(objects[0].resource.raw)
+        self._objects = {kind: [o for o in objects if o.resource.kind == kind.kind] for kind in KINDS}
+        self._claims = {kind: self._index_claims(kind) for kind in KINDS}
+        self._groups = self._claims[LLDAP_GROUP]
+        built_in = (o.resource.namespace for key, o in self._groups.items() if self._is_virtual(key, o))
+        self._home = home or next(built_in, _DEFAULT_HOME)
+        self._shapes = {attribute_claim(Target.USER, _AVATAR.name): _AVATAR}
+        for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
+            with contextlib.suppress(InvalidSpec):  # it is reported as that
+                self._shapes[claim] = shape_of(AttributeSchemaSpec.parse(each.resource.raw))
+
+    def check(self) -> None:
+        """Report all."""
+        self._check_addresses()
+        for user in self._objects[LLDAP_USER]:
+            self._check_attributes(user, Target.USER)
+            for path, name in _entries(user, "groups", str):
+                self._check_joining(user, path, name)
+        for group in self._objects[LLDAP_GROUP]:
+            self._check_attributes(group, Target.GROUP)
+            self._check_group(group)
+        for membership in self._objects[LLDAP_MEMBERSHIP]:
+            self._check_membership(membership)
+        self._check_nesting()
+        self._check_schemas()
+
+    # --- two of one name -------------------------------------------------------------------
+
+    def _index_claims(self, kind: Kind) -> dict[str, FileObject]:
+        claims: dict[str, FileObject] = {}
+        path = f"spec.{_NAMED_BY[kind]}"
+        for each in self._objects[kind]:
+            for claim in targets_of(kind)(each.resource.raw):
+                first = claims.setdefault(claim, each)
+                if first is not each:
+                    report = self._findings.warning if _is_transfer(first, each) else self._findings.mistake
+                    report(each, path, f"{first.where(path)} declares the same: keep one")
+        return claims
+
+    def _check_addresses(self) -> None:
+        owners: dict[str, FileObject] = {}
+        for user in self._claims[LLDAP_USER].values():
+            email = user.resource.spec.get("email")
+            if isinstance(email, str) and (first := owners.setdefault(email.lower(), user)) is not user:
+                why = f"{first.where('spec.email')} has this address too: give each its own"
+                self._findings.mistake(user, "spec.email", why)
+
+    # --- names that nothing declares ---------------------------------------------------------
+
+    def _find(self, kind: Kind, claim: str, at: FileObject, path: str, name: str) -> FileObject | None:
+        claims, field = self._claims[kind], _NAMED_BY[kind]
+        if claim in claims or self._allow_external:
+            return claims.get(claim)
+        meant = self._findings.nearest(name, self._spellings(kind, claim))
+        advice = f"write {quoted(meant)}, or add one" if meant else "add one, or give --allow-external"
+        target = f" and the target {claim.partition('/')[0]}" * (kind is LLDAP_ATTRIBUTE_SCHEMA)
+        self._findings.mistake(at, path, f"no {kind.kind} has the {field} {quoted(name)}{target}: {advice}")
+        return None
+
+    def _spellings(self, kind: Kind, missing: str) -> Iterator[tuple[str, str]]:
+        """What people may write, and what they should: the object's own name is a common mistake."""
+        for claim, each in self._claims[kind].items():
+            if kind is not LLDAP_ATTRIBUTE_SCHEMA or claim.startswith(missing.partition("/")[0]):
+                name = each.resource.spec[_NAMED_BY[kind]]
+                yield from ((each.resource.name, name), (name, name))
+        if kind is LLDAP_GROUP:
+            yield from ((name, name) for name in BUILT_IN_GROUPS)
+
+    def _find_group(self, at: FileObject, path: str, name: str) -> Resource | None:
+        key = group_key(name)
+        if key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external:
+            metadata = {"namespace": self._home, "name": virtual_name(self._instance, key)}
+            return Resource({"kind": LLDAP_GROUP.kind, "metadata": metadata, "spec": {"displayName": key}})
+        found = self._find(LLDAP_GROUP, key, at, path, name)
+        return found.resource if found else None
+
+    # --- groups ------------------------------------------------------------------------------
+
+    def _check_joining(self, at: FileObject, path: str, name: str) -> None:
+        if group := self._find_group(at, path, name):
+            self._check_allowed(at, path, group, at.resource.namespace)
+
+    def _check_allowed(self, at: FileObject, path: str, group: Resource, namespace: str) -> None:
+        if not allows(group, namespace):
+            why = (
+                f"namespace {namespace} may not join {quoted(claim_of(group))}: add {namespace} to "
+                f"spec.allowedNamespaces of LldapGroup {group.key}"
+            )
+            self._findings.mistake(at, path, why)
+
+    def _check_membership(self, membership: FileObject) -> None:
+        spec, namespace, path = membership.resource.spec, membership.resource.namespace, "spec.userName"
+        user_name, group_name = spec.get("userName"), spec.get("groupName")
+        if isinstance(group_name, str):
+            self._check_joining(membership, "spec.groupName", group_name)
+        if not isinstance(user_name, str):
+            return
+        key, group = user_key(user_name), self._groups.get(group_key(str(group_name)))
+        spares = group and is_exact(group.resource) and group.resource.namespace == namespace
+        if spares and key not in self._claims[LLDAP_USER] and not self._allow_external:
+            why = f"no LldapUser has the username {quoted(user_name)}: this only keeps a member in"
+            self._findings.warning(membership, path, why)
+            return
+        user = self._find(LLDAP_USER, key, membership, path, user_name)
+        if user and user.resource.namespace != namespace:
+            why = f"{user.where('')} is in another namespace: move the membership there"
+            self._findings.mistake(membership, path, why)
+
+    def _is_virtual(self, key: str, group: FileObject) -> bool:
+        return key in BUILT_IN_GROUPS and group.resource.name == virtual_name(self._instance, key)
+
+    def _check_group(self, group: FileObject) -> None:
+        key = claim_of(group.resource)
+        if problem := member_of_problem(key):
+            self._findings.warning(group, "spec.displayName", problem)
+        if is_built_in(key):
+            if not self._is_virtual(key, group) or group.resource.namespace != self._home:
+                right = f"{self._home}/{virtual_name(self._instance, key.strip())}"
+                self._findings.mistake(group, "metadata.name", f"the object of this built-in group is {right}")
+            for field in filter(group.resource.spec.get, ("attributes", "deletionPolicy")):
+                self._findings.mistake(group, f"spec.{field}", "a built-in group has none: remove it")
+        for path, name in _entries(group, "includeGroups", str):
+            if included := self._find_group(group, path, name):
+                self._check_allowed(group, path, group.resource, included.namespace)
+
+    def _check_nesting(self) -> None:
+        graph = {
+            key: list(map(group_key, names))
+            for key, group in self._groups.items()
+            if (names := included_groups(group.resource))
+        }
+        for key in graph:
+            nesting = nesting_below(key, lambda name: graph.get(name, ()))
+            group, path = self._groups[key], "spec.includeGroups"
+            if nesting.cycle:
+                why = f"take one group out of the cycle {' → '.join(nesting.cycle)}"
+                self._findings.mistake(group, path, why)
+            elif nesting.too_deep:
+                why = f"is more than {MAX_INCLUDE_DEPTH} levels down: include it higher up"
+                self._findings.mistake(group, path, f"{quoted(nesting.too_deep[0])} {why}")
+            if len(graph.keys() & {*nesting.groups, *nesting.too_deep}) > MAX_NESTED_GROUPS:
+                why = f"more than {MAX_NESTED_GROUPS:,} groups below it include others: use fewer"
+                self._findings.mistake(group, path, why)
+                return
+
+    # --- attributes --------------------------------------------------------------------------
+
+    def _check_attributes(self, at: FileObject, target: Target) -> None:
+        for path, entry in _entries(at, "attributes", dict):
+            name, texts = entry.get("name"), names_in(entry, "value")
+            if not isinstance(name, str):
+                continue
+            claim = attribute_claim(target, name)
+            if claim not in self._shapes:
+                self._find(LLDAP_ATTRIBUTE_SCHEMA, claim, at, f"{path}.name", name)
+            elif texts == entry.get("value"):
+                try:
+                    parse(self._shapes[claim], texts)
+                except InvalidValue as error:
+                    self._findings.mistake(at, f"{path}.value", f"{name} {error.reason}")
+
+    def _check_schemas(self) -> None:
+        for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
+            own, other = self._shapes.get(claim), self._shapes.get(on_other_target(claim))
+            if own and other and own.attribute_type is not other.attribute_type:
+                why = "lldap needs one type for an attribute of users and of groups: rename one"
+                self._findings.mistake(each, "spec.attributeType", why)
+
+
+def _entries(found: FileObject, field: str, entry_type: type) -> Iterator[tuple[str, Any]]:
+    """Path and value of those entries of a list in the spec that have the right type."""
+    entries = found.resource.spec.get(field)
+    for index, entry in enumerate(entries if isinstance(entries, list) else ()):
+        if isinstance(entry, entry_type):
+            yield f"spec.{field}[{index}]", entry
+
+
+def _is_transfer(*both: FileObject) -> bool:
+    pairs = itertools.permutations(each.resource for each in both)
+    return any(old.annotations.get(SUCCESSOR_ANNOTATION) == new.key for old, new in pairs)
