@@ -34,7 +34,10 @@ def documents(users: int) -> list[str]:
     return [
         _HEAD.format("AttributeSchema", "badge") + schema,
         *(_HEAD.format("Group", f"g{n}") + f"  displayName: group-{n}\n" for n in range(groups)),
-        *(_HEAD.format("User", f"u{n}") + _USER.format(n, n % groups, (n + 1) % groups) for n in range(users)),
+        *(
+            _HEAD.format("User", f"u{n}") + _USER.format(n, n % groups, (n + 1) % groups)
+            for n in range(users)
+        ),
     ]
 
 

@@ -263,4 +263,6 @@ def _map(kind: Map, value: object, path: str, errors: list[InvalidSpec]) -> dict
     if len(value) > kind.max_items:
         raise InvalidSpec(path, f"must have at most {kind.max_items} entries")
     given = {name: text for name, text in value.items() if text is not None}
-    return {name: _read(kind.values, text, f"{path}.{name}", errors) for name, text in given.items()}
+    return {
+        name: _read(kind.values, text, f"{path}.{name}", errors) for name, text in given.items()
+    }

@@ -6,7 +6,9 @@ import pytest
 
 from controller.api import MARK_ATTRIBUTE
 from controller.commands.migrate.manifests import Place
+from controller.configuration.values import Adoption
 from tests.support.bed import Bed
+from tests.support.beds import BesideBed
 from tests.support.directory import Directory
 from tests.support.migration import (
     VIRTUAL,
@@ -158,6 +160,22 @@ def test_admins_stay_beside_everybody_else_and_their_built_in_group_allows_it():
     assert (outside.namespace, outside.name) == (VIRTUAL, "default--lldap-admin")
     assert outside.body["spec"] == {"displayName": "lldap_admin", "allowedNamespaces": ["team-a"]}
     assert 'group "lldap_admin" allows team-a: whoever may write' in run.said
+
+
+def test_after_one_start_with_adoption_an_admin_is_managed_from_its_own_namespace():
+    bed = Bed(adoption=Adoption.ALWAYS)
+    privileged(bed)
+    apply_text(bed, exported(bed, ELSEWHERE).text)
+    bed.start()
+    bed.run(5)
+    later = BesideBed(bed, "restarted")  # with the default
+    later.merge("LldapUser", "alice", {"spec": {"displayName": "Alice"}})
+    later.run(5)
+    assert {status for _, status, _ in later.operator.states()} == {"True"}
+    assert client_of(bed).user("alice").display_name == "Alice"
+    later.delete("LldapMembership", "alice--lldap-admin")
+    later.run(5)
+    assert Directory(bed).members("lldap_admin") == {"admin"}
 
 
 # --- selection ----------------------------------------------------------------------------------

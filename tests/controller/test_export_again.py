@@ -91,6 +91,30 @@ def test_only_the_values_that_changed_are_rewritten(bed, export, ida, encoding, 
     assert ida.read_bytes() == wanted.replace("\n", newline).encode(encoding)
 
 
+def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
+    bed, export, ida, tmp_path
+):
+    bed.user("ida", disabled=True)
+    bed.user("max", disabled=True)
+    bed.start()
+    bed.run(5)
+    assert 'user "ida" is disabled' in export().said
+    assert ida.read_text() == IDA
+    assert "  disabled: true\n" in (tmp_path / "people/users/max.yaml").read_text()
+
+
+def test_a_member_by_inclusion_gets_no_membership_of_its_own(bed, export, tmp_path):
+    bed.group("family")
+    bed.group("media", includeGroups=["family"])
+    bed.user("max", groups=["family"])
+    bed.run(5)
+    export("--groups-in-users")
+    specs = {
+        file.stem: yaml.safe_load(file.read_text())["spec"] for file in tmp_path.rglob("m*.yaml")
+    }
+    assert specs["max"]["groups"] == specs["media"]["includeGroups"] == ["family"]
+
+
 def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
     shared = IDA.replace("ida@example.org", "*mail").replace("data}", "&mail old@example.org}")
     ida.write_text(shared)

@@ -1,11 +1,14 @@
 """`lldap-operator export`: what a live lldap holds, for manifests that change nothing there."""
 
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from itertools import count
 from typing import Final, TypeVar
 
+from controller.access.grants import Source, parse_grants, stored_values
+from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
 from controller.commands.migrate.manifest import LARGEST_OBJECT
@@ -60,11 +63,49 @@ def read_content(
         "object manages, and left out"
     )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
+    names = {str(group.id): group.display_name for group in directory.groups}
     directory = _whole(_selected(directory, selection, report), selection, client, report)
+    directory, includes = _without_included_members(directory, names, report)
     return Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
+        disabled=_disabled_users(directory, report),
+        includes=includes,
     )
+
+
+# --- what the operator has done -----------------------------------------------------------------
+
+
+def _disabled_users(directory: Directory, report: Report) -> set[str]:
+    disabled = {user.id for user in directory.users if has_disabled_address(user)}
+    for user in sorted(disabled):
+        report.note(
+            f"{user_words(user)} is disabled, so lldap has neither its address nor its groups: "
+            "keep those of its LldapUser"
+        )
+    return disabled
+
+
+def _without_included_members(
+    directory: Directory, names: Mapping[str, str], report: Report
+) -> tuple[Directory, dict[str, set[str]]]:
+    """Without the members that came by includeGroups, and the groups through which they came.
+
+    As memberships of their own they would outlast their reason. `names` are by the groups' ids.
+    """
+    through: dict[str, dict[str, str]] = defaultdict(dict)  # by the group's uuid, then by user
+    for user in directory.users:
+        for grant in parse_grants(stored_values(user)).values():
+            if grant.source is Source.INCLUDE:
+                through[grant.group_uuid][user.id] = names.get(grant.by, grant.name)
+    if through:
+        report.note("includeGroups names only the groups through which somebody is a member now")
+    groups = [
+        each.with_members(each.members - through[each.uuid].keys()) for each in directory.groups
+    ]
+    includes = {group_key(each.display_name): set(through[each.uuid].values()) for each in groups}
+    return replace(directory, groups=groups), includes
 
 
 # --- selection ----------------------------------------------------------------------------------

@@ -24,7 +24,7 @@ from controller.commands.migrate.manifest import SECRET, Manifest, fit
 from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
 from controller.commands.migrate.report import Report, group_words, user_words
 from controller.commands.words import quoted
-from controller.reconcilers.virtualgroups import virtual_name
+from controller.ownership.entries import virtual_name
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
 from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem
 

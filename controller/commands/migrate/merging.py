@@ -11,6 +11,7 @@ from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, Pass
 from controller.api.names import ALL_NAMESPACES
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
+from controller.kubernetes.cache import names_in
 from lldap import AttributeSchema, InvalidValue
 from lldap.names import attribute_key, group_key
 from lldap.values import equal
@@ -68,11 +69,6 @@ class Merger:
         for name in ("allowedNamespaces", "includeGroups"):
             if ALL_NAMESPACES not in (named := names_in(spec, name)):
                 _set_field(spec, name, _union(named, new.get(name, [])))
-
-
-def names_in(spec: Spec, name: str) -> list[str]:
-    """The texts of a list."""
-    return list(spec.get(name) or ())
 
 
 def _set_field(spec: Spec, name: str, value: object) -> None:

@@ -26,6 +26,7 @@ _JSON_BEGINS: Final = re.compile(r"\s*(?=[{\[])")
 _JSON_STRING: Final = re.compile(r'("(?:[^"\\]++|\\.)*+")(?:(\s*+):)?')
 _TAG: Final = "tag:yaml.org,2002:"
 _RESOLVED_TAGS: Final = {_TAG + name for name in ("null", "bool", "int", "float")}
+_TOO_DEEP: Final = f"it is nested more than {MAX_DEPTH} levels deep"
 _TEMPLATE: Final = "this is a template: give the output of the tool that fills it in"
 
 
@@ -158,9 +159,7 @@ class _Builder:
     def _descend(self, event: yaml.Event, depth: int) -> None:
         self._deepest = max(self._deepest, depth)
         if depth > MAX_DEPTH:
-            raise UnreadableError(
-                self._line(event), f"it is nested more than {MAX_DEPTH} levels deep"
-            )
+            raise UnreadableError(self._line(event), _TOO_DEEP)
 
     def _alias(self, event: yaml.AliasEvent, depth: int) -> object:
         if event.anchor not in self._anchors:
@@ -218,6 +217,8 @@ class _Builder:
         mark = error.context_mark if is_open else error.problem_mark
         lines = self._text.splitlines()
         index = min(mark.line if mark else 0, len(lines) - 1)
+        if "nesting depth" in str(error.problem):  # libyaml reads ahead, and has a limit too
+            return UnreadableError(self._document.line + index, _TOO_DEEP)
         why = f"this is no valid YAML or JSON ({error.problem}): {_advise(lines[index])}"
         return UnreadableError(self._document.line + index, why)
 

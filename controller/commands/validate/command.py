@@ -34,7 +34,10 @@ def add_validate(parser: argparse.ArgumentParser) -> None:
 
 
 def run_validate(
-    arguments: argparse.Namespace, environ: Mapping[str, str], stdin: BinaryIO, say: Callable[[str], None]
+    arguments: argparse.Namespace,
+    environ: Mapping[str, str],
+    stdin: BinaryIO,
+    say: Callable[[str], None],
 ) -> int:
     """Run the command; the exit code. Raises ConfigError."""
     is_given = arguments.lldap_virtual_group_namespace or environ.get(_HOME.upper())

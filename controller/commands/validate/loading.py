@@ -9,7 +9,14 @@ from typing import Any, BinaryIO, Final
 
 from controller.api import API_VERSION, GROUP, KINDS
 from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
-from controller.commands.reading.files import SUFFIXES, decode_text, is_encrypted, objects_in, read_bytes, walk_files
+from controller.commands.reading.files import (
+    SUFFIXES,
+    decode_text,
+    is_encrypted,
+    objects_in,
+    read_bytes,
+    walk_files,
+)
 from controller.commands.validate.findings import FileObject, Findings, nearest
 from controller.configuration import values
 from controller.kubernetes.resource import Resource
@@ -52,10 +59,14 @@ class Loaded:
     """False if something could not be read: it may declare what seems to be missing."""
 
 
-def load_objects(paths: Sequence[str], namespace: str, stdin: BinaryIO, findings: Findings) -> Loaded:
+def load_objects(
+    paths: Sequence[str], namespace: str, stdin: BinaryIO, findings: Findings
+) -> Loaded:
     """Read all; what cannot be read is a mistake, and so is finding no object."""
     loader = _Loader(namespace, findings)
-    files = {os.path.realpath(file): file for path in paths if path != "-" for file in loader.files(path)}
+    files = {
+        os.path.realpath(file): file for path in paths if path != "-" for file in loader.files(path)
+    }
     for file in files.values():
         loader.read(str(file), file)
     if "-" in paths:
@@ -102,7 +113,9 @@ class _Loader:
             return
         if GROUP in document.text:
             for line, key in document.repeated_keys:
-                self._unreadable(file, line, f"{key} is there twice: keep one, or write --- between objects")
+                self._unreadable(
+                    file, line, f"{key} is there twice: keep one, or write --- between objects"
+                )
         if _hides_objects(document.value):
             why = "this is no object: write each one as a mapping, with --- between them"
             self._unreadable(file, document.line, why)
@@ -124,7 +137,9 @@ class _Loader:
             self.loaded.objects.append(found)
         else:
             meant = nearest(resource.kind, KINDS_BY_NAME) or " or ".join(KINDS_BY_NAME)
-            self._unreadable(found.file, found.line_of("kind"), f"{resource.key}: write kind: {meant}")
+            self._unreadable(
+                found.file, found.line_of("kind"), f"{resource.key}: write kind: {meant}"
+            )
 
 
 def _remark_on(file: Path) -> str | None:
@@ -144,7 +159,9 @@ def _seems_ours(body: Fields) -> bool:
 def _hides_objects(value: object) -> bool:
     """Whether it has our objects in a form that kubectl does not take."""
     if isinstance(value, list):
-        return any(isinstance(item, Fields) and "spec" in item and _seems_ours(item) for item in value)
+        return any(
+            isinstance(item, Fields) and "spec" in item and _seems_ours(item) for item in value
+        )
     return isinstance(value, str) and API_VERSION in value
 
 

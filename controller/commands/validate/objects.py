@@ -112,7 +112,10 @@ def _metadata_problems(metadata: dict[str, Any]) -> Problems:
             yield f"metadata.{path}", why
     yield from _entry_problems(labels, "metadata.labels", are_labels=True)
     yield from _entry_problems(annotations, "metadata.annotations", are_labels=False)
-    if sum(len(f"{key}{text}".encode()) for key, text in annotations.items()) > MAX_ANNOTATION_BYTES:
+    if (
+        sum(len(f"{key}{text}".encode()) for key, text in annotations.items())
+        > MAX_ANNOTATION_BYTES
+    ):
         yield "metadata.annotations", f"must have at most {MAX_ANNOTATION_BYTES:,} bytes in all"
 
 
@@ -141,5 +144,9 @@ def _warn_of_misspelt_keys(found: FileObject, findings: Findings) -> None:
         for key in found.resource.metadata.get(part, ()):
             if key.startswith(f"{GROUP}/") and not METADATA.get(key, "").startswith(word):
                 meant = nearest(key, METADATA)
-                advice = f"it does not belong into {part}" if meant in {key, None} else f"write {meant}"
-                findings.warning(found, f"metadata.{part}.{key}", f"the operator ignores it: {advice}")
+                advice = (
+                    f"it does not belong into {part}" if meant in {key, None} else f"write {meant}"
+                )
+                findings.warning(
+                    found, f"metadata.{part}.{key}", f"the operator ignores it: {advice}"
+                )

@@ -8,7 +8,15 @@ from typing import Any, Final
 from controller.access.nesting import nesting_below
 from controller.access.specs import allows, included_groups, is_exact
 from controller.api import (
-    KINDS, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, AttributeSchemaSpec, InvalidSpec, Kind, Target,
+    KINDS,
+    LLDAP_ATTRIBUTE_SCHEMA,
+    LLDAP_GROUP,
+    LLDAP_MEMBERSHIP,
+    LLDAP_USER,
+    AttributeSchemaSpec,
+    InvalidSpec,
+    Kind,
+    Target,
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
@@ -19,7 +27,7 @@ from controller.kubernetes.resource import Resource, instance_of
 from controller.ownership.entries import claim_of, is_built_in, virtual_name
 from controller.reconcilers.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
-from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem, user_key
+from lldap.names import BUILT_IN_GROUPS, email_key, group_key, member_of_problem, user_key
 from lldap.values import parse
 
 MAX_NESTED_GROUPS: Final = 1000  # every group walks through all that lie below it
@@ -41,14 +49,25 @@ class References:
     that no object declares is no mistake.
     """
 
-    def __init__(self, objects: Sequence[FileObject], findings: Findings, *, home: str | None, allow_external: bool) -> None:
+    def __init__(
+        self,
+        objects: Sequence[FileObject],
+        findings: Findings,
+        *,
+        home: str | None,
+        allow_external: bool,
+    ) -> None:
         self._findings = findings
         self._allow_external = allow_external
         self._instance = instance_of(objects[0].resource.raw)
-        self._objects = {kind: [o for o in objects if o.resource.kind == kind.kind] for kind in KINDS}
+        self._objects = {
+            kind: [o for o in objects if o.resource.kind == kind.kind] for kind in KINDS
+        }
         self._claims = {kind: self._index_claims(kind) for kind in KINDS}
         self._groups = self._claims[LLDAP_GROUP]
-        built_in = (o.resource.namespace for key, o in self._groups.items() if self._is_virtual(key, o))
+        built_in = (
+            o.resource.namespace for key, o in self._groups.items() if self._is_virtual(key, o)
+        )
         self._home = home or next(built_in, _DEFAULT_HOME)
         self._shapes = {attribute_claim(Target.USER, _AVATAR.name): _AVATAR}
         for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
@@ -79,7 +98,11 @@ class References:
             for claim in targets_of(kind)(each.resource.raw):
                 first = claims.setdefault(claim, each)
                 if first is not each:
-                    report = self._findings.warning if _is_transfer(first, each) else self._findings.mistake
+                    report = (
+                        self._findings.warning
+                        if _is_transfer(first, each)
+                        else self._findings.mistake
+                    )
                     report(each, path, f"{first.where(path)} declares the same: keep one")
         return claims
 
@@ -87,24 +110,33 @@ class References:
         owners: dict[str, FileObject] = {}
         for user in self._claims[LLDAP_USER].values():
             email = user.resource.spec.get("email")
-            if isinstance(email, str) and (first := owners.setdefault(email.lower(), user)) is not user:
+            if (
+                isinstance(email, str)
+                and (first := owners.setdefault(email_key(email), user)) is not user
+            ):
                 why = f"{first.where('spec.email')} has this address too: give each its own"
                 self._findings.mistake(user, "spec.email", why)
 
     # --- names that nothing declares ---------------------------------------------------------
 
-    def _find(self, kind: Kind, claim: str, at: FileObject, path: str, name: str) -> FileObject | None:
+    def _find(
+        self, kind: Kind, claim: str, at: FileObject, path: str, name: str
+    ) -> FileObject | None:
         claims, field = self._claims[kind], _NAMED_BY[kind]
         if claim in claims or self._allow_external:
             return claims.get(claim)
         meant = self._findings.nearest(name, self._spellings(kind, claim))
-        advice = f"write {quoted(meant)}, or add one" if meant else "add one, or give --allow-external"
+        advice = (
+            f"write {quoted(meant)}, or add one" if meant else "add one, or give --allow-external"
+        )
         target = f" and the target {claim.partition('/')[0]}" * (kind is LLDAP_ATTRIBUTE_SCHEMA)
-        self._findings.mistake(at, path, f"no {kind.kind} has the {field} {quoted(name)}{target}: {advice}")
+        self._findings.mistake(
+            at, path, f"no {kind.kind} has the {field} {quoted(name)}{target}: {advice}"
+        )
         return None
 
     def _spellings(self, kind: Kind, missing: str) -> Iterator[tuple[str, str]]:
-        """What people may write, and what they should: the object's own name is a common mistake."""
+        """What people may write, and what they should: metadata.name is a common mistake."""
         for claim, each in self._claims[kind].items():
             if kind is not LLDAP_ATTRIBUTE_SCHEMA or claim.startswith(missing.partition("/")[0]):
                 name = each.resource.spec[_NAMED_BY[kind]]
@@ -116,7 +148,9 @@ class References:
         key = group_key(name)
         if key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external:
             metadata = {"namespace": self._home, "name": virtual_name(self._instance, key)}
-            return Resource({"kind": LLDAP_GROUP.kind, "metadata": metadata, "spec": {"displayName": key}})
+            return Resource(
+                {"kind": LLDAP_GROUP.kind, "metadata": metadata, "spec": {"displayName": key}}
+            )
         found = self._find(LLDAP_GROUP, key, at, path, name)
         return found.resource if found else None
 
@@ -135,7 +169,11 @@ class References:
             self._findings.mistake(at, path, why)
 
     def _check_membership(self, membership: FileObject) -> None:
-        spec, namespace, path = membership.resource.spec, membership.resource.namespace, "spec.userName"
+        spec, namespace, path = (
+            membership.resource.spec,
+            membership.resource.namespace,
+            "spec.userName",
+        )
         user_name, group_name = spec.get("userName"), spec.get("groupName")
         if isinstance(group_name, str):
             self._check_joining(membership, "spec.groupName", group_name)
@@ -162,9 +200,13 @@ class References:
         if is_built_in(key):
             if not self._is_virtual(key, group) or group.resource.namespace != self._home:
                 right = f"{self._home}/{virtual_name(self._instance, key.strip())}"
-                self._findings.mistake(group, "metadata.name", f"the object of this built-in group is {right}")
+                self._findings.mistake(
+                    group, "metadata.name", f"the object of this built-in group is {right}"
+                )
             for field in filter(group.resource.spec.get, ("attributes", "deletionPolicy")):
-                self._findings.mistake(group, f"spec.{field}", "a built-in group has none: remove it")
+                self._findings.mistake(
+                    group, f"spec.{field}", "a built-in group has none: remove it"
+                )
         for path, name in _entries(group, "includeGroups", str):
             if included := self._find_group(group, path, name):
                 self._check_allowed(group, path, group.resource, included.namespace)

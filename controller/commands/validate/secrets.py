@@ -6,8 +6,7 @@ from controller.api import PasswordPolicy
 from controller.commands.reading.placeholders import describe_placeholder
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.validate.loading import Loaded, mapping_in
-from lldap import PasswordRejected
-from lldap.passwords import check_password, password_warnings
+from lldap.passwords import PasswordRejected, check_password, password_warnings
 
 
 def secret_value(secret: FileObject, key: str) -> bytes | None:
@@ -32,7 +31,10 @@ def check_secrets(loaded: Loaded, findings: Findings) -> None:
         spec, namespace = user.resource.spec, user.resource.namespace
         reference = mapping_in(spec, "passwordSecretRef")
         secret = loaded.secrets.get(f"{namespace}/{reference.get('name')}")
-        if secret and spec.get("passwordPolicy") not in (PasswordPolicy.IGNORE, PasswordPolicy.GENERATE):
+        if secret and spec.get("passwordPolicy") not in (
+            PasswordPolicy.IGNORE,
+            PasswordPolicy.GENERATE,
+        ):
             _check_secret(user, secret, str(reference.get("key") or "password"), findings)
 
 
@@ -49,7 +51,9 @@ def _check_secret(user: FileObject, secret: FileObject, key: str, findings: Find
         why = f"{secret.where('')} has no key {key}: add it, unless it is filled in elsewhere"
         findings.warning(user, "spec.passwordSecretRef", why)
     elif what := describe_placeholder(value.decode()):
-        findings.warning(secret, path, f"it holds {what}, which becomes the password unless a tool replaces it")
+        findings.warning(
+            secret, path, f"it holds {what}, which becomes the password unless a tool replaces it"
+        )
     else:
         for warning in password_warnings(value):
             findings.warning(secret, path, str(warning.value))

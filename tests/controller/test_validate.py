@@ -1,0 +1,132 @@
+"""`lldap-operator validate`: which mistakes it finds, and how it says them."""
+
+import pytest
+
+from benchmarks.validating import documents
+from controller.api import API_VERSION, GROUP, INSTANCE_LABEL
+from controller.api.names import SUCCESSOR_ANNOTATION
+from tests.support.manifestfiles import group, membership, schema, secret, user, validate
+
+ADMINS = {"displayName": "lldap_admin", "allowedNamespaces": ["default"]}
+WITH_SECRET = user("a", passwordPolicy="Manage", passwordSecretRef={"name": "s"})
+
+
+def chain(length):
+    return [group("g0"), *(group(f"g{n + 1}", includeGroups=[f"g{n}"]) for n in range(length))]
+
+
+def test_all_mistakes_come_at_once_with_line_object_and_what_to_write():
+    text = f"""\
+apiVersion: {API_VERSION}
+kind: LldapGroup
+metadata: {{name: family}}
+spec: {{displayName: Family}}
+---
+apiVersion: {API_VERSION}
+kind: LldapUser
+metadata:
+  name: ida
+  labels:
+    example.org/floor: 3
+spec:
+  userName: ida
+  email: ida @example.org
+  lastName: No
+  passwordPolicy: Ignore
+  groups:
+    - family
+    - famliy
+"""
+    code, lines = validate(text, "--namespace=people")
+    assert code == 1
+    assert [line.replace(" LldapUser people/ida:", "…") for line in lines] == [
+        "<stdin>:11:… metadata.labels.example.org/floor: must be text: put it in quotes",
+        "<stdin>:13:… spec.userName: unknown field: write username",
+        (
+            "<stdin>:14:… spec.email: email must not contain spaces or invisible characters: "
+            "type it anew"
+        ),
+        "<stdin>:15:… spec.lastName: must be text: put it in quotes",
+        (
+            '<stdin>:19:… spec.groups[1]: no LldapGroup has the displayName "famliy": '
+            'write "Family", or add one'
+        ),
+        "2 objects, 5 mistakes, 0 warnings",
+    ]
+
+
+MISTAKES = {
+    "there is no object": [secret("s")],
+    "write kind: LldapUser": [user("a") | {"kind": "LLDAPUser"}],
+    "is encrypted": [user("a") | {"sops": {}}],
+    "it belongs right below spec": [user("a") | {"groups": []}],
+    "put the password into a Secret": [user("a", password="S3cr3t")],
+    "would replace LldapUser default/a (<stdin>:4)": [user("a"), user("a", username="b")],
+    "declares the same": [user("a"), user("b", "other", username="A")],
+    "has this address too": [user("a"), user("b", email="A@example.org")],
+    'write "Crew"': [group("devs", displayName="Crew"), user("a", groups=["devs"])],
+    "no LldapUser has": [group("g"), membership("a", "g")],
+    "move the membership": [group("g"), user("a", "other"), membership("a", "g")],
+    "add other to spec.allowedNamespaces": [group("g"), user("a", "other", groups=["g"])],
+    "of LldapGroup lldap-operator/default--lldap-admin": [user("a", groups=["lldap_admin"])],
+    "of LldapGroup default/top": [group("top", includeGroups=["g"]), group("g", "other")],
+    "the object of this built-in group is": [group("admins", **ADMINS)],
+    "cycle a → b → a": [group("a", includeGroups=["b"]), group("b", includeGroups=["A"])],
+    "more than 8 levels": chain(9),
+    "more than 1,000 groups": chain(1002)[::-1],
+    "no LldapGroup has": [
+        group("g"),
+        user("a", None, {"labels": {INSTANCE_LABEL: "b"}}, groups=["g"]),
+    ],
+    "and the target Group": [schema("x"), group("g", attributes=[{"name": "x", "value": ["1"]}])],
+    "not a whole number": [
+        schema("x", "Integer"),
+        user("a", attributes=[{"name": "X", "value": ["S3cr3t"]}]),
+    ],
+    "one type": [schema("x"), schema("x", "Integer", "Group")],
+    "is not base64": [WITH_SECRET, secret("s", data={"password": "S3cr3t!"})],
+    "\\u001b[2J": [user("a", **{"\x1b[2J": 1})],
+}
+WARNINGS = {
+    "filter by memberOf": [group("g", displayName=" Crew")],
+    "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
+    "does not belong into labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
+    "only keeps a member in": [group("g", exactMembers=True), membership("admin", "g")],
+    "keep one": [user("a", None, {"annotations": {SUCCESSOR_ANNOTATION: "b/a"}}), user("a", "b")],
+    "has no key password": [WITH_SECRET, secret("s", stringData={"pw": "S3cr3t"})],
+    "holds a placeholder": [WITH_SECRET, secret("s", stringData={"password": "${S3cr3t}"})],
+    "newline": [WITH_SECRET, secret("s", stringData={"password": "S3cr3t and more\n"})],
+}
+
+
+@pytest.mark.parametrize("says", [*MISTAKES, *WARNINGS])
+def test_it_is_found_and_no_secret_is_quoted(says):
+    code, lines = validate((MISTAKES | WARNINGS)[says])
+    assert says in "\n".join(lines)
+    assert code == (says in MISTAKES)
+    assert "S3cr3t" not in "".join(lines)
+
+
+@pytest.mark.parametrize(
+    "objects",
+    [
+        [group("g", allowedNamespaces=["*"]), user("a", "other", groups=["G"])],
+        [group("default--lldap-admin", "security", **ADMINS), user("a", groups=["lldap_admin"])],
+        [user("a", "lldap-operator", groups=["lldap_admin"])],
+        [user("a"), user("a", "other", {"labels": {INSTANCE_LABEL: "second"}})],
+        [WITH_SECRET, secret("s", data={"password": "ENC[…]"}, sops={}), {"kind": "Pod"}, {"a": 1}],
+        chain(8),
+        "".join(documents(40)),
+    ],
+    ids=["shared", "built-in", "at home", "instances", "other kinds", "nested", "benchmark"],
+)
+def test_what_is_right_passes(objects):
+    code, lines = validate(objects)
+    assert (code, lines[:-1]) == (0, [])
+
+
+def test_objects_kept_elsewhere_can_be_allowed_but_those_here_still_count():
+    objects = [user("a", groups=["g", "lldap_admin"], attributes=[{"name": "x", "value": []}])]
+    assert validate(objects)[1][-1] == "1 object, 3 mistakes, 0 warnings"
+    assert validate(objects, "--allow-external")[0] == 0
+    assert validate([*objects, group("g", "other")], "--allow-external")[0] == 1

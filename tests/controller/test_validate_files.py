@@ -1,0 +1,106 @@
+"""Manifests as people save them, and the limits of reading."""
+
+import json
+import os
+
+import pytest
+import yaml
+from hypothesis import given
+from hypothesis import strategies as st
+
+from controller.api import KINDS
+from controller.commands.reading.files import MAX_MANIFEST_BYTES
+from controller.commands.validate.findings import Findings
+from controller.commands.validate.loading import load_objects
+from tests.controller.test_api_specs import json as any_value
+from tests.controller.test_api_specs import nearly
+from tests.support.manifestfiles import group, manifest, stream_of, user, validate
+
+OBJECTS = [group("devs"), user("ida", displayName="Ida Ö 😀", groups=["devs"])]
+TEXT = yaml.safe_dump_all(OBJECTS, allow_unicode=True)
+LIST = {"apiVersion": "v1", "kind": "List", "items": OBJECTS}
+FORMS = {
+    "CRLF": TEXT.replace("\n", "\r\n"),
+    "byte order mark": TEXT.encode("utf-8-sig"),
+    "UTF-16": TEXT.encode("utf-16"),
+    "empty documents": f"---\n# nothing\n--- # here\n{TEXT}...\n---",
+    "anchors": TEXT.replace(" name: ida", " name: &id ida").replace(
+        "username: ida", "<<: {username: *id}"
+    ),
+    "List": yaml.safe_dump(LIST),
+    "JSON": json.dumps(LIST, indent="\t", separators=(",", "\n:")),
+    "JSON lines": "\n".join(map(json.dumps, OBJECTS)),
+}
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_each_form_gives_the_same_objects(form):
+    findings = Findings()
+    loaded = load_objects(["-"], "default", stream_of(FORMS[form]), findings)
+    assert ([each.body for each in loaded.objects], findings.all()) == (OBJECTS, [])
+
+
+LAUGHS = "a0: &a0 ha\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(60))
+UNREADABLE = {
+    ":2: this is no valid YAML": 'a: 1\npassword: "S3cr3t\nb: 2\n',
+    "plain spaces for tabs": "a:\n\tb: S3cr3t",
+    "this is a template": "a: {{ .Values.S3cr3t }}",
+    ":2: a letter is not UTF-8": b"a: 1\nb: S3cr3t\xff",
+    ":2: a control character": "a: ö\nb: S3cr3t\0",
+    "write --- between objects": TEXT.replace("---\n", ""),
+    "this is no object": json.dumps(OBJECTS),
+    "has no anchor": "a: &S3cr3t [*S3cr3t]",
+    "nested more than 100": "[" * 100_000,
+    "100 levels": f"a: &a {'[' * 60}{']' * 60}\nb: {'[' * 60}*a{']' * 60}",
+    "100 times as large": LAUGHS,
+}
+
+
+@pytest.mark.parametrize("says", UNREADABLE)
+def test_what_cannot_be_read_says_why_and_quotes_no_value(says):
+    code, lines = validate(UNREADABLE[says])
+    assert code == 1
+    assert says in lines[0]
+    assert "S3cr3t" not in "".join(lines)
+
+
+def test_a_broken_document_hides_no_mistake_of_the_next_and_causes_none():
+    _, lines = validate(TEXT.replace("name: devs", "name: [devs").replace("email", "eMail"))
+    assert "no valid YAML" in lines[0]
+    assert lines[1:] == [
+        "<stdin>:14: LldapUser default/ida: spec.eMail: unknown field: write email",
+        "1 object, 2 mistakes, 0 warnings",
+    ]
+
+
+def test_size_and_number_of_values_have_limits(tmp_path, monkeypatch):
+    with (tmp_path / "large.yaml").open("wb") as file:
+        file.truncate(MAX_MANIFEST_BYTES + 1)
+    assert "more than 64 MiB" in validate(paths=[tmp_path])[1][0]
+    monkeypatch.setattr("controller.commands.reading.documents.MAX_VALUES", 25)
+    assert "more than 25 keys and values" in validate(TEXT)[1][0]
+
+
+def test_a_folder_is_read_to_any_depth_and_each_file_once(tmp_path):
+    for name in ("a/b/people.YML", ".git/people.yaml", "people.yaml.txt"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(TEXT)
+    (tmp_path / "a/loop").symlink_to(".")
+    os.mkfifo(tmp_path / "pipe.yaml")
+    assert validate(paths=[tmp_path, tmp_path / "a", tmp_path / "gone"])[1] == [
+        f"{tmp_path}/gone: it cannot be read (No such file or directory)",
+        f"{tmp_path}/people.yaml.txt: warning: it is not read, since its name ends in .txt",
+        "2 objects, 1 mistake, 1 warning",
+    ]
+
+
+@given(st.data())
+def test_anything_in_any_field_gives_a_report(data):
+    kind = data.draw(st.sampled_from(KINDS))
+    fields = st.sampled_from(["name", "labels", "annotations", "kind", "metadata", "status"])
+    body = manifest(kind.kind, "a", data.draw(nearly(kind.spec)))
+    for part in (body["metadata"], body):
+        part.update(data.draw(st.dictionaries(fields, any_value, max_size=1)))
+    code, lines = validate(json.dumps(body))
+    assert code == (", 0 mistakes" not in lines[-1])
+    assert all(line.isprintable() for line in lines)

@@ -1,0 +1,52 @@
+"""Manifests as text, and `validate` of them."""
+
+import argparse
+import io
+
+import yaml
+
+from controller.api import API_VERSION
+from controller.commands.validate.command import add_validate, run_validate
+
+
+def manifest(kind, name, spec, namespace=None, **metadata):
+    metadata = {"name": name, **({"namespace": namespace} if namespace else {}), **metadata}
+    return {"apiVersion": API_VERSION, "kind": kind, "metadata": metadata, "spec": spec}
+
+
+def user(name, namespace=None, metadata=(), **spec):
+    whole = {"username": name, "email": f"{name}@example.org", "passwordPolicy": "Ignore", **spec}
+    return manifest("LldapUser", name, whole, namespace, **dict(metadata))
+
+
+def group(name, namespace=None, **spec):
+    return manifest("LldapGroup", name, {"displayName": name, **spec}, namespace)
+
+
+def membership(user, group, namespace=None, **spec):
+    whole = {"userName": user, "groupName": group, **spec}
+    return manifest("LldapMembership", f"{user}-{group}".replace("_", "-"), whole, namespace)
+
+
+def schema(name, kind="String", target="User", **spec):
+    whole = {"attributeName": name, "attributeType": kind, "target": target, **spec}
+    return manifest("LldapAttributeSchema", f"{target}-{name}".lower(), whole)
+
+
+def secret(name, **fields):
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, **fields}
+
+
+def stream_of(content):
+    """Standard input with objects, text or bytes."""
+    text = yaml.safe_dump_all(content, sort_keys=False) if isinstance(content, list) else content
+    return io.BytesIO(text.encode() if isinstance(text, str) else text)
+
+
+def validate(content="", *flags, paths=("-",)):
+    """The exit code and the lines that it prints."""
+    parser, said = argparse.ArgumentParser(), []
+    add_validate(parser)
+    arguments = parser.parse_args([*map(str, paths), *flags])
+    code = run_validate(arguments, {}, stream_of(content), said.append)
+    return code, "\n".join(said).split("\n")
