@@ -76,6 +76,8 @@ class Parts:
     resync_seconds: float
     workers: int
     new_password: Callable[[], str] = strong_password
+    client: Client | None = None
+    """Instead of one for `session`."""
 
 
 class Operator:
@@ -180,7 +182,7 @@ class Operator:
 
     def _connect(self) -> LiveDirectory:
         parts, rules = self._parts, self._parts.rules
-        client = Client(parts.session)
+        client = parts.client or Client(parts.session)
         mirror = Mirror(rules.own_user, owner_uid, clock=parts.clock)
         connection = Connection(
             parts.session,

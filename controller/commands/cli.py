@@ -13,10 +13,18 @@ from typing import NoReturn
 
 from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
+from controller.commands.plan.command import add_plan, connect_sources, run_plan
 from controller.commands.release import add_release, run_release
 from controller.commands.run import Assembly
 from controller.commands.validate.command import add_validate, run_validate
-from controller.configuration.config import ConfigError, add_flags, detect, ignored_variables, load
+from controller.configuration.config import (
+    ConfigError,
+    add_flags,
+    detect,
+    ignored_variables,
+    load,
+    require_own_namespace,
+)
 from controller.manager import Stop
 from controller.telemetry.log import configure
 from controller.version import VERSION
@@ -32,6 +40,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run a command; the exit code."""
     try:
         return _command(_parser().parse_args(argv))
+    except ConfigError as error:
+        _complain(str(error))
+        return MISTAKE
     finally:
         _write("")
 
@@ -41,24 +52,28 @@ def _command(arguments: argparse.Namespace) -> int:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
     detected = detect(os.environ, terminal=sys.stderr.isatty())
-    try:
-        match arguments.command:
-            case "doctor":
-                return run_doctor(arguments, os.environ, detected, _say)
-            case "release":
-                return run_release(arguments, os.environ, detected, _say)
-            case "validate":
-                return run_validate(arguments, os.environ, sys.stdin.buffer, _say)
-            case "export" | "import-bootstrap":
-                return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
-        return _run(arguments, detected)
-    except ConfigError as error:
-        print(error, file=sys.stderr)
-        return MISTAKE
+    match arguments.command:
+        case "doctor":
+            return run_doctor(arguments, os.environ, detected, _say)
+        case "release":
+            return run_release(arguments, os.environ, detected, _say)
+        case "validate":
+            return run_validate(arguments, os.environ, sys.stdin.buffer, _say)
+        case "plan":
+            config = load(os.environ, vars(arguments), detected)
+            require_own_namespace(os.environ, vars(arguments))
+            return run_plan(arguments, connect_sources(config), sys.stdin.buffer, _say, _complain)
+        case "export" | "import-bootstrap":
+            return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
+    return _run(arguments, detected)
 
 
 def _say(line: str) -> None:
     _write(f"{line}\n")
+
+
+def _complain(line: str) -> None:
+    print(line, file=sys.stderr)
 
 
 def _write(text: str) -> None:
@@ -127,6 +142,15 @@ def _parser() -> argparse.ArgumentParser:
         allow_abbrev=False,
     )
     add_validate(validate)
+    plan = commands.add_parser(
+        "plan",
+        help="say what applying manifests would do",
+        description="Says what applying manifests would do to people and groups. Reads the cluster "
+        "and lldap, and writes to neither. It needs the operator's settings, as in its Pod.",
+        epilog="Exit codes: 0 nothing to do, 1 changes, 2 an error.",
+        allow_abbrev=False,
+    )
+    add_plan(plan)
     add_commands(commands)
     return parser
 

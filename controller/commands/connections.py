@@ -70,7 +70,9 @@ def own_credentials(config: Config) -> AdminCredentials:
 
 
 @contextmanager
-def lldap_server(config: Config, clock: Clock) -> Iterator[tuple[Session, OwnCredentials]]:
+def lldap_server(
+    config: Config, clock: Clock, before_write: Callable[[float], None] | None = None
+) -> Iterator[tuple[Session, OwnCredentials]]:
     """A session with the lldap of a configuration, not logged in yet. Raises ConfigError."""
     transport, own = lldap_transport(config, clock), own_credentials(config)
     session = Session(
@@ -78,6 +80,7 @@ def lldap_server(config: Config, clock: Clock) -> Iterator[tuple[Session, OwnCre
         own,
         clock=clock,
         call_seconds=config.call_seconds,
+        before_write=before_write,
         retry_login=own.switch_reading,
     )
     try:
@@ -111,14 +114,15 @@ def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Reso
     for kind in KINDS:
         source = ListWatch(rest, f"{GROUP_PATH}{scope}/{kind.plural}")
         try:
-            for page in _pages(source):
+            for page in pages(source):
                 yield from ((kind, Resource(item)) for item in page.items)
         except StatusError as error:
             if error.kind is not StatusKind.UNKNOWN_RESOURCE:
                 raise
 
 
-def _pages(source: ListWatch) -> Iterator[ListPage]:
+def pages(source: ListWatch) -> Iterator[ListPage]:
+    """All pages of one list."""
     page = source.list("", PAGE, "")
     yield page
     while page.continue_token:

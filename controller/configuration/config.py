@@ -406,6 +406,19 @@ def detect(
     }
 
 
+def require_own_namespace(environ: Mapping[str, str], flags: Mapping[str, str | None]) -> None:
+    """Raise ConfigError unless the namespace of the built-in groups is known.
+
+    In the operator's Pod it is. Elsewhere a command does not guess: who may write there may make
+    admins.
+    """
+    name = "LLDAP_VIRTUAL_GROUP_NAMESPACE"
+    in_a_pod = "KUBERNETES_SERVICE_HOST" in environ or environ.get("POD_NAMESPACE")
+    if not (in_a_pod or environ.get(name) or flags.get(name.lower())):
+        why = "is not set. Write the namespace of the operator, where lldap's built-in groups are."
+        raise mistaken(name, why)
+
+
 def _content(path: Path) -> str:
     try:
         return path.read_text().strip()

@@ -25,7 +25,9 @@ from controller.reconcilers.groupmembers import GRANTS_ACCESS, GroupMembers
 from controller.reconcilers.passes import GroupPass
 from controller.reconcilers.reading import read_spec
 from controller.reconcilers.reporting import Drift, Reporter
+from controller.telemetry.events import EventReason
 from lldap import Group, LldapError, UniqueViolation
+from lldap.names import member_of_problem
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -54,6 +56,7 @@ class GroupReconciler:
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
         """See Handler. Members leave whatever else fails."""
+        self._warn_of_name(resource)
         failures, note = Failures(), ""
         with failures.deferred():
             outcome = self.entries.converge(self._begin(resource), self)
@@ -114,6 +117,12 @@ class GroupReconciler:
                 f"lldap's database takes the name {task.spec.display_name} for another group's: "
                 "choose another displayName",
             ) from error
+
+    def _warn_of_name(self, resource: Resource) -> None:
+        is_new = resource.recorded.get("observedGeneration") != resource.generation
+        if is_new and (problem := member_of_problem(claim_of(resource))):
+            note = f"group {resource.spec['displayName']}: {problem}"
+            self.reporter.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
 
     def _refuse_rename(self, task: GroupPass) -> None:
         """A rename onto a claimed or existing name is a conflict, never an adoption."""

@@ -73,6 +73,11 @@ class EventReason(enum.StrEnum):
         "A password is short, or has characters that nobody sees. It was set all the same.",
         "Warning",
     )
+    NAME_NOT_SEARCHABLE = (
+        "NameNotSearchable",
+        "A group's name has a comma, `=`, or a blank at an end: `memberOf` filters find nobody.",
+        "Warning",
+    )
     ADOPTED = "Adopted", "An existing account or group without an owner was taken over."
     TAKEN_BACK = (
         "TakenBack",

@@ -23,6 +23,7 @@ from controller.configuration.config import (
     load,
     load_some,
     mistaken,
+    require_own_namespace,
 )
 from controller.configuration.values import namespace
 from controller.process.clock import SystemClock
@@ -65,7 +66,7 @@ def _add_export(commands: "Subparsers") -> None:
         help="write manifests of what a live lldap holds",
         description="Writes manifests of what lldap holds: attribute schemas, groups, users and "
         "memberships. Reads lldap and changes nothing there; nor does applying them, but for "
-        "one attribute by which the operator marks each account and group as taken over. "
+        "the attributes in which the operator records owners and grants. "
         "Passwords stay what they are (passwordPolicy Ignore).",
         epilog=_EXIT_CODES.format("lldap could not be read, or the manifests not be written"),
         allow_abbrev=False,
@@ -215,17 +216,9 @@ def _read_folder(
 
 
 def _place(arguments: argparse.Namespace, environ: Mapping[str, str]) -> Place:
-    """Instance and namespaces of the objects. Raises ConfigError.
-
-    The operator's own namespace is known in its Pod. Elsewhere it is not guessed: who may write
-    there may make admins.
-    """
-    in_a_pod = "KUBERNETES_SERVICE_HOST" in environ or environ.get("POD_NAMESPACE")
-    detected = detect(environ, terminal=False) if in_a_pod else {}
-    virtual = "LLDAP_VIRTUAL_GROUP_NAMESPACE"
-    if not (detected or environ.get(virtual) or arguments.lldap_virtual_group_namespace):
-        why = "is not set. Write the namespace of the operator, where lldap's built-in groups are."
-        raise mistaken(virtual, why)
+    """Instance and namespaces of the objects. Raises ConfigError."""
+    require_own_namespace(environ, vars(arguments))
+    detected = detect(environ, terminal=False)
     found = load_some(("pod_namespace", *_PLACE), environ, vars(arguments), detected)
     if arguments.namespace:
         try:

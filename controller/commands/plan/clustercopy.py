@@ -1,0 +1,175 @@
+"""A copy of the cluster's objects in memory, which answers the operator's requests."""
+
+import uuid
+from collections import defaultdict
+from collections.abc import Callable, Mapping
+from http import HTTPStatus
+from typing import Any, Final, NoReturn
+
+import orjson
+
+from controller.api import KINDS
+from controller.kubernetes.resource import Object
+from controller.process.clock import Clock
+from informers import PatchType, RawResponse
+from informers.objects import key_of
+from informers.transport import NO_HEADERS, Query
+
+SECRET: Final = "Secret"  # noqa: S105 - the name of a kind
+_KINDS: Final = {kind.plural: kind.kind for kind in KINDS} | {"secrets": SECRET}
+
+
+class ClusterCopy:
+    """A Transport with finalizers and background deletion, and without admission. One thread.
+
+    The operator is its only writer and sees each change at once, so no precondition can fail.
+    """
+
+    def __init__(self, clock: Clock, read_secret: Callable[[str], Object | None]) -> None:
+        """`read_secret` gives the values of a Secret of which only metadata was loaded."""
+        self.objects: dict[str, dict[str, Object]] = {kind: {} for kind in _KINDS.values()}
+        self.writes = 0
+        self._clock = clock
+        self._read_secret = read_secret
+        self._dependents: dict[str, set[tuple[str, str]]] = defaultdict(set)  # by the owner's uid
+        self._notify: Callable[[str, str, Object | None], None] = lambda *_: None
+
+    def watch(self, notify: Callable[[str, str, Object | None], None]) -> None:
+        """Tell kind, key and state of every object, now and when it changes; None if it goes."""
+        self._notify = notify
+        for kind, objects in self.objects.items():
+            for key, obj in objects.items():
+                notify(kind, key, obj)
+
+    def load(self, obj: Object) -> None:
+        """Keep an object as it is."""
+        kind, key = obj["kind"], key_of(obj)
+        self.objects[kind][key] = obj
+        for owner in obj["metadata"].get("ownerReferences") or ():
+            self._dependents[owner["uid"]].add((kind, key))
+        self._notify(kind, key, obj)
+
+    def get(self, kind: str, key: str) -> Object | None:
+        """The whole object."""
+        found = self.objects[kind].get(key)
+        is_partial = found is not None and kind == SECRET and "data" not in found
+        return self._read_secret(key) if is_partial else found
+
+    def put(self, obj: Object) -> Object:
+        """Create or replace an object; returns it as it is stored."""
+        kind, key = obj["kind"], key_of(obj)
+        old = self.objects[kind].get(key)
+        if obj == old:
+            return obj
+        self.writes += 1
+        metadata = {**obj["metadata"], "resourceVersion": f"planned-{self.writes}"}
+        if old is None:
+            metadata |= {"uid": str(uuid.uuid4()), "creationTimestamp": self._now()}
+        if old is None or old.get("spec") != obj.get("spec"):
+            metadata["generation"] = metadata.get("generation", 0) + 1
+        stored = {**obj, "metadata": metadata}
+        self.load(stored)
+        if "deletionTimestamp" in metadata and not metadata.get("finalizers"):
+            self._remove(kind, key)
+        return stored
+
+    def delete(self, obj: Object) -> Object:
+        """Delete it, or begin to if it has finalizers."""
+        return self.put({**obj, "metadata": {"deletionTimestamp": self._now(), **obj["metadata"]}})
+
+    def _remove(self, kind: str, key: str) -> None:
+        uid = self.objects[kind].pop(key)["metadata"]["uid"]
+        self._notify(kind, key, None)
+        for its_kind, its_key in sorted(self._dependents.pop(uid, ())):
+            obj = self.objects[its_kind].get(its_key)
+            if obj and [each["uid"] for each in obj["metadata"].get("ownerReferences") or ()] == [
+                uid
+            ]:
+                self.delete(obj)
+
+    def _now(self) -> str:
+        return self._clock.now().strftime("%Y-%m-%dT%H:%M:%SZ")
+
+    # --- Transport -------------------------------------------------------------------------
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        query: Query = (),
+        headers: Mapping[str, str] = NO_HEADERS,
+        body: bytes | None = None,
+        **_: object,
+    ) -> RawResponse:
+        """See Transport."""
+        namespace, plural, name, part, *_rest = [
+            *path.partition("/namespaces/")[2].split("/"),
+            "",
+            "",
+            "",
+        ]
+        if plural not in _KINDS:  # the operator's namespace or a CRD: a plan is no uninstall
+            return _answer({"metadata": {"name": path.rpartition("/")[2]}})
+        kind, sent = _KINDS[plural], orjson.loads(body or b"null")
+        if method == "POST":
+            return self._create(sent, dry_run="dryRun" in dict(query))
+        if not name:
+            found = self.objects[kind].values()
+            return _answer({"items": [o for o in found if o["metadata"]["namespace"] == namespace]})
+        old, patch_type = self.get(kind, f"{namespace}/{name}"), headers.get("Content-Type")
+        if old is None:
+            creates = patch_type == PatchType.APPLY and not part
+            return (
+                self._create(sent) if creates else _refusal(HTTPStatus.NOT_FOUND, "NotFound", name)
+            )
+        if method == "PATCH":
+            return _answer(self.put(_patched(old, sent, is_status=part == "status")))
+        return _answer(self.delete(old) if method == "DELETE" else old)
+
+    def stream(self, path: str, **_: object) -> NoReturn:
+        """See Transport. No reflector runs: `watch` fills the informers' stores."""
+        raise NotImplementedError(path)
+
+    def _create(self, obj: Object, *, dry_run: bool = False) -> RawResponse:
+        if self.get(obj["kind"], key_of(obj)) is not None:
+            return _refusal(HTTPStatus.CONFLICT, "AlreadyExists", obj["metadata"]["name"])
+        return _answer(obj if dry_run else self.put(obj))
+
+
+def _answer(obj: Object) -> RawResponse:
+    return RawResponse(HTTPStatus.OK, {}, orjson.dumps(obj))
+
+
+def _refusal(code: HTTPStatus, reason: str, name: str) -> RawResponse:
+    status = {"kind": "Status", "reason": reason, "details": {"name": name}}
+    return RawResponse(code, {}, orjson.dumps(status))
+
+
+def _patched(old: Object, patch: Object | list[Object], *, is_status: bool) -> Object:
+    if isinstance(patch, dict):
+        return {**old, "status": patch.get("status")} if is_status else merge_patch(old, patch)
+    new: Object = orjson.loads(orjson.dumps(old))
+    for operation in patch:
+        *way, last = (
+            s.replace("~1", "/").replace("~0", "~") for s in operation["path"].split("/")[1:]
+        )
+        parent: Any = new
+        for step in way:
+            parent = parent[step]
+        if operation["op"] == "remove":
+            del parent[int(last) if isinstance(parent, list) else last]
+        elif last == "-":
+            parent.append(operation["value"])
+        elif operation["op"] != "test":
+            parent[last] = operation["value"]
+    return new
+
+
+def merge_patch(old: Object, patch: Object) -> Object:
+    """`old` with a JSON merge patch."""
+    merged = {
+        name: merge_patch(old.get(name) or {}, value) if isinstance(value, dict) else value
+        for name, value in patch.items()
+    }
+    return {name: value for name, value in (old | merged).items() if value is not None}

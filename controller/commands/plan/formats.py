@@ -1,0 +1,81 @@
+"""A plan as text, JSON or Markdown. Whatever a name holds, it stays text."""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import asdict
+from typing import Final
+
+from controller.commands.plan.result import Action, Entry, GroupChange, Plan
+from controller.commands.words import printable, quoted
+
+_SIGNS: Final = {Action.CREATE: "+", Action.CHANGE: "~", Action.DELETE: "-"}
+_PLAIN: Final = re.compile(r"[\w@.:+*/-]+")
+_NAME_WIDTHS: Final = (8, 30)
+
+
+def as_text(plan: Plan) -> str:
+    """One line for each user, group and attribute."""
+    return "\n".join([*map(printable, _lines(plan)), _summary(plan)])
+
+
+def as_markdown(plan: Plan) -> str:
+    """The same in a code block, where nothing becomes a link, a mention or HTML."""
+    text = "\n".join(map(printable, _lines(plan)))
+    fence = "`" * (max(map(len, re.findall("``+", text)), default=2) + 1)
+    block = f"\n\n{fence}diff\n{text}\n{fence}" if text else ""
+    return f"**lldap: {_summary(plan)}**{block}"
+
+
+def as_json(plan: Plan) -> str:
+    """All of it, in ASCII."""
+    summary = {action.value: plan.count(action) for action in Action}
+    return json.dumps({**asdict(plan), "summary": summary}, indent=2)
+
+
+FORMATS: Final[dict[str, Callable[[Plan], str]]] = {
+    "text": as_text,
+    "json": as_json,
+    "markdown": as_markdown,
+}
+
+
+def _lines(plan: Plan) -> Iterator[str]:
+    names = [f"{each.type} " * (each.type != "user") + _shown(each.name) for each in plan.changes]
+    least, most = _NAME_WIDTHS
+    width = min(most, max([least, *map(len, names)]))
+    for entry, name in zip(plan.changes, names, strict=True):
+        sign = "!" if entry.privileged else _SIGNS[entry.action]
+        yield f"{sign} {name:{width}}  {'; '.join(_phrases(entry))}"
+    for each in plan.blocked:
+        yield f"{'' if each.new else 'still '}blocked: {each.object}: {each.reason}: {each.message}"
+    yield from (f"warning: {text}" for text in plan.warnings)
+    yield from (f"unknown: {text}" for text in plan.unknown)
+
+
+def _phrases(entry: Entry) -> Iterator[str]:
+    yield from entry.steps
+    for each in entry.fields:
+        old = "" if entry.action is Action.CREATE else f"{_shown(each.old)} → "
+        yield f"{each.field}: {old}{_shown(each.new)}"
+    for verb, groups in (("joins", entry.joins), ("leaves", entry.leaves)):
+        if groups:
+            yield f"{verb} {', '.join(map(_group, groups))}"
+
+
+def _group(change: GroupChange) -> str:
+    return _shown(change.group) + (f" (through {_shown(change.through)})" if change.through else "")
+
+
+def _shown(value: object) -> str:
+    if isinstance(value, str):
+        return value if _PLAIN.fullmatch(value) else quoted(value)
+    if isinstance(value, list):
+        return f"[{', '.join(map(_shown, value))}]"
+    return "(none)" if value is None else json.dumps(value, ensure_ascii=False, sort_keys=True)
+
+
+def _summary(plan: Plan) -> str:
+    counts = ", ".join(f"{plan.count(action)} to {action}" for action in Action)
+    blocked = f", {len(plan.blocked)} blocked" if plan.blocked else ""
+    return (counts if plan.has_changes else "nothing to do") + blocked

@@ -1,0 +1,226 @@
+"""A client and passwords that change a copy of lldap in memory."""
+
+import itertools
+import uuid
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from typing import TypeVar
+
+from controller.process.clock import Clock
+from lldap import (
+    Attributes,
+    AttributeSchema,
+    Client,
+    Directory,
+    Group,
+    GroupWithMembers,
+    NotFound,
+    Schema,
+    Session,
+    Target,
+    UniqueViolation,
+    User,
+)
+from lldap.names import email_key, group_key, user_key
+from lldap.opaque import Version
+from lldap.operations import Values
+from lldap.passwords import Passwords
+from lldap.picture import Picture
+
+_T = TypeVar("_T")
+
+_PASSWORD_DATE = "password_modified_date"  # noqa: S105 - the name of an attribute
+
+
+def picture_of(directory: Directory) -> Picture:
+    """The directory with its indexes."""
+    return Picture.of(directory, lambda _attributes: None)
+
+
+class LldapCopy(Client):
+    """Answers from `picture`, and refuses what lldap's database does. One thread.
+
+    What it does not override goes to `session`, which must refuse writes.
+    """
+
+    def __init__(self, session: Session, directory: Directory, clock: Clock) -> None:
+        super().__init__(session)
+        self.picture = picture_of(directory)
+        self.writes = 0
+        self._clock = clock
+        # Far from lldap's own: a status or a grant may still name a group that is deleted.
+        self._group_ids = itertools.count(2**30)
+
+    def read_directory(self, _known: Iterable[str] = ()) -> Directory:
+        """See Client."""
+        users, groups = self.picture.users.values(), map(self.group, self.picture.groups)
+        return Directory(list(users), list(groups), self.schema())
+
+    def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
+        """See Client."""
+        user = _existing(self.picture.users.get(user_key(user_id)))
+        group_ids = self.picture.group_ids_by_user.get(user.id, ())
+        return user, {each: self.picture.groups[each].display_name for each in group_ids}
+
+    def find_user_by_email(self, email: str) -> str | None:
+        """See Client."""
+        return self.picture.user_ids_by_email.get(email_key(email))
+
+    def find_group_by_name(self, display_name: str) -> int | None:
+        """See Client."""
+        return self.picture.group_ids_by_name.get(group_key(display_name))
+
+    def group(self, group_id: int) -> GroupWithMembers:
+        """See Client."""
+        group = _existing(self.picture.groups.get(group_id))
+        return group.with_members(self.picture.members[group_id])
+
+    def schema(self) -> Schema:
+        """See Client."""
+        return Schema(*(dict(self.picture.schemas[each]) for each in (Target.USER, Target.GROUP)))
+
+    def create_user(
+        self, user_id: str, email: str, *, attributes: Values | None = None, **names: str | None
+    ) -> User:
+        """See Client."""
+        dates = self._dates(Target.USER, _PASSWORD_DATE)
+        self._put_user(User(user_id, email, "", "", "", str(uuid.uuid4()), self._now(), dates))
+        self.update_user(user_id, insert=attributes, remove=(), **names)
+        return self.user(user_id)
+
+    def update_user(
+        self,
+        user_id: str,
+        *,
+        insert: Values | None = None,
+        remove: Iterable[str] = (),
+        **fields: str | None,
+    ) -> None:
+        """See Client."""
+        user = self.user(user_id)
+        attributes = self._changed(Target.USER, user.attributes, insert, remove)
+        given = {name: text for name, text in fields.items() if text is not None}
+        self._put_user(replace(user, attributes=attributes, **given))
+
+    def record_new_password(self, user_id: str) -> None:
+        """Move the account's dates, as a registration does."""
+        self.update_user(user_id, insert=self._dates(Target.USER, _PASSWORD_DATE))
+
+    def delete_user(self, user_id: str) -> None:
+        """See Client."""
+        self._writable().drop_user(user_id)
+
+    def create_group_with_details(
+        self, display_name: str, attributes: Values | None = None
+    ) -> Group:
+        """See Client."""
+        values = self._changed(Target.GROUP, {}, attributes, ())
+        group = Group(next(self._group_ids), display_name, str(uuid.uuid4()), self._now(), values)
+        self._put_group(group.with_members(()))
+        return group
+
+    def update_group(
+        self,
+        group_id: int,
+        *,
+        display_name: str | None = None,
+        insert: Values | None = None,
+        remove: Iterable[str] = (),
+    ) -> None:
+        """See Client."""
+        group = self.group(group_id)
+        values = self._changed(Target.GROUP, group.attributes, insert, remove)
+        name = display_name or group.display_name
+        self._put_group(replace(group, display_name=name, attributes=values))
+
+    def delete_group(self, group_id: int) -> None:
+        """See Client."""
+        self._writable().drop_group(group_id)
+
+    def add_user_to_group(self, user_id: str, group_id: int) -> None:
+        """See Client."""
+        self._writable().add_edge(user_id, group_id)
+
+    def remove_user_from_group(self, user_id: str, group_id: int) -> None:
+        """See Client."""
+        self._writable().remove_edge(user_id, group_id)
+
+    def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
+        """See Client."""
+        if attribute.name in self.picture.schemas[target]:
+            raise UniqueViolation("lldap has an attribute of this name")
+        self._writable().put_attribute(target, attribute)
+
+    def delete_attribute(self, target: Target, name: str) -> None:
+        """See Client."""
+        self._writable().drop_attribute(target, name)
+
+    def _writable(self) -> Picture:
+        self.writes += 1
+        return self.picture
+
+    def _put_user(self, user: User) -> None:
+        if self.find_user_by_email(user.email) not in {None, user.id}:
+            raise UniqueViolation("another user has this e-mail")
+        self._writable().put_user(user)
+
+    def _put_group(self, group: GroupWithMembers) -> None:
+        if self.find_group_by_name(group.display_name) not in {None, group.id}:
+            raise UniqueViolation("another group has this name")
+        self._writable().put_group(group)
+
+    def _changed(
+        self, target: Target, old: Attributes, insert: Values | None, remove: Iterable[str]
+    ) -> Attributes:
+        kept = {name: old[name] for name in old.keys() - remove}
+        inserted = {name: tuple(values) for name, values in (insert or {}).items()}
+        return {**kept, **inserted, **self._dates(target, "modified_date")}
+
+    def _dates(self, target: Target, name: str) -> Attributes:
+        """Nothing for an lldap that does not have the attribute."""
+        return {name: (self._now(),)} if name in self.picture.schemas[target] else {}
+
+    def _now(self) -> str:
+        return self._clock.now().isoformat(timespec="microseconds")
+
+
+def _existing(found: _T | None) -> _T:
+    if found is None:
+        raise NotFound("it is not in lldap")
+    return found
+
+
+class PasswordsCopy(Passwords):
+    """Remembers what would be registered. Others are proved by `real`, which changes nothing."""
+
+    def __init__(self, real: Passwords, lldap: LldapCopy) -> None:
+        self._real = real
+        self._lldap = lldap
+        self._passwords: dict[str, bytes] = {}  # by the account's uuid
+
+    def was_set(self, user: User) -> bool:
+        """Whether the account would get a password."""
+        return user.uuid in self._passwords
+
+    def set_password(
+        self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
+    ) -> Version:
+        """See Passwords."""
+        self._passwords[self._lldap.user(username).uuid] = password
+        self._lldap.record_new_password(username)
+        registered()
+        return next(iter(Version))
+
+    def has_password(self, username: str, password: bytes) -> bool:
+        """See Passwords."""
+        known = self._passwords.get(self._lldap.user(username).uuid)
+        return self._real.has_password(username, password) if known is None else known == password
+
+    def is_misregistered(self, username: str, password: bytes) -> bool:
+        """See Passwords."""
+        is_new = self.was_set(self._lldap.user(username))
+        return not is_new and self._real.is_misregistered(username, password)
+
+    def end_sessions(self, user_id: str, password: bytes) -> bool:
+        """Whether they could be ended."""
+        return self.has_password(user_id, password)

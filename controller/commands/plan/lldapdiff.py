@@ -1,0 +1,122 @@
+"""How two states of lldap differ, in terms of people."""
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import TypeVar
+
+from controller.access.grants import Source, parse_grants, stored_values
+from controller.access.specs import has_disabled_address
+from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
+from controller.ownership.entries import is_reserved
+from controller.ownership.mark import Mark, mark_of
+from controller.reconcilers.passes import USER_FIELDS
+from lldap import Group, Target, User
+from lldap.names import READ_ONLY_ATTRIBUTES
+from lldap.picture import Picture
+
+_E = TypeVar("_E", User, Group)
+
+
+def diff_lldap(
+    before: Picture, after: Picture, sets_password: Callable[[User], bool]
+) -> Iterator[Entry]:
+    """The entries that differ."""
+    for old, new in _pairs(before.users.values(), after.users.values()):
+        if new is not None:
+            entry = _user_entry(old, new, sets_password=sets_password(new))
+            _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
+            yield entry
+        elif old is not None:
+            yield Entry("user", old.id, Action.DELETE, steps=["delete the account"])
+    for was, now in _pairs(before.groups.values(), after.groups.values()):
+        if now is not None:
+            yield _group_entry(was, now)
+        elif was is not None:
+            yield Entry("group", was.display_name, Action.DELETE, steps=["delete the group"])
+    yield from _diff_schemas(before, after)
+
+
+def _diff_schemas(before: Picture, after: Picture) -> Iterator[Entry]:
+    for target in Target:
+        had, has, word = before.schemas[target], after.schemas[target], target.name.lower()
+        for action, here, there in ((Action.DELETE, had, has), (Action.CREATE, has, had)):
+            for name in here.keys() - OPERATOR_ATTRIBUTES:
+                if here[name] != there.get(name):
+                    yield Entry(f"{word} attribute", name, action, steps=[action.value])
+
+
+def _pairs(before: Iterable[_E], after: Iterable[_E]) -> list[tuple[_E | None, _E | None]]:
+    """One that is deleted and created again is two."""
+    old, new = ({(each.id, each.uuid): each for each in side} for side in (before, after))
+    return [(old.get(key), new.get(key)) for key in old | new]
+
+
+def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
+    entry, disabled = Entry("user", new.id), has_disabled_address(new)
+    was_disabled = old is not None and has_disabled_address(old)
+    if old is None:
+        entry.action, entry.steps = Action.CREATE, ["create"]
+    else:
+        entry.steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.USER)]
+        for name, python in USER_FIELDS.items():
+            was, now = getattr(old, python), getattr(new, python)
+            if was != now and not (name == "email" and (disabled or was_disabled)):
+                entry.fields.append(FieldChange(name, was or None, now or None))
+    if disabled != was_disabled:
+        entry.steps.append("disable" if disabled else "enable")
+    if sets_password and not disabled:
+        entry.steps.append("set the password")
+    return entry
+
+
+def _group_entry(old: Group | None, new: Group) -> Entry:
+    if old is None:
+        return Entry("group", new.display_name, Action.CREATE, steps=["create"])
+    steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.GROUP)]
+    entry = Entry("group", new.display_name, steps=steps)
+    if old.display_name != new.display_name:
+        entry.fields.append(FieldChange("displayName", old.display_name, new.display_name))
+        entry.privileged = is_reserved(new.display_name)
+    return entry
+
+
+def _owner_steps(old: _E, new: _E) -> list[str]:
+    marks = (mark_of(each.attributes) for each in (old, new))
+    was, now = (mark if isinstance(mark, Mark) else None for mark in marks)
+    if was == now:
+        return []
+    if now is None:
+        return ["stays in lldap, unmanaged"]
+    return ["adopt" if was is None or was.key == now.key else f"moves from {was.key} to {now.key}"]
+
+
+def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
+    """Without values: an attribute may hold a picture, or the hash of a password."""
+    names = {*old.attributes, *new.attributes} - {
+        *OPERATOR_ATTRIBUTES,
+        *READ_ONLY_ATTRIBUTES[target],
+    }
+    for name in sorted(names):
+        if old.attributes.get(name) != new.attributes.get(name):
+            yield f"{'set' if name in new.attributes else 'remove'} attribute {name}"
+
+
+def _groups_of(picture: Picture, user: User | None) -> dict[int, GroupChange]:
+    if user is None:
+        return {}
+    grants = parse_grants(stored_values(user)).values()
+    through = {each.group_id: each.name for each in grants if each.source is Source.INCLUDE}
+    found = {
+        group_id: GroupChange(picture.groups[group_id].display_name, through.get(group_id))
+        for group_id in picture.group_ids_by_user.get(user.id, ())
+    }
+    return dict(sorted(found.items(), key=lambda item: (bool(item[1].through), item[1].group)))
+
+
+def _add_groups(entry: Entry, old: dict[int, GroupChange], new: dict[int, GroupChange]) -> None:
+    entry.joins = [each for group_id, each in new.items() if group_id not in old]
+    entry.leaves = [each for group_id, each in old.items() if group_id not in new]
+    # Whoever has the password or the mailbox of an account has its rights.
+    opens_login = "set the password" in entry.steps or any(f.field == "email" for f in entry.fields)
+    groups = new.values() if opens_login else entry.joins
+    entry.privileged = any(is_reserved(each.group) for each in groups)

@@ -1,0 +1,201 @@
+"""`lldap-operator plan`: what it foresees, what it says it cannot know, and how it prints."""
+
+import json
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
+from sandbox.lldap.faults import ConnectionLostError
+from tests.support.kubebed import status_answer
+from tests.support.manifestfiles import group, membership, schema, secret, user
+from tests.support.migration import apply_object
+from tests.support.planning import plan
+
+ADMINS = group(
+    "default--lldap-admin", "lldap-system", displayName="lldap_admin", allowedNamespaces=["team-a"]
+)
+MANAGED = user("ida", passwordPolicy="Manage", passwordSecretRef={"name": "ida"})
+GENERATED = user("app", passwordPolicy="Generate", passwordSecretRef={"name": "app"})
+
+
+def password(text):
+    return secret("ida", stringData={"password": text})
+
+
+def apply(bed, objects):
+    for each in objects:
+        apply_object(bed, each | {"metadata": {"namespace": bed.home} | each["metadata"]})
+    bed.run(3)
+
+
+def lines(bed, objects, *flags, **options):
+    """Without columns, and without the line that all plans with changes have."""
+    text = plan(bed, objects, *flags, **options)[1]
+    return [" ".join(line.split()) for line in text.splitlines() if "admission" not in line]
+
+
+def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
+    groups = [ADMINS, group("family"), group("media", includeGroups=["family"])]
+    apply(bed, [*groups, user("alice", email="alice@old.example"), user("bob"), user("carol")])
+    bed.user("elsewhere", "team-b")
+    bed.settle()
+    files = [
+        *groups,
+        user("alice"),
+        user("bob", groups=["lldap_admin"]),
+        user("dana", groups=["family"]),
+    ]
+    code, text = plan(bed, files, "--prune")
+    assert code == 1
+    assert text.splitlines() == [
+        "+ dana      create; joins family, media (through family)",
+        "~ alice     email: alice@old.example → alice@example.org",
+        "! bob       joins lldap_admin",
+        "- carol     delete the account",
+        "unknown: whether the cluster's Roles and admission policies allow all of it",
+        "1 to create, 2 to change, 1 to delete",
+    ]
+    apply(bed, files)
+    assert plan(bed, files) == (0, "nothing to do")
+
+
+def test_adoptions_conflicts_and_exact_members_are_foreseen(bed, directory):
+    apply(bed, [group("crew"), user("taken", "team-b")])
+    for name in ("old", "stranger"):
+        directory.make_user(name)
+    directory.add("stranger", "crew")
+    files = [group("crew", exactMembers=True), user("old", groups=["typo"]), user("taken")]
+    found = lines(bed, [*files, user("twin", email="TAKEN@example.org")])
+    assert found[:3] == [
+        "~ group crew exactMembers: (none) → true",
+        "~ old adopt; email: old@by-hand.example → old@example.org",
+        "~ stranger leaves crew",
+    ]
+    assert [line.split(": ")[1:3] for line in found if line.startswith("blocked")] == [
+        ["LldapUser team-a/taken", "Conflict"],
+        ["LldapUser team-a/twin", "EmailConflict"],
+        ["LldapUser team-a/old", "DependencyNotReady"],
+    ]
+
+
+def test_what_is_blocked_already_is_named_and_is_no_change(bed):
+    files = [user("ida", groups=["typo"])]
+    apply(bed, files)
+    code, text = plan(bed, files)
+    assert code == 0
+    assert text.startswith("still blocked: LldapUser team-a/ida: DependencyNotReady")
+
+
+CREW, IDA = group("crew"), user("ida", groups=["crew"])
+PIN = [{"name": "pin", "value": ["S3cr3t"]}]
+DAY = "2099-01-01"
+CHANGES = {
+    "~ ida disable; leaves crew": ([CREW, IDA], [CREW, user("ida", disabled=True)]),
+    "~ ida enable; joins crew": ([CREW, user("ida", disabled=True)], [CREW, IDA]),
+    "~ ida stays in lldap, unmanaged": ([user("ida", deletionPolicy="Retain")], [CREW]),
+    "~ ida moves from team-a/ida to team-a/new": (
+        [CREW, IDA],
+        [CREW, IDA | {"metadata": {"name": "new"}}],
+    ),
+    "~ ida set attribute pin": ([user("ida")], [schema("pin"), user("ida", attributes=PIN)]),
+    "- user attribute pin delete": ([schema("pin", deletionPolicy="Delete")], [CREW]),
+    "- group crew delete the group": ([CREW, IDA], [IDA]),
+    "~ group Team displayName: crew → Team": ([CREW], [group("crew", displayName="Team")]),
+    f"~ ida expiresAt in crew: (none) → {DAY}": (
+        [CREW, IDA],
+        [CREW, user("ida"), membership("ida", "crew", expiresAt=DAY)],
+    ),
+    "! group lldap_admin allowedNamespaces: (none) → [team-a]": ([], [ADMINS]),
+    "~ ida set the password": (
+        [MANAGED, password("S3cr3t one")],
+        [MANAGED, password("S3cr3t two")],
+    ),
+    "+ app create; set the password": ([], [GENERATED]),
+    "- app delete the account": ([GENERATED], [CREW]),
+    "0 to create, 0 to change, 0 to delete, 1 blocked": (
+        [],
+        [user("ida", None, {"annotations": {DRY_RUN_ANNOTATION: "true"}})],
+    ),
+}
+
+
+@pytest.mark.parametrize("line", CHANGES)
+def test_each_sort_of_change_has_its_words_and_no_secret(bed, line):
+    before, after = CHANGES[line]
+    apply(bed, before)
+    assert line in lines(bed, after, "--prune")
+    assert "S3cr3t" not in plan(bed, after, "--output=json")[1]
+
+
+def test_a_paused_object_is_not_deleted(bed):
+    apply(bed, [CREW, user("ida")])
+    bed.annotate("LldapUser", "ida", "paused", "true")
+    assert lines(bed, [CREW], "--prune")[-1] == "0 to create, 0 to change, 0 to delete, 1 blocked"
+
+
+def test_what_somebody_patched_in_stays_and_what_left_the_file_goes(bed):
+    apply(bed, [CREW, group("ops"), user("ida", groups=["crew"], firstName="Ida")])
+    bed.merge("LldapUser", "ida", {"spec": {"lastName": "Li", "groups": ["crew", "ops"]}})
+    bed.settle()
+    assert lines(bed, [user("ida")])[0] == "~ ida firstName: Ida → (none); leaves crew"
+
+
+def refusing(path, code, reason=""):
+    return lambda call: status_answer(code, reason, "no") if path in call.path else None
+
+
+def test_it_says_what_it_cannot_know(bed):
+    apply(bed, [MANAGED, GENERATED, password("her password")])
+    assert lines(bed, [MANAGED, password("her password")]) == ["nothing to do"]
+    other = user("max", None, {"labels": {INSTANCE_LABEL: "second"}})
+    for says, files, options in (
+        ("ida changes: the Secret is encrypted", [password("ENC[…]") | {"sops": {}}], {}),
+        ("app, ida changes: you may not", [], {"answer": refusing("/secrets", 403, "Forbidden")}),
+        ("app changes: you may not", [], {"answer": refusing("/secrets/", 403, "Forbidden")}),
+        ("HASH_KEY_FILE is not set", [password("her password")], {"hash_key": None}),
+        ("does not serve them", [other], {}),
+    ):
+        unknown, summary = lines(bed, [MANAGED, *files], **options)
+        assert says in unknown
+        assert summary == "nothing to do"
+
+
+def test_a_mistake_or_an_outage_gives_no_plan(bed):
+    apply(bed, [MANAGED, GENERATED, password("her password")])
+
+    def lose_proofs(call, forward):
+        if "opaque" in call.operation:
+            raise ConnectionLostError(sent=False)
+        return forward(call)
+
+    bed.lldap.hooks.append(lose_proofs)
+    for says, files, options in (
+        ("there is no object", "", {}),
+        ("unknown field", [user("ida", mail="x")], {}),
+        ("spec.username: it cannot be changed", [user("ida", username="other")], {}),
+        ("release it first", [user("ida", None, {"labels": {INSTANCE_LABEL: "second"}})], {}),
+        ("the cluster cannot be read", [MANAGED], {"answer": refusing("/lldapgroups", 500)}),
+        ("the cluster cannot be read", [MANAGED], {"answer": refusing("/secrets/", 500)}),
+        ("lldap cannot be read", [MANAGED, password("another one")], {}),
+    ):
+        code, text = plan(bed, files, "--prune", **options)
+        assert (code, len(text.splitlines())) == (2, 1)
+        assert says in text
+
+
+def test_names_stay_text(bed):
+    name = "```\n@all <b>\x1b[2J\u202e"
+    files = [group("odd", displayName=name)]
+    assert json.loads(plan(bed, files, "--output=json")[1])["changes"][0]["name"] == name
+    head, _, opening, line, *_, closing = plan(bed, files, "--output=markdown")[1].splitlines()
+    assert head == "**lldap: 1 to create, 0 to change, 0 to delete**"
+    assert (opening, closing) == ("````diff", "````")
+    assert line == r'+ group "```\n@all <b>\u001b[2J\u202e"  create'
+
+
+def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event(bed):
+    files = [group("sales", displayName="Sales, EMEA"), group("fine", displayName="Sales EMEA")]
+    assert "warning: group Sales, EMEA: its name has a comma" in plan(bed, files)[1]
+    apply(bed, files)
+    bed.run(700, step=100)
+    assert bed.events.reasons().count("NameNotSearchable") == 1
