@@ -34,6 +34,7 @@ nav:
       - Connect an application: guides/applications.md
       - Admins: guides/admins.md
       - Ownership: guides/ownership.md
+      - Validate and plan: guides/validate-and-plan.md
       - Preview and pause: guides/dry-run.md
       - GitOps: guides/gitops.md
       - Tenants: guides/tenants.md
@@ -68,6 +69,7 @@ nav:
       - Events: reference/events.md
       - Commands: reference/commands.md
       - Configuration: reference/configuration.md
+      - Limits: reference/limits.md
       - Metrics: reference/metrics.md
       - What a tenant cannot do: reference/tenant-safety.md
       - Measurements: performance/results.md

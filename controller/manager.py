@@ -212,6 +212,8 @@ class Manager:
         for number in range(operator.queues.workers):
             self._workers.run(f"worker-{number}", operator.pool.step, on_stop=operator.queues.stop)
         _LOG.info("working")
+        if empty := ", ".join(operator.empty_namespaces()):
+            _LOG.warning("WATCH_NAMESPACES: there is no object in %s; check the spelling", empty)
 
     def _until(self, condition: Callable[[], bool], pause_seconds: float = POLL_SECONDS) -> bool:
         """Wait for a condition; False if the process is to end first, or a thread has died."""

@@ -242,6 +242,11 @@ class Operator:
                 if service(resource, self.rules.instance) is not Service.FOREIGN:
                     yield resource
 
+    def empty_namespaces(self) -> list[str]:
+        """Watched ones without objects. The operator may not ask whether they exist."""
+        named = (self.rules.namespaces or frozenset()) - {self.rules.virtual_group_namespace}
+        return sorted(named and named.difference(each.namespace for each in self._served()))
+
     def is_untouched(self) -> bool:
         """Whether no operator has written any status here."""
         cache = self.cache

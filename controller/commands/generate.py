@@ -14,6 +14,7 @@ from controller.api.jsonschema import file_name, json_schema
 from controller.api.reasons import Reason, Rule
 from controller.api.reference import kind_page, metadata_page, table
 from controller.api.schema import custom_resource_definition
+from controller.commands.limits import limits_page
 from controller.configuration.config import VARIABLES, Variable, flag_of
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.telemetry.events import EventReason
@@ -120,6 +121,7 @@ def generated() -> dict[str, str]:
         "reasons": reasons_page(),
         "configuration": configuration_page(),
         "metrics": metrics_page(),
+        "limits": limits_page(),
         "events": events_page(),
     }
     return {

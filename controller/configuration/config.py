@@ -172,7 +172,7 @@ class Config:
         " in the status.",
     )
     lldap_max_deletions_per_minute: int = setting(
-        values.whole(0, 1_000_000),
+        values.whole(0, values.MAX_DELETIONS),
         "More deletions of users, groups and attributes in a namespace wait; 0 is no limit.",
         default="60",
     )
@@ -187,7 +187,9 @@ class Config:
         "How often everything is compared with lldap, in seconds; 0 is never.",
         default="600",
     )
-    workers: int = setting(values.whole(1, 1000), "Worker threads in all.", default="16")
+    workers: int = setting(
+        values.whole(1, values.MAX_WORKERS), "Worker threads in all.", default="16"
+    )
     leader_elect: bool = setting(
         values.boolean,
         "Whether a replica works only while it holds the Lease.",

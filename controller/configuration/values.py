@@ -35,6 +35,10 @@ MAX_CLUSTER: Final = 46  # what the mark's 450 characters leave when all its oth
 MIN_HASH_KEY: Final = 32  # bytes: as many as the SHA-256 that is keyed with it
 MAX_FILE_BYTES: Final = 8 * 2**20  # a Secret holds 1 MiB, a system's CA bundle less
 MAX_SECONDS: Final = 10**9
+MAX_LEASE_SECONDS: Final = 86_400
+MAX_WORKERS: Final = 1000
+MAX_DELETIONS: Final = 1_000_000
+MAX_LDAP_NAME: Final = 255
 
 E = TypeVar("E", bound=StrEnum)
 
@@ -259,7 +263,7 @@ cluster: Final = _name_of(
 object_class: Final = _name_of(
     "an LDAP object class",
     r"[A-Za-z][-A-Za-z0-9]*",
-    255,
+    MAX_LDAP_NAME,
     "A-Z, a-z, 0-9 and -, beginning with a letter: posixGroup",
 )
 
@@ -289,7 +293,9 @@ def namespaces(text: str) -> tuple[str, ...]:
 def base_dn(text: str) -> str:
     """The name above all entries of lldap."""
     parts = [part.strip() for part in text.split(",")]
-    if len(text) > 255 or not all(p.isprintable() and _NAME_PART.fullmatch(p) for p in parts):
+    if len(text) > MAX_LDAP_NAME or not all(
+        p.isprintable() and _NAME_PART.fullmatch(p) for p in parts
+    ):
         raise ValueError(
             f"{text!r} is not a base DN. Write what lldap has, for example dc=example,dc=com."
         )
@@ -342,8 +348,10 @@ def positive_seconds(text: str) -> float:
 def lease_seconds(text: str) -> int:
     """Whole seconds, as a Lease has them, up to a day."""
     value = seconds(text)
-    if not value.is_integer() or not 1 <= value <= _UNITS["d"]:
-        raise ValueError(f"{text!r} is not a whole number of seconds from 1 to 86400. Write one.")
+    if not value.is_integer() or not 1 <= value <= MAX_LEASE_SECONDS:
+        raise ValueError(
+            f"{text!r} is not 1 to {MAX_LEASE_SECONDS} whole seconds. Write such a time."
+        )
     return int(value)
 
 

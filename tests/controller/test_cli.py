@@ -114,4 +114,6 @@ def test_a_disk_that_is_full_is_named_once(usable, tmp_path):
     with Path("/dev/full").open("wb") as full:
         code, err = run("import-bootstrap", str(tmp_path), environ=environ, stdout=full)
     assert code == 3
-    assert err.splitlines()[1:] == ["# standard output: No space left on device"]
+    assert err.partition("1 user\n")[2].splitlines() == [
+        "# standard output: No space left on device"
+    ]

@@ -173,3 +173,10 @@ def test_the_surroundings_are_detected(tmp_path):
     assert outside["pod_namespace"] == "default"
     assert (outside["leader_elect"], outside["log_format"]) == ("false", "text")
     assert made(outside).pod_namespace == "default"
+
+
+def test_a_watched_namespace_that_may_be_misspelt_is_named(bed):
+    bed.user("alice")
+    operator = bed.start(rules={"namespaces": frozenset({"lldap-system", "team-a", "taem-b"})})
+    bed.settle()
+    assert operator.empty_namespaces() == ["taem-b"]

@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from controller.api import MARK_ATTRIBUTE
+from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.migrate.manifests import Place
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
@@ -54,7 +54,7 @@ def populate(bed, users, groups):
 
 
 @pytest.mark.slow
-def test_applying_the_export_changes_nothing_but_one_mark_an_account_and_group():
+def test_applying_the_export_changes_nothing_but_the_operator_s_own_attributes():
     bed = Bed()
     edges = populate(bed, users=20, groups=5)
     directory = Directory(bed)
@@ -68,9 +68,9 @@ def test_applying_the_export_changes_nothing_but_one_mark_an_account_and_group()
     bed.settle(rounds=2000)
 
     assert Counter(bed.mutations()) == {
-        "updateUser": 20,
+        "updateUser": 40,  # the owner, and the grants
         "updateGroup": 5,
-        "addUserAttribute": 1,  # the mark's own attribute
+        "addUserAttribute": 2,
         "addGroupAttribute": 1,
     }
     assert bed.operator.states() == {
@@ -92,10 +92,11 @@ def test_applying_the_export_changes_nothing_but_one_mark_an_account_and_group()
 
 def without_marks(dump):
     """All but the mark, its attribute, and the date of the last change, which it moves."""
-    dump = {key: value for key, value in dump.items() if not key.endswith(MARK_ATTRIBUTE)}
+    dump = {key: value for key, value in dump.items() if not key.endswith(OPERATOR_ATTRIBUTES)}
     for value in dump.values():
         if isinstance(value, dict):
-            value["attributes"].pop(MARK_ATTRIBUTE, None)
+            for name in OPERATOR_ATTRIBUTES:
+                value["attributes"].pop(name, None)
             value["columns"].pop("modified_date", None)
     return dump
 

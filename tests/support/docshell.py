@@ -26,6 +26,7 @@ for word in "$@"; do
     rollout) echo 'deployment "lldap-operator" successfully rolled out'; exit 0 ;;
     logs) echo 'working'; exit 0 ;;
     port-forward) echo 'Forwarding from 127.0.0.1:17170 -> 17170'; exit 0 ;;
+    LLDAP_ADOPTION*) [ -z "$ADOPTION_FILE" ] || { echo "$word" > "$ADOPTION_FILE"; exit; } ;;
     -*) ;;
   esac
 done

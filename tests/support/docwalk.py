@@ -6,11 +6,12 @@ from contextlib import ExitStack, contextmanager, suppress
 import yaml
 
 from controller.api import API_VERSION
+from controller.configuration.values import Adoption
 from informers import StatusError
 from lldap import AttributeSchema, AttributeType, Target
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
-from tests.support.bed import ADMIN_PASSWORD, Bed
+from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
 from tests.support.docpages import blocks
 from tests.support.docshell import Shell, shows
 from tests.support.migration import apply_object, client_of
@@ -77,10 +78,19 @@ class Walk:
     def _settle(self):
         self.bed.run(3.0)
 
+    def _roll_out(self):
+        """Restart the operator after `kubectl set env … LLDAP_ADOPTION`: there is no Deployment."""
+        file = self.shell.folder.parent / "adoption"
+        if file.exists() and (setting := file.read_text().strip()):
+            file.unlink()
+            adoption = Adoption(setting.partition("=")[2] or Adoption.IF_UNPRIVILEGED)
+            self.bed.start(rules={"adoption": adoption})
+
     def _meanwhile(self):
         now = time.monotonic()
         self.bed.clock.advance(now - self._real)
         self._real = now
+        self._roll_out()
         self.bed.step()
 
 
@@ -107,9 +117,11 @@ def walk(folder, *, peopled=False):
             "LLDAP_URL": lldap.url,
             "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
             "POD_NAMESPACE": HOME,
+            "LLDAP_CLUSTER_ID": CLUSTER,
             "KUBECONFIG": str(config),
         }
-        yield Walk(bed, Shell(folder, {"KUBECONFIG": str(config)}, pod, lldap.url))
+        environment = {"KUBECONFIG": str(config), "ADOPTION_FILE": str(folder / "adoption")}
+        yield Walk(bed, Shell(folder, environment, pod, lldap.url))
 
 
 def _people(bed):
@@ -119,3 +131,4 @@ def _people(bed):
     client.create_user("svc-backup", "backup@example.org")
     family = client.create_group_with_details("family")
     client.add_user_to_group("zoe", family.id)
+    client.add_user_to_group("zoe", client.find_group_by_name("lldap_admin"))

@@ -37,9 +37,8 @@ from lldap import (
     User,
 )
 from lldap.names import BUILT_IN_GROUPS, attribute_key, group_key, user_key
+from lldap.passwords import MAX_BYTES as LONGEST_PASSWORD
 from lldap.values import parse
-
-LONGEST_PASSWORD: Final = 4096  # bytes, as the operator takes them
 
 _FLAGS: Final = {"isList": "is_list", "isVisible": "is_visible", "isEditable": "is_editable"}
 STANDARD: Final = {

@@ -1,0 +1,114 @@
+"""The reference page of all limits, from the constants that enforce them."""
+
+from typing import Final
+
+from controller.api import INSTANCE_MAX_LENGTH, KINDS
+from controller.api.group import MAX_INCLUDE_DEPTH
+from controller.api.reference import size_rows, table
+from controller.commands.migrate.bootstrapfolder import LARGEST_FILE
+from controller.commands.migrate.manifest import LARGEST_OBJECT
+from controller.commands.plan.simulation import MAX_ROUNDS
+from controller.commands.reading.documents import MAX_DEPTH, MAX_EXPANSION, MAX_VALUES
+from controller.commands.reading.files import MAX_MANIFEST_BYTES
+from controller.commands.validate.findings import MAX_SUGGESTIONS
+from controller.commands.validate.objects import MAX_ANNOTATION_BYTES, MAX_STORED_BYTES
+from controller.commands.validate.references import MAX_NESTED_GROUPS
+from controller.configuration import values
+from controller.harness.conditions import MAX_CONDITION_MESSAGE_BYTES
+from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
+from controller.kubernetes import credentials, kubeconfig
+from controller.process import httpserver
+from informers import apiclient, listwatch
+from lldap import documents, passwords, session
+
+
+def _size(count: int) -> str:
+    for unit, size in (("MB", 10**6), ("MiB", 2**20), ("KiB", 2**10)):
+        if count % size == 0:
+            return f"{count // size:,} {unit}"
+    return f"{count:,} bytes"
+
+
+# By heading: what happens beyond the limits, and the limits.
+_SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
+    "Objects": (
+        "The API server refuses more, and `validate` reports it.",
+        {
+            "an object, with etcd's default": _size(MAX_STORED_BYTES),
+            "its annotations": _size(MAX_ANNOTATION_BYTES),
+            **{what: limit for kind in KINDS for what, limit in size_rows(kind)},
+        },
+    ),
+    "Passwords and groups": (
+        "Beyond these the object is not Ready, and says why.",
+        {
+            "a user's password": _size(passwords.MAX_BYTES),
+            "`includeGroups`": f"{MAX_INCLUDE_DEPTH} levels",
+        },
+    ),
+    "Settings": (
+        "Beyond these a command does not start. [Configuration](configuration.md) has the rest.",
+        {
+            "a file with a password, key or certificates": _size(values.MAX_FILE_BYTES),
+            "a kubeconfig": _size(kubeconfig.MAX_BYTES),
+            "a token for the API server": f"{credentials.MAX_TOKEN_CHARACTERS:,} characters",
+            "`LLDAP_INSTANCE`": f"{INSTANCE_MAX_LENGTH} characters",
+            "`LLDAP_CLUSTER_ID`": f"{values.MAX_CLUSTER} characters",
+            "`LLDAP_BASE_DN`, an object class": f"{values.MAX_LDAP_NAME} characters",
+            "`LLDAP_MAX_DELETIONS_PER_MINUTE`": f"{values.MAX_DELETIONS:,}",
+            "`WORKERS`": f"{values.MAX_WORKERS:,}",
+            "`LEASE_SECONDS`": f"{values.MAX_LEASE_SECONDS:,} s",
+            "any other time": f"{values.MAX_SECONDS:,} s",
+        },
+    ),
+    "Files of commands": (
+        "The report names what is beyond these, and the exit code is not 0.",
+        {
+            "a file of manifests, or standard input": _size(MAX_MANIFEST_BYTES),
+            "keys and values in it": f"{MAX_VALUES:,}",
+            "nesting": f"{MAX_DEPTH} levels",
+            "a document with its aliases written out": f"{MAX_EXPANSION} times its size",
+            "`validate`: groups below one group that include others": f"{MAX_NESTED_GROUPS:,}",
+            "`plan`: rounds of changes that wait for each other": f"{MAX_ROUNDS}",
+            "`import-bootstrap`: a JSON file": _size(LARGEST_FILE),
+            "an object that `export` or `import-bootstrap` writes": _size(LARGEST_OBJECT),
+        },
+    ),
+    "Metrics and health ports": (
+        "Beyond these the connection is closed; of too many, the oldest.",
+        {
+            "connections to a port": f"{httpserver.MAX_CONNECTIONS}",
+            "a connection": f"{httpserver.CONNECTION_SECONDS:g} s",
+            "silence of a client": f"{httpserver.SILENCE_SECONDS:g} s",
+            "request line and headers": _size(httpserver.MAX_HEAD_BYTES),
+        },
+    ),
+    "Answers of servers": (
+        "Beyond these the call fails, and the operator tries again later.",
+        {
+            "an answer of the API server": _size(apiclient.MAX_BYTES),
+            "an event of a watch": _size(listwatch.MAX_LINE_BYTES),
+            "an answer of lldap": _size(documents.MAX_BYTES),
+            "one to a login or about a password": _size(session.MAX_AUTH_BYTES),
+            "one account, or all groups, in a read of all": _size(documents.DIRECTORY_MAX_BYTES),
+            "a call in a read of all of lldap": f"{documents.DIRECTORY_SECONDS:g} s",
+            "any other call": "`CALL_SECONDS`",
+        },
+    ),
+    "Messages": (
+        "What is beyond these is left out.",
+        {
+            "the message of a condition": _size(MAX_CONDITION_MESSAGE_BYTES),
+            f"events that wait, of which {EVENTS_A_SECOND} are sent a second": f"{MAX_UNSENT:,}",
+            "unknown names for which `validate` suggests a known one": f"{MAX_SUGGESTIONS}",
+        },
+    ),
+}
+
+
+def limits_page() -> str:
+    """All limits, and what happens beyond them."""
+    parts = ["# Limits"]
+    for heading, (beyond, limits) in _SECTIONS.items():
+        parts += [f"## {heading}", beyond, table(("what", "at most"), list(limits.items()))]
+    return "\n\n".join(parts) + "\n"
