@@ -135,9 +135,12 @@ def password_readings(text: str) -> tuple[str, ...]:
     """The passwords that a text may mean, the likelier first.
 
     `echo` and Windows add line ends and a byte order mark, and lldap drops the line ends of its
-    own setting. But an account whose password was set from the same bytes has them.
+    own setting. But an account whose password was set from the same bytes has them. Blanks
+    around a password count, unless lldap refuses them.
     """
-    return tuple(dict.fromkeys((text.removeprefix("\ufeff").rstrip("\r\n"), text)))
+    bare = text.removeprefix("\ufeff").rstrip("\r\n")
+    other = text if text != bare else text.strip() or text
+    return tuple(dict.fromkeys((bare, other)))
 
 
 # --- files --------------------------------------------------------------------------------------

@@ -35,13 +35,13 @@ def test_no_other_field_takes_one_either(tmp_path):
     folder = Bootstrap(tmp_path)
     folder.group("${TEAM}")
     folder.schema("${ATTRIBUTE}")
-    folder.user("${CHIEF}", groups=["lldap_admin"])
+    folder.user("${CHIEF}", email="c@example.org", password="${PW}", groups=["lldap_admin"])
     folder.user("portal", email="portal@$DOMAIN")
     folder.user("alice", displayName="${NAME}", groups=["${TEAM}"], phone=["${PHONE}"])
     run = folder.run()
     assert [each.name for each in run.manifests] == ["alice"]
     assert "$" not in run.text
-    assert run.said.count("holds a placeholder") == 7
+    assert run.said.count("holds a placeholder") == 8
 
 
 def test_real_passwords_with_dollars_and_braces_pass():

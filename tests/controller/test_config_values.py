@@ -66,7 +66,8 @@ def test_the_password_is_read_anew_at_each_login(tmp_path):
     file.unlink()
     with pytest.raises(CredentialsError, match="LLDAP_ADMIN_PASSWORD_FILE"):
         config.admin_password()
-    assert made().admin_password() == SECRET
+    assert made().admin_passwords() == (SECRET,)
+    assert made(LLDAP_ADMIN_PASSWORD="pasted ").admin_passwords() == ("pasted ", "pasted")
 
 
 def test_a_hash_key_has_at_least_32_bytes_and_all_count(tmp_path):

@@ -77,6 +77,9 @@ class Record:
         """The same of a field without which the whole object is left out."""
         text = self.text(name)
         if text is None:
+            for other, value in self.fields.items():
+                if other != name and isinstance(value, str) and describe_placeholder(value):
+                    self.left_out(str(why_unclear(value)), other)
             self.left_out(f"it has no {name}{' to use' if self.fields.get(name) else ''}")
         return text
 

@@ -219,7 +219,8 @@ class _Builder:
         index = min(mark.line if mark else 0, len(lines) - 1)
         if "nesting depth" in str(error.problem):  # libyaml reads ahead, and has a limit too
             return UnreadableError(self._document.line + index, _TOO_DEEP)
-        why = f"this is no valid YAML or JSON ({error.problem}): {_advise(lines[index])}"
+        advice = _advise("\n".join(lines[max(0, index - 2) : index + 1]))  # it may notice late
+        why = f"this is no valid YAML or JSON ({error.problem}): {advice}"
         return UnreadableError(self._document.line + index, why)
 
 
@@ -232,13 +233,14 @@ def _merge(fields: Fields, value: object, line: int) -> None:
         fields.lines.update(source.lines)
 
 
-def _advise(line: str) -> str:
-    if "{{" in line or "{%" in line:
-        return _TEMPLATE
-    if line.startswith(("<<<<<<<", "=======", ">>>>>>>")):
-        return "resolve the merge conflict"
-    if line.startswith("```"):
-        return "remove the Markdown fence"
-    if re.search(r"[^\S ]", line):
-        return "write plain spaces for tabs and other blanks"
+def _advise(lines: str) -> str:
+    for pattern, advice in (
+        (r"\{[{%]", _TEMPLATE),
+        (r"^(<{7}|={7}|>{7})", "resolve the merge conflict"),
+        (r"^```", "remove the Markdown fence"),
+        (r"^ *(//|/\*)", "remove the comment"),
+        (r"[^\S \n]", "write plain spaces for tabs and other blanks"),
+    ):
+        if re.search(pattern, lines, re.MULTILINE):
+            return advice
     return "check indentation and brackets, and put text with special characters in quotes"

@@ -53,11 +53,11 @@ def decode_text(content: bytes) -> str:
 
 
 def objects_in(value: object) -> Iterator[Fields]:
-    """The value of a document, or the items of a `kind: List`."""
+    """The value of a document, or the items of a List, however its kind is spelt."""
     if not isinstance(value, Fields):
         return
-    if str(value.get("kind")).endswith("List") and isinstance(value.get("items") or [], list):
-        for item in value.get("items") or ():
+    if isinstance(value.get("items"), list) and "spec" not in value:
+        for item in value["items"]:
             yield from objects_in(item)
     else:
         yield value
