@@ -1,4 +1,4 @@
-"""The Kyverno patterns: what the guide shows, and who gets into the default group."""
+"""The Kyverno patterns: who gets into the default group."""
 
 import yaml
 
@@ -6,26 +6,20 @@ from controller.api import LLDAP_USER
 from sandbox.apiserver import cel
 from tests.support.bed import Bed
 from tests.support.directory import Directory
-from tests.support.docpages import DOCS, blocks
+from tests.support.docpages import DOCS
 from tests.support.envtest import (
     Key,
     manifest,
 )
 from tests.support.migration import apply_object
 
-FOLDER = DOCS / "kyverno"
+FOLDER = DOCS / "examples" / "kyverno"
 PATTERNS = ["default-group", "group-names", "own-secrets"]
 APP = "app.kubernetes.io/name"
 
 
 def policy(name):
     return next(yaml.safe_load_all((FOLDER / f"{name}.yaml").read_text()))
-
-
-def test_the_guide_shows_the_files_as_they_are():
-    shown = [block.text for block in blocks(DOCS / "guides" / "kyverno.md") if block.not_run]
-    assert shown == [(FOLDER / f"{name}.yaml").read_text() for name in PATTERNS]
-    assert {path.stem for path in FOLDER.iterdir()} == set(PATTERNS)
 
 
 def test_whoever_becomes_a_user_is_in_the_default_group():

@@ -23,7 +23,13 @@ for word in "$@"; do
       while [ "$1" != -- ]; do shift; done
       shift
       exec env $POD_ENVIRONMENT "$@" ;;
-    rollout) echo 'deployment "lldap-operator" successfully rolled out'; exit 0 ;;
+    rollout)
+      if [ -n "$ADOPTION_FILE" ]; then  # the sandbox has no Deployments
+        [ "$1 $2 $5" = "-n lldap-operator deployment/lldap-operator" ] || exit 1
+      else
+        (exec KUBECTL "$1" "$2" get "$5" > /dev/null) || exit 1
+      fi
+      echo "deployment \\"${5#*/}\\" successfully rolled out"; exit 0 ;;
     logs) echo 'working'; exit 0 ;;
     port-forward) echo 'Forwarding from 127.0.0.1:17170 -> 17170'; exit 0 ;;
     LLDAP_ADOPTION*) [ -z "$ADOPTION_FILE" ] || { echo "$word" > "$ADOPTION_FILE"; exit; } ;;
@@ -36,7 +42,10 @@ exec KUBECTL "$@"
 exec PYTHON -m controller "$@"
 """,
     "docker": """#!/bin/bash
-[[ "$1" =~ ^(build|push)$ ]] && exit 0
+case "$1" in
+  build) [ "${@: -1}" = - ] || [ -f "${@: -1}/Dockerfile" ] && echo "$3" >> ~/images; exit ;;
+  push) exec grep -qxF "$2" ~/images ;;
+esac
 while [[ "$1" != lldap-operator:* ]]; do shift; done
 shift
 exec lldap-operator "$@"
@@ -45,7 +54,7 @@ exec lldap-operator "$@"
 exec HELM "$@"
 """,
     "kind": """#!/bin/bash
-exit 0
+[ "$1" != load ] || grep -qxF "$3" ~/images
 """,
     "openssl": """#!/bin/bash
 exec PYTHON -c 'import secrets, sys; print(secrets.token_hex(int(sys.argv[1])))' "${@: -1}"
@@ -65,6 +74,7 @@ class Shell:
         self.folder = folder / "work"
         self.folder.mkdir()
         (self.folder / "deploy").symlink_to(ROOT / "deploy")
+        (self.folder / "Dockerfile").symlink_to(ROOT / "Dockerfile")
         (self.folder / "docs").symlink_to(ROOT / "docs")
         self._state = folder / "state"
         self._output = folder / "output"
