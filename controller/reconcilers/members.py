@@ -116,6 +116,9 @@ class Members:
             self.revoke(
                 declared, user, revocations(plan_access(declared, user, groups, exact=exact))
             )
+            if exact is not None:  # until now it kept the account in the groups that include it
+                user = self.latest(user)
+                self.revoke(declared, user, revocations(plan_access(declared, user, groups)))
         with failures.deferred():
             user = self.latest(user)
             self.grant(declared, user, grants(plan_access(declared, user, groups)))

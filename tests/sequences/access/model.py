@@ -142,9 +142,7 @@ class Model:
             self._follow_groups(user)
         self._finalize_all(seen)
         for user in filter(self.entries.get, USERS):
-            self._follow_groups(user)
-            for group in GROUPS * 3 + BUILT_IN:
-                self._take_out_stranger(user, group)
+            self._keep_exact_members(user)
         for each in self.objects.values():
             each.is_new &= bool(each.resting)
             each.has_finalizer |= not each.resting
@@ -258,18 +256,22 @@ class Model:
                 if (user, group) in self._members or adds:
                     why[group].add(INCLUDED)
 
-    def _take_out_stranger(self, user, group):
+    def _is_stranger(self, user, group):
         why, obj = self.reasons[user, group], self._acting(group)
         written = self.objects.get(f"{user}-{group}")
         listed = written and written.resting != "dry-run" and not self._expired(written)
         asked = WRITTEN in why or (SPEC in why and user in self.objects)
         spared = listed and self.home(user) == self.home(group)
-        if why and obj and obj.spec.get("exactMembers") and not (asked or spared):
-            before = set(why)
-            why.clear()
-            self._members -= set() if before == {INCLUDED} else {(user, group)}
-            self._follow_groups(user)
-            why |= before if why else set()  # an included group keeps it in
+        return why - {INCLUDED} and obj and obj.spec.get("exactMembers") and not (asked or spared)
+
+    def _keep_exact_members(self, user):
+        pairs = [(user, group) for group in GROUPS + BUILT_IN if self._is_stranger(user, group)]
+        before = {pair: self.reasons[pair] for pair in pairs}
+        self.reasons |= {pair: set() for pair in pairs}
+        self._members -= set(pairs)
+        self._follow_groups(user)
+        for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
+            self.reasons[pair] |= before[pair]
 
     def _generated(self, user):
         """The Secret that was generated last, and the one that the spec names."""

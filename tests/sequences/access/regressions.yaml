@@ -36,3 +36,20 @@ a paused user leaves a group that no longer includes its group:
     - [rest, ann, paused]
     - [edit, green, {includeGroups: []}]
     - [settle]
+who is taken out by exactMembers leaves the including group at once:
+  steps:
+    - [create, green, {exactMembers: true}]
+    - [create, red, {includeGroups: [green]}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green]}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+two groups with exact members in a cycle keep no stranger in:
+  steps:
+    - [create, green, {exactMembers: true, includeGroups: [red]}]
+    - [create, red, {exactMembers: true, includeGroups: [green]}]
+    - [create, bob, {}]
+    - [settle]
+    - [add_by_hand, bob, red]
+    - [add_by_hand, bob, green]
+    - [settle]
