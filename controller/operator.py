@@ -182,7 +182,7 @@ class Operator:
 
     def _connect(self) -> LiveDirectory:
         parts, rules = self._parts, self._parts.rules
-        client = parts.client or Client(parts.session)
+        client = parts.client or Client(parts.session, ids_first=True)
         mirror = Mirror(rules.own_user, owner_uid, clock=parts.clock)
         connection = Connection(
             parts.session,

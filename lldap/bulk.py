@@ -38,7 +38,7 @@ _USER_BYTES = 2**11  # allowed on top for each user that is expected
 _LARGE_ACCOUNT = 2**19  # bytes of long values
 _PAGE = 100
 _SAMPLE = 10  # users that are read ahead
-_SAMPLED_ABOVE = 50  # known users
+_SAMPLED_ABOVE = 50  # users
 _SLOWEST_BYTES_A_SECOND = 10 * 2**20  # at which lldap loads photos
 
 _Filter = dict[str, Any] | None
@@ -48,11 +48,11 @@ _Listed = tuple[dict[str, Any], list[ListedUser]]  # the data of an answer, and 
 class BulkReader:
     """Lists users with digests for their long values. Ids are in lower case. Any thread."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, *, ids_first: bool) -> None:
         self._session = session
         self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
         self._large_read = threading.Lock()
-        self._has_read = False
+        self._ids_first = ids_first
         self._was_cut_off = False
         self.list_seconds = 0.0
         """How long lldap may need for the photos in any list of users."""
@@ -64,23 +64,19 @@ class BulkReader:
 
     def directory(self, known: set[str]) -> Directory:
         """Everything. `known` are users that are probably there."""
-        found = None
-        if not (self._was_cut_off or self._expects_many_photos(known)):
-            found = self._read_as_planned(known)
-        data, users = found or self._read_in_small_steps(known)
+        found = None if self._ids_first or self._was_cut_off else self._read_as_planned(known)
+        data, users = found or self._read_by_ids(known)
         sizes = self._sizes.copy()
         sizes = {user.id: sizes[user.id] for user, _ in users if user.id in sizes}
         self._sizes, total = sizes, sum(sizes.values())
         self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
-        self._has_read, self._was_cut_off = True, False
+        self._ids_first = self._was_cut_off = False
         return understood("directory", lambda raw: answers.directory(raw, users), data)
 
-    def _expects_many_photos(self, known: set[str]) -> bool:
-        if self._has_read or len(known) <= _SAMPLED_ABOVE:
-            return False
-        step = len(known) // _SAMPLE
-        sample = self.users(sorted(known)[::step])
-        return step * sum(digested_size(user.attributes) for user, _ in sample) > _limit(len(known))
+    def _expects_many_photos(self, ids: list[str]) -> bool:
+        step = len(ids) // _SAMPLE
+        sampled = sum(digested_size(user.attributes) for user, _ in self.users(ids[::step]))
+        return step * sampled > _limit(len(ids))
 
     def _read_as_planned(self, known: set[str]) -> _Listed | None:
         """In as few requests as the remembered sizes allow; None if that was too much at once."""
@@ -102,12 +98,16 @@ class BulkReader:
             raise
         return self._groups_and_schema() if apart else data, users + rest
 
-    def _read_in_small_steps(self, known: set[str]) -> _Listed:
+    def _read_by_ids(self, known: set[str]) -> _Listed:
         named = [*dict.fromkeys([*self._sizes.copy(), *sorted(known)])][:NAMED_IDS]
         filters = {"filters": _all_but(named)}
         listed = self._session.graphql(documents.ALL_IDS, filters, Asked("directory"))
-        others = understood("directory", answers.ids, listed.get("users"))
-        users = list(self._list_in_growing_batches([*named, *others]))
+        ids = named + understood("directory", answers.ids, listed.get("users"))
+        is_small = len(ids) <= _SAMPLED_ABOVE and not self._was_cut_off
+        if is_small and (found := self._read_as_planned(known)):
+            return found
+        in_small_steps = self._was_cut_off or self._expects_many_photos(ids)
+        users = list(self._list_in_growing_batches(ids) if in_small_steps else self.users(ids))
         return self._groups_and_schema(), users
 
     def _groups_and_schema(self) -> dict[str, Any]:

@@ -58,15 +58,19 @@ class Client:
     nothing was done, unless its class says so. Values are not checked here: see `lldap.values`.
     """
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, *, ids_first: bool = False) -> None:
+        """`ids_first`: the first `read_directory` finds out who is there before it asks for values.
+
+        That takes up to three more requests, and spares lldap an answer with all photos in it.
+        """
         self._session = session
-        self._bulk = BulkReader(session)
+        self._bulk = BulkReader(session, ids_first=ids_first)
         self._is_before_0_6_2 = False
 
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Everything, in one or two requests unless there are many photos or very many users.
+        """Everything, in one request unless there are many photos or very many users.
 
         `known` are ids of users that are probably there: with them a large directory is many times
         cheaper for lldap to list.

@@ -94,7 +94,8 @@ class Session:
       with a login that is newer. A second 401 is Forbidden.
     - One login is under way at a time, whoever needs it; the password is read anew for each.
       One that is refused is tried once more if `retry_login()` says so.
-    - A read is repeated once if lldap closes a kept-alive connection instead of answering.
+    - A read is repeated once if lldap closes a kept-alive connection instead of answering, or
+      says 408. It does both right after it was busy for some seconds.
     - Everything a call does, logins included, ends within `call_seconds` (or what the document
       asks for).
     - `before_write(seconds)` is called right before a write is sent, which then takes at most that
@@ -235,7 +236,9 @@ class Session:
 
     def _send(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
         try:
-            return self._send_once(call, headers, deadline)
+            answer = self._send_once(call, headers, deadline)
+            if call.write or answer.status != 408:
+                return answer
         except OutcomeUnknown as error:
             if call.write or not error.stale_connection:
                 raise

@@ -154,7 +154,7 @@ def _check_lldap(config: Config, session: Session, findings: Findings) -> Direct
     """What lldap holds, if that can be read."""
     name = config.lldap_admin_username
     try:
-        directory = whole_directory(Client(session), name)
+        directory = whole_directory(Client(session, ids_first=True), name)
     except (LldapError, CredentialsError) as error:
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
         findings.wrong(subject, _describe(error), fix)

@@ -89,7 +89,7 @@ def _remove_marks(release: "Release", config: Config, rest: RestClient, say: Say
         say(f"marks in lldap stay: {cluster.mistake or cluster.check()}")
         return
     with lldap_server(config, SystemClock()) as (session, _):
-        release.remove_marks(Client(session), cluster.value)
+        release.remove_marks(Client(session, ids_first=True), cluster.value)
 
 
 def _is_missing(rest: RestClient, namespace: str | None) -> bool:

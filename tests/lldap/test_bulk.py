@@ -19,7 +19,7 @@ def photo(name):
 class Bed(InProcessTransport):
     """`sizes` are those of the answers that were read."""
 
-    def __init__(self, users, with_photo=slice(0)):
+    def __init__(self, users, with_photo=slice(0), **options):
         self.lldap = new_lldap()
         super().__init__(self.lldap)
         self.ids = [f"u{number:05}" for number in range(users)]
@@ -32,7 +32,7 @@ class Bed(InProcessTransport):
         own = Credentials("admin", ADMIN_PASSWORD)
         session = Session(self, lambda: own, clock=self.lldap.clock, call_seconds=8.0)
         session.login()
-        self.client = Client(session)
+        self.client = Client(session, **options)
         self.requests()
 
     def send(self, *arguments, **options):
@@ -103,11 +103,12 @@ def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
         Bed(1, slice(None)).client.account_states(["u00000"])
 
 
-def test_lldap_is_never_asked_for_all_photos_of_known_users_at_once():
-    bed, made = Bed(100, slice(None)), []
+@pytest.mark.parametrize("known", [0, 70])
+def test_with_ids_first_lldap_is_never_asked_for_all_photos_at_once(known):
+    bed, made = Bed(100, slice(None), ids_first=True), []
     bed.lldap.hooks.append(garble(lambda body: made.append(len(body)) or body))
-    assert len(bed.client.read_directory(bed.ids).users) == 101
-    assert max(made) < 11 * PHOTO
+    assert len(bed.client.read_directory(bed.ids[:known]).users) == 101
+    assert max(made) < 12 * PHOTO
 
 
 def test_what_was_too_much_for_lldap_is_asked_in_small_steps():

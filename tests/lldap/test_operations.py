@@ -120,13 +120,13 @@ def test_a_read_in_pages_shows_what_a_whole_one_shows(monkeypatch):
 
 
 def requests_for(known):
-    """What is asked for when these are known and none is there, after a sample of them."""
+    """What is asked for when these are known and none is there."""
     lists = {f"page{number}": [] for number in range(len(known) // 100)}
     schema = {key: {"attributes": []} for key in ("userSchema", "groupSchema")}
     answer = {"groups": [], "schema": schema, "rest": [], **lists}
     client, transport = client_of(answer)
     assert client.read_directory(known).users == []
-    return [(call.json["query"], call.json["variables"]) for call in transport.calls[1:]]
+    return [(call.json["query"], call.json["variables"]) for call in transport.calls]
 
 
 def test_many_known_ids_make_pages_of_them_and_a_list_of_the_rest():

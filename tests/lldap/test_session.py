@@ -294,3 +294,11 @@ def test_neither_password_nor_token_is_in_a_repr_or_an_error():
             seen.append(f"{error!r}{error.__dict__}")
             error = error.__cause__ or error.__context__
     assert not [text for text in seen if "S3cr3t" in text]
+
+
+def test_a_read_that_lldap_was_too_busy_to_take_is_repeated_once_and_a_write_never():
+    busy = text_answer("", 408)
+    assert session_of(ScriptedTransport(busy, OK)).graphql(*READ) == {"users": []}
+    for call, replies in ((READ, [busy, busy, OK]), (WRITE, [busy, OK])):
+        with pytest.raises(BadAnswer):
+            session_of(ScriptedTransport(*replies)).graphql(*call)

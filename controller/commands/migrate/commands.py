@@ -198,7 +198,7 @@ def _read_lldap(
     config = load(environ, vars(arguments), detect(environ, terminal=False))
     selection = export.Selection(arguments.user, arguments.group, arguments.attribute)
     with lldap_server(config, SystemClock()) as (session, _):
-        client, own = Client(session), config.lldap_admin_username
+        client, own = Client(session, ids_first=True), config.lldap_admin_username
         return export.read_content(client, own, selection, report, secrets=arguments.secrets)
 
 

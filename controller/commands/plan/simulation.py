@@ -80,7 +80,10 @@ class Simulation:
 
     def __init__(self, sources: Sources, cluster: ClusterCopy, clock: PlanClock) -> None:
         known = (each["spec"]["username"] for each in cluster.objects[LLDAP_USER.kind].values())
-        directory, events = Client(sources.session).read_directory(known), _Warnings()
+        directory, events = (
+            Client(sources.session, ids_first=True).read_directory(known),
+            _Warnings(),
+        )
         self.before = picture_of(directory)
         self.lldap = LldapCopy(sources.session, directory, clock)
         self.passwords = PasswordsCopy(sources.passwords, self.lldap)
