@@ -93,7 +93,7 @@ class Bed:
             found = lldap.graphql("{ users { id } groups { id displayName } }")
             users = [user["id"] for user in found["users"] if user["id"] != "admin"]
             groups = [g["id"] for g in found["groups"] if g["displayName"] not in BUILT_IN]
-            self._change_each("mutation($it: String!) { deleteUser(userId: $it) { ok } }", users)
+            self.delete_accounts(users)
             self._change_each("mutation($it: Int!) { deleteGroup(groupId: $it) { ok } }", groups)
             for target in ("User", "Group"):
                 mutation = (
@@ -111,6 +111,10 @@ class Bed:
         """Accounts that no object stands for."""
         users = [{"id": name, "email": f"{name}@example.org"} for name in names]
         self._change_each("mutation($it: CreateUserInput!) { createUser(user: $it) { id } }", users)
+
+    def delete_accounts(self, names: list[str]) -> None:
+        """Delete them in lldap."""
+        self._change_each("mutation($it: String!) { deleteUser(userId: $it) { ok } }", names)
 
     def create_groups(self, names: list[str]) -> None:
         """Groups that no object stands for."""

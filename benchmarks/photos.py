@@ -19,16 +19,16 @@ PATIENCE = 900.0
 def photos(bed: Bed, size: int) -> Iterator[Run]:
     """Adopt accounts, the first with another photo; then `doctor`, `export` and `release`."""
     bed.clean_lldap()
-    made = Settled(bed, bed.namespace(), bed.names(size))
-    bed.create_accounts(made.names)
+    names = bed.names(size)
+    bed.create_accounts(names)
     try:
         with bed.directory() as lldap:
             photo = picture(PHOTO_BYTES)
-            for name in made.names:
+            for name in names:
                 lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
-        one = Settled(bed, bed.namespace(), made.names[:1])
+        one = Settled(bed, bed.namespace(), names[:1])
         yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
-        made = Settled(bed, made.namespace, made.names[1:])
+        made = Settled(bed, bed.namespace(), names[1:])
         yield Run(SCENARIO, "operator, adopting the others", size, _adopt(made))
         for arguments, proof in (
             (["doctor"], f"reads {size + 1} users"),
@@ -37,7 +37,7 @@ def photos(bed: Bed, size: int) -> Iterator[Run]:
         ):
             yield Run(SCENARIO, arguments[0], size, _run_command(made, arguments, proof))
     finally:
-        bed.clean_lldap()
+        bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
 
 
 def _adopt(made: Settled) -> dict[str, float]:

@@ -92,6 +92,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "one to a login or about a password": _size(session.MAX_AUTH_BYTES),
             "one account, or all groups, in a read of all": _size(documents.DIRECTORY_MAX_BYTES),
             "a call in a read of all of lldap": f"{documents.DIRECTORY_SECONDS:g} s",
+            "reading a group, if lldap has many photos": "the same",
             "any other call": "`CALL_SECONDS`",
         },
     ),
