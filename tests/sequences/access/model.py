@@ -51,6 +51,7 @@ class Model:
         self.void = set()  # passwords
         self.former = {}  # the passwords at the last comparison
         self.denied = set()
+        self._just_added = set()  # by hand, since the last `settle`
         self._members = set()  # when the last `settle` began
         self.open = set()  # facts that the manual left open in the last `settle`
 
@@ -105,6 +106,7 @@ class Model:
 
     def add_by_hand(self, user, group):
         self.reasons[user, group].add(HAND)
+        self._just_added.add((user, group))
 
     # --- what comes of it ----------------------------------------------------------------------
 
@@ -139,8 +141,10 @@ class Model:
             self._follow_names(user, group, seen)
         for user in filter(self.entries.get, USERS):
             self._set_password(user)
-            self._follow_groups(user)
+            self._leave_if_disabled(user, seen)
+            self._follow_includes(user)
         self._finalize_all(seen)
+        self._just_added = set()
         for user in filter(self.entries.get, USERS):
             self._keep_exact_members(user)
         for each in self.objects.values():
@@ -197,6 +201,8 @@ class Model:
             why |= asking  # one takes over from the other
         if self._acting(group) and not self._allows(group, user):
             why -= {*NAMED, RETAINED}
+        if (was_named or why & NAMED) and not self._acting(group):
+            why.discard(INCLUDED)
         if why & NAMED:
             why.discard(RETAINED)
         elif was_named:
@@ -239,12 +245,17 @@ class Model:
         why -= {WRITTEN, LOST}
         return set()
 
-    def _follow_groups(self, user):
-        """Disabling and includeGroups."""
+    def _leave_if_disabled(self, user, seen):
+        obj = self._acting(user)
+        for group in GROUPS + BUILT_IN if obj and self.entries[user].disabled else ():
+            # The object may be gone before the operator hears of what was done by hand.
+            unheard = obj.deleted and (user, group) in self._just_added
+            if not (unheard and self._either(f"{user} is in {group}", seen)):
+                self.reasons[user, group].clear()
+
+    def _follow_includes(self, user):
         why = {group: self.reasons[user, group] for group in GROUPS + BUILT_IN}
         disabled = self.entries[user].disabled
-        for each in why.values() if disabled and self._acting(user) else ():
-            each.clear()
         acting = {group: obj for group in GROUPS if (obj := self._acting(group))}
         for group in acting:
             why[group].discard(INCLUDED)
@@ -269,7 +280,7 @@ class Model:
         before = {pair: self.reasons[pair] for pair in pairs}
         self.reasons |= {pair: set() for pair in pairs}
         self._members -= set(pairs)
-        self._follow_groups(user)
+        self._follow_includes(user)
         for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
             self.reasons[pair] |= before[pair]
 
