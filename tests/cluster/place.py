@@ -37,14 +37,14 @@ def run(*command, text=None, check=True, **environ):
     return ran.stdout
 
 
-def wait(condition, what, seconds=120.0):
+def wait(condition, what, seconds=120.0, pause=0.2):
     """Look again and again until `condition` holds; the seconds that it took."""
     started = time.monotonic()
     while not condition():
         if time.monotonic() - started > seconds:
             msg = f"not within {seconds:g} s: {what}"
             raise RuntimeError(msg)
-        time.sleep(0.2)
+        time.sleep(pause)
     return time.monotonic() - started
 
 

@@ -6,8 +6,10 @@ from contextlib import contextmanager
 
 import yaml
 
-from controller.api.names import API_VERSION, INSTANCE_LABEL
+from controller.api import UNTOUCHED
+from controller.api.names import API_VERSION, GROUPS_READY, INSTANCE_LABEL, READY
 from tests.cluster.place import wait
+from tests.support.kustomize import identity
 
 PEOPLE, APPS = "people", "apps"
 
@@ -53,8 +55,13 @@ class Population:
         """Apply them; wait until all are Ready, and the users in exactly the groups they name."""
         self._place.apply("-f", "-", text=yaml.safe_dump_all(objects))
         ours = [each for each in objects if each["apiVersion"] == API_VERSION]
-        ready = ("wait", "--for=condition=Ready", f"--timeout={180 + len(ours)}s", "-f", "-")
-        self._place.kubectl(*ready, text=yaml.safe_dump_all(ours))
+        names = set(map(identity, ours))
+
+        def all_ready():  # by one list: `kubectl wait` takes minutes for hundreds of objects
+            found = self._place.get("lldap", "-A")["items"]
+            return names <= {identity(each) for each in found if _is_ready(each)}
+
+        wait(all_ready, f"Ready: {sorted(names)[:3]}", 180 + len(ours), pause=0.2 + len(ours) / 100)
         specs = [each["spec"] for each in ours if "groups" in each["spec"]]
         self.wait_for_groups({spec["username"]: sorted(spec["groups"]) for spec in specs})
 
@@ -123,6 +130,14 @@ class Population:
     def _versions(self):
         found = (each["metadata"] for each in self._place.get("lldap", "-n", PEOPLE)["items"])
         return {(each["name"], each["resourceVersion"]) for each in found}
+
+
+def _is_ready(obj):
+    return all(
+        (each["status"], each.get("observedGeneration")) == ("True", obj["metadata"]["generation"])
+        for each in obj.get("status", UNTOUCHED)["conditions"]
+        if each["type"] in {READY, GROUPS_READY}
+    )
 
 
 def _decoded(text):
