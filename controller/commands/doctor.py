@@ -113,8 +113,9 @@ class Findings:
     @property
     def summary(self) -> str:
         """The last line."""
-        verdict = f"{self.wrongs} wrong" if self.wrongs else "nothing is wrong"
-        return f"{verdict}; {self.unknowns} not checked" if self.unknowns else verdict
+        if self.unknowns:
+            return f"{self.wrongs} wrong, {self.unknowns} not checked"
+        return f"{self.wrongs} wrong" if self.wrongs else "nothing is wrong"
 
     def _tell(self, verdict: str, subject: str, found: str, fix: str = "") -> None:
         self._say(f"{verdict:8}{subject}: {found}")
@@ -316,15 +317,14 @@ class ClusterChecks:
             self._findings.wrong(f"namespace {namespace}", found, fix)
 
     def _unwatched_owners(self, rules: Rules) -> None:
-        """Where objects cannot be listed, lldap still shows which of them were not released."""
+        """Where objects cannot be listed, lldap shows which were not released, or are gone."""
         found = marked(self._directory, rules.instance, {rules.cluster}) if self._directory else ()
         for namespace in sorted({mark.namespace for _, mark in found}):
             if not rules.watches(namespace):
-                self._findings.wrong(
+                self._findings.unknown(
                     f"namespace {namespace}",
-                    "it is not watched, and still owns accounts or groups in lldap",
-                    f"lldap-operator release --namespace {namespace}, with LLDAP_URL and as an "
-                    "administrator of the cluster; or watch it",
+                    "it is not watched, and still owns accounts or groups in lldap; if it has "
+                    f"objects, they need lldap-operator release --namespace {namespace}",
                 )
 
     def _unserved(self, subject: str, objects: list[tuple[Kind, Resource]]) -> None:

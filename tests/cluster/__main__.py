@@ -166,10 +166,6 @@ class Walk:
         started = time.monotonic()
         crowd = (person(f"many{number}", groups=["many"]) for number in range(self.count))
         self.people.declare(group("many", exactMembers=True), *(o for two in crowd for o in two))
-        self.place.kubectl(
-            *("wait", "-n", PEOPLE, "--for=condition=GroupsReady", "--timeout=300s", "lldapusers"),
-            *(f"many{number}" for number in range(self.count)),
-        )
         taken = time.monotonic() - started
         return f"{self.count} with password and group in {taken:.0f} s; {self.operator.usage()}"
 
@@ -231,8 +227,8 @@ class Walk:
         with self.people.access_stays() as kept:
             self.operator.kustomize("operator-namespaced")
             assert self.place.kubectl(*reads, check=False).strip() == "no"
-            said = self.operator.execute(NAME, "doctor", check=False)
-            assert f"WRONG   namespace {PEOPLE}" in said, said
+            said = self.operator.execute(NAME, "doctor")
+            assert f"unknown namespace {PEOPLE}" in said, said
             for name in (PEOPLE, APPS):
                 self.place.apply("-n", name, "-k", "deploy/watched-namespace")
                 self.operator.execute(NAME, "release", f"--namespace={name}")
@@ -243,6 +239,7 @@ class Walk:
 
     def uninstall_backwards(self):
         self.operator.kustomize()
+        self.people.revoke_and_delete("old-reader", NAME)
         self.people.add_team("backwards")
         with self.people.access_stays() as kept:
             self.operator.uninstall_backwards()

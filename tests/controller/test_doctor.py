@@ -241,8 +241,8 @@ def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(ward):
         owner = {MARK_ATTRIBUTE: ["created home default team-a/bob uid"]}
         store.create_user("bob", "bob@example.org", "bob", owner)
     _, said = ward.doctor(**settings)
-    assert "WRONG   namespace team-a: it is not watched" in said
-    assert said.endswith("1 wrong\n")
+    assert "unknown namespace team-a: it is not watched" in said
+    assert said.endswith("0 wrong, 1 not checked\n")
 
 
 # --- what is only noted ------------------------------------------------------------------------
