@@ -1,0 +1,162 @@
+"""Applying does what `plan` said, in the histories of the model test.
+
+Their edits go into files. Each round is planned, then applied and pruned as a Git tool does it.
+"""
+
+import json
+import os
+
+import pytest
+
+from controller.api import GROUP
+from tests.sequences.access.histories import WEIGHTS, random_history, with_defaults
+from tests.sequences.access.model import BUILT_IN, GROUPS, USERS, Model
+from tests.sequences.access.player import RESYNC_SECONDS, Player
+from tests.support.bed import NAMESPACES
+from tests.support.manifestfiles import group, membership, schema, user
+from tests.support.migration import apply_object
+from tests.support.planning import plan
+
+COUNT = int(os.environ.get("SEQUENCES", "12"))
+IN_FILES = {"create", "edit", "rest", "delete", "rename_object"}
+BESIDE = {"make_by_hand", "add_by_hand", "delete_secret", "new_year"}
+
+
+class Repository:
+    """Manifests by the names that histories have for them."""
+
+    def __init__(self, settings):
+        self._home = Model(settings).home
+        # Only namespaces that the files name are pruned.
+        self.files = {
+            name: schema(name) | {"metadata": {"name": "kept", "namespace": name}}
+            for name in NAMESPACES
+        }
+        for name in BUILT_IN:
+            called = f"default--{name.replace('_', '-')}"
+            self.files[name] = group(called, self._home(name), displayName=name)
+
+    def create(self, name, spec):
+        make = user if name in USERS else group if name in GROUPS else membership
+        self.files[name] = make(*name.split("-"), self._home(name), **spec)
+
+    def edit(self, name, change):
+        spec = self.files[name]["spec"] | change
+        self.files[name]["spec"] = {key: value for key, value in spec.items() if value is not None}
+
+    def rest(self, name, word):
+        if name in self.files:
+            self.files[name]["metadata"]["annotations"] = (
+                {f"{GROUP}/{word}": "true"} if word else {}
+            )
+
+    def delete(self, name, _cascade):
+        del self.files[name]
+
+    def rename_object(self, name, _cascade):
+        self.files[name]["metadata"]["name"] += "x"
+
+    def addresses(self):
+        return {
+            (f["kind"], f["metadata"]["name"], f["metadata"]["namespace"])
+            for f in self.files.values()
+        }
+
+
+def observe(bed):
+    """Each user's uuid, groups, password and whether it is disabled; each group's uuid."""
+    with bed.lldap.database() as store:
+        groups = {
+            (row.columns["display_name"], row.columns["uuid"]): set(row.links)
+            for row in store.state.groups.rows.values()
+        }
+        users = {
+            (name, row.columns["uuid"]): (
+                {key for key, members in groups.items() if name in members},
+                store.password(name),
+                row.columns["mail"].endswith(".invalid"),
+            )
+            for name, row in store.state.users.rows.items()
+        }
+    return users | dict.fromkeys(groups, NOTHING)
+
+
+NOTHING = (frozenset(), None, False)
+
+
+def happened(before, after):
+    yield from ((name, "delete") for name, _ in before.keys() - after.keys())
+    yield from ((name, "create") for name, _ in after.keys() - before.keys())
+    for key, (groups, password, disabled) in after.items():
+        had, old_password, was_disabled = before.get(key, NOTHING)
+        yield from ((key[0], "joins", name) for name, _ in groups - had)
+        yield from ((key[0], "leaves", name) for name, _ in had - groups)
+        if disabled != was_disabled:
+            yield key[0], "disable" if disabled else "enable"
+        if password != old_password and not disabled:
+            yield key[0], "set the password"
+
+
+def foreseen(said):
+    for each in (each for each in said["changes"] if each["type"] in {"user", "group"}):
+        words = {each["action"], *each["steps"]} & {
+            "create",
+            "delete",
+            "disable",
+            "enable",
+            "set the password",
+        }
+        yield from ((each["name"], word) for word in words)
+        for verb in ("joins", "leaves"):
+            yield from ((each["name"], verb, change["group"]) for change in each[verb])
+
+
+def plan_and_apply(player, repository, applied):
+    bed, files = player.bed, list(repository.files.values())
+    before, said = observe(bed), json.loads(plan(bed, files, "--prune", "--output=json")[1])
+    for each in files:
+        apply_object(bed, each)
+    pruned = sorted(applied - repository.addresses())
+    for address in pruned:
+        if bed.exists(*address):
+            bed.delete(*address)
+    player.settle()
+    bed.clock.advance(RESYNC_SECONDS)  # by then exactMembers has found a retained account
+    player.settle()
+    # Joining races with the deletion of the user's or the group's object.
+    gone = {name.rstrip("x") for _, name, _ in pruned} - repository.files.keys()
+    planned, done = (
+        {fact for fact in facts if fact[1] != "joins" or gone.isdisjoint(fact)}
+        for facts in (foreseen(said), happened(before, observe(bed)))
+    )
+    assert planned == done
+    return len(said["changes"])
+
+
+def is_possible_by_hand(directory, step):
+    match step:
+        case ["make_by_hand", name]:
+            return not (directory.has_user(name) or directory.has_group(name))
+        case ["add_by_hand", name, joined]:
+            return directory.has_user(name) and directory.has_group(joined)
+    return True
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(COUNT))
+def test_applying_does_what_the_plan_said(seed):
+    history = random_history(seed, without=WEIGHTS.keys() - IN_FILES - BESIDE)
+    player, repository = Player(history.settings), Repository(history.settings)
+    applied, changes = set(), 0
+    for step in map(with_defaults, history.steps):
+        verb, *arguments = step
+        print(step)
+        if verb in IN_FILES:
+            getattr(repository, verb)(*arguments)
+        elif verb in BESIDE and is_possible_by_hand(player.directory, step):
+            player.play(step)
+            player.settle()
+        elif verb == "settle":
+            changes += plan_and_apply(player, repository, applied)
+            applied = repository.addresses()
+    assert changes > len(NAMESPACES)
