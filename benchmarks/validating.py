@@ -1,5 +1,6 @@
 """`lldap-operator validate` as a process: `python -m benchmarks.validating`. It needs no server."""
 
+import os
 import statistics
 import subprocess
 import sys
@@ -41,9 +42,9 @@ def documents(users: int) -> list[str]:
     ]
 
 
-def measure(users: int, *, one_file: bool) -> float:
-    """The median of the seconds from start to exit."""
-    texts, seconds = documents(users), []
+def measure(users: int, *, one_file: bool) -> tuple[float, float]:
+    """The median of the seconds from start to exit, and the mean CPU time."""
+    texts, seconds, used = documents(users), [], _cpu_seconds()
     with tempfile.TemporaryDirectory() as folder:
         for number, text in enumerate(["".join(texts)] if one_file else texts):
             Path(folder, f"{number}.yaml").write_text(text, encoding="utf-8")
@@ -52,15 +53,22 @@ def measure(users: int, *, one_file: bool) -> float:
             said = subprocess.check_output([sys.executable, "-m", "controller", "validate", folder])
             seconds.append(time.monotonic() - began)
             assert said.startswith(b"%d objects, 0 mistakes" % len(texts)), said
-    return statistics.median(seconds)
+    return statistics.median(seconds), (_cpu_seconds() - used) / REPETITIONS
+
+
+def _cpu_seconds() -> float:
+    times = os.times()
+    return times.children_user + times.children_system
 
 
 def main() -> int:
     """Print the times; 1 if one misses its goal."""
     missed = False
     for name, one_file in (("one file", True), ("a file for each object", False)):
-        small, large = (measure(users, one_file=one_file) for users in SIZES)
-        print(f"{name}: {SIZES[0]:,} users {small:.2f} s, {SIZES[1]:,} users {large:.2f} s")
+        times = {users: measure(users, one_file=one_file) for users in SIZES}
+        for users, (seconds, cpu) in times.items():
+            print(f"{name}, {users:,} users: {seconds:.2f} s, CPU {cpu:.2f} s")
+        small, large = (seconds for seconds, _ in times.values())
         missed |= large >= MAX_SECONDS or large > MAX_RATIO * small
     return int(missed)
 

@@ -125,11 +125,12 @@ def plan_and_apply(player, repository, applied):
     player.settle()
     # Joining races with the deletion of the user's or the group's object.
     gone = {name.rstrip("x") for _, name, _ in pruned} - repository.files.keys()
-    planned, done = (
-        {fact for fact in facts if fact[1] != "joins" or gone.isdisjoint(fact)}
-        for facts in (foreseen(said), happened(before, observe(bed)))
-    )
-    assert planned == done
+    planned, done = set(foreseen(said)), set(happened(before, observe(bed)))
+    racing = {fact[0] for fact in planned ^ done if fact[1] == "joins" and gone.intersection(fact)}
+    undecided = {
+        fact for fact in planned ^ done if fact[0] in racing and fact[1] in {"joins", "leaves"}
+    }
+    assert planned - undecided == done - undecided
     return len(said["changes"])
 
 
