@@ -91,6 +91,8 @@ class _Included(NamedTuple):
     group: Group
     name: str
     adds: bool
+    above: Group | None = None
+    """The nearest group on the way down that adds, and that the account is in."""
 
 
 def _with_included_groups(
@@ -146,10 +148,13 @@ def _find_included(
             verdict = _passed_up(declared, account, last.group)
             if verdict is Verdict.JOIN and last.adds:
                 return first, last
+            if verdict is Verdict.JOIN and last.above:  # whom that one keeps, it passes up
+                return first, last._replace(group=last.above, adds=True)
             if verdict is not None:
                 keeping = keeping or (first, last._replace(adds=False))
+            above = last.group if last.adds and last.group.id in account.group_ids else last.above
             below += [
-                (first, child._replace(adds=child.adds and last.adds))
+                (first, child._replace(adds=child.adds and last.adds, above=above))
                 for child in _children(declared, account, last.group)
             ]
         if not below:

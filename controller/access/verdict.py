@@ -50,7 +50,7 @@ class Decision:
     grant: Grant | None = None
     """What the record is to say."""
     through: Group | None = None
-    """The included group of which the account is a direct member."""
+    """The included group by which the account gets in."""
     valid_seconds: float | None = None
     """After so long the verdict changes by itself."""
 

@@ -51,6 +51,7 @@ class Model:
         self.void = set()  # passwords
         self.former = {}  # the passwords at the last comparison
         self.denied = set()
+        self._outage = False
         self._just_added = set()  # by hand, since the last `settle`
         self._members = set()  # when the last `settle` began
         self.open = set()  # facts that the manual left open in the last `settle`
@@ -98,6 +99,11 @@ class Model:
     def deny(self, group, code):
         (self.denied.add if code else self.denied.discard)(group)
 
+    def stop_lldap(self, *_when):
+        self._outage = True
+
+    lose_lldap_at_write = stop_lldap
+
     def new_year(self):
         self.year += 1
 
@@ -144,7 +150,7 @@ class Model:
             self._leave_if_disabled(user, seen)
             self._follow_includes(user)
         self._finalize_all(seen)
-        self._just_added = set()
+        self._just_added, self._outage = set(), False
         for user in filter(self.entries.get, USERS):
             self._keep_exact_members(user)
         for each in self.objects.values():
@@ -311,7 +317,7 @@ class Model:
     def _finalize_all(self, seen):
         going = [name for name, each in self.objects.items() if each.deleted and not each.resting]
         for name in going:
-            self._finalize(name)
+            self._finalize(name, seen)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
         for user, group in self._members if len(going) > 1 else ():
             # An including group that stays follows the others only until its object is gone.
@@ -319,7 +325,7 @@ class Model:
             if user in leavers and group in going and group in self.entries and why <= {INCLUDED}:
                 (why.add if self._either(f"{user} is in {group}", seen) else why.discard)(INCLUDED)
 
-    def _finalize(self, name):
+    def _finalize(self, name, seen):
         obj = self.objects[name]
         generated = self._generated(name) if name in USERS and obj.owns else ()
         del self.objects[name]
@@ -327,7 +333,10 @@ class Model:
             return
         policy, entry = obj.spec.get("deletionPolicy"), self.entries[name]
         goes = policy == "Delete" or (not policy and entry.origin == "created")
-        entry.origin = ""
+        if not policy and entry.origin == "either":
+            goes = not self._either(f"{name} exists", seen)
+        # An object that goes while lldap is down may leave the owner attribute behind.
+        entry.origin = "either" if self._outage and entry.origin != "adopted" else ""
         for why in (why for pair, why in self.reasons.items() if name in pair):
             if goes:
                 why.clear()

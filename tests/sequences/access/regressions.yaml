@@ -53,3 +53,13 @@ two groups with exact members in a cycle keep no stranger in:
     - [add_by_hand, bob, red]
     - [add_by_hand, bob, green]
     - [settle]
+whom a group keeps for a retained group, it passes up:
+  steps:
+    - [create, red, {deletionPolicy: Retain}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [delete, red, background]
+    - [settle]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
+    - [settle]
