@@ -14,7 +14,7 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.access.views import is_view
-from controller.api import LLDAP_USER, MARK_ATTRIBUTE, DeletionPolicy
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, DeletionPolicy, PasswordPolicy
 from controller.harness import ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
@@ -85,6 +85,9 @@ class UserDeletion:
                 elif deletion.action in {Action.RETAIN, Action.PROTECT} and resource.deleting:
                     self._apply_last_spec(resource, user, retaining=True)
                     self._warn_of_login(resource, self.members.latest(user))
+                generates = resource.spec.get("passwordPolicy") == PasswordPolicy.GENERATE
+                if deletion.action is not Action.IGNORE and not generates:
+                    self.generated.release(resource)  # the policy may have changed just now
                 self.deletions.apply(resource, deletion)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:
