@@ -128,7 +128,7 @@ class LldapAdmin:
         found = self.ask(DIRECTORY)
         for each in [*found["users"], *found["groups"]]:
             each["attributes"] = {
-                a["name"]: "…" if _varies(a["name"]) else _without_uuids(a)
+                a["name"]: "…" if _varies(a["name"]) else _without_ids(a)
                 for a in sorted(each["attributes"], key=lambda a: a["name"])
                 if a["name"] not in SINCE_0_6_3
             }
@@ -178,10 +178,10 @@ def _varies(attribute):
     return attribute.endswith("_date") or attribute in {"uuid", "group_id", "kubernetes-owner"}
 
 
-def _without_uuids(attribute):
+def _without_ids(attribute):
     if attribute["name"] != GRANTS_ATTRIBUTE:
         return attribute["value"]
-    return sorted(re.sub(r"(\d+ )?[0-9a-f-]{36}", "…", each) for each in attribute["value"])
+    return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in attribute["value"])
 
 
 # --- what a case shows, and how it looks -----------------------------------------------------
