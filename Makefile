@@ -71,7 +71,7 @@ failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=
 real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
 	$(BIN)/python -m tests.reallldap $(URL)
 
-faults: $(STAMP) ## every fault at every outward call, half an hour; PLAN=file replays one
+faults: $(STAMP) ## every fault at every outward call, an hour or two; PLAN=file replays one
 	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--objects 10000 --save build/faults)
 
 sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access

@@ -65,3 +65,13 @@ def test_manage_proves_a_password_once_in_a_resync_and_not_at_the_start(bed):
         bed.settle()
     assert proofs(bed) == 1
     assert registrations(bed) == 0
+
+
+def test_a_disabled_account_stays_ready_while_each_resync_replaces_its_password(bed):
+    bed.user("alice", disabled=True)
+    bed.run(2)
+    bed.lldap.set_password("alice", HERS)
+    bed.clear_logs()
+    resync(bed)
+    assert not can_log_in(bed, HERS.encode())
+    assert (bed.ready("LldapUser", "alice"), bed.api_writes()) == (("True", "Disabled"), [])

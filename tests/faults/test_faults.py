@@ -8,7 +8,7 @@ import pytest
 
 from tests.faults.campaign import KEPT
 from tests.faults.plan import Fault, Plan
-from tests.faults.run import run
+from tests.faults.run import Prepared, run
 
 ROOT = Path(__file__).parents[2]
 EVERY = 199  # a prime, so that no kind of fault is left out by its place in the order
@@ -35,3 +35,20 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
     outcome = run(Plan("group-created", (Fault("lldap createUser nobody#1", "refuse"),)))
     assert outcome.unreached == ["refuse at lldap createUser nobody#1"]
     assert not outcome.good
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("left_out", "workload", "said"),
+    [
+        ("members.Members._send_record", "groups-of-a-user", "the grant is not recorded"),
+        ("members.Members._remove", "groups-exchanged", "forgotten before the account has left"),
+        ("sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
+        ("deletion.Deletions.wait_for_turn", "user-deleted-after-the-delay", "delay is not over"),
+        ("generated.GeneratedSecrets.delete", "created-user-deleted-orphan", "alice: secrets"),
+    ],
+)
+def test_an_operator_that_leaves_a_step_out_is_noticed(monkeypatch, left_out, workload, said):
+    prepared = Prepared(workload)
+    monkeypatch.setattr(f"controller.reconcilers.{left_out}", lambda *_: None)
+    assert said in prepared.play(Plan(workload), expected=None).report()

@@ -136,6 +136,9 @@ def everything_deleted_and_retained(bed):
 def user_with_groups_deleted_in_an_uninstall(bed):
     _groups(bed)
     alice(bed, "Generate", groups=["staff"])
+    # The operator's Pod keeps its namespace from ending; here a Secret does.
+    bed.secret("held", "x", SYSTEM)
+    bed.merge("Secret", "held", {"metadata": {"finalizers": ["example.org/held"]}}, SYSTEM)
     yield
     bed.delete_namespace(SYSTEM)
     bed.delete(USER, "alice", cascade="foreground")
