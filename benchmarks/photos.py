@@ -17,7 +17,7 @@ PATIENCE = 900.0
 
 
 def photos(bed: Bed, size: int) -> Iterator[Run]:
-    """Adopt accounts, the first with another photo; then `doctor`, `export` and `release`."""
+    """Adopt one account and replace its photo, run the commands, then adopt the others."""
     bed.clean_lldap()
     names = bed.names(size)
     bed.create_accounts(names)
@@ -28,14 +28,14 @@ def photos(bed: Bed, size: int) -> Iterator[Run]:
                 lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
         one = Settled(bed, bed.namespace(), names[:1])
         yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
-        made = Settled(bed, bed.namespace(), names[1:])
-        yield Run(SCENARIO, "operator, adopting the others", size, _adopt(made))
         for arguments, proof in (
             (["doctor"], f"reads {size + 1} users"),
             (["export"], f"{size} user"),
-            (["release", f"--namespace={made.namespace}"], f"released: {2 * (size - 1)}"),
+            (["release", f"--namespace={one.namespace}"], "released: 2"),
         ):
-            yield Run(SCENARIO, arguments[0], size, _run_command(made, arguments, proof))
+            yield Run(SCENARIO, arguments[0], size, _run_command(one, arguments, proof))
+        others = Settled(bed, bed.namespace(), names[1:])
+        yield Run(SCENARIO, "operator, adopting the others", size, _adopt(others))
     finally:
         bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
 
