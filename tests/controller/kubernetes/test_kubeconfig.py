@@ -16,7 +16,7 @@ from controller.kubernetes.cluster import connect
 from controller.kubernetes.kubeconfig import MAX_BYTES
 from controller.kubernetes.proxy import proxy_variable
 from informers import ConnectionFailed
-from tests.controller.test_run_cluster import host_of, kubeconfig, only, statuses
+from tests.controller.kubernetes.test_run_cluster import host_of, kubeconfig, only, statuses
 from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 
 GOOD = """\

@@ -9,8 +9,8 @@ from controller.api import API_VERSION
 from controller.commands.migrate.editing import edit_document
 from controller.commands.reading.documents import read_documents
 from sandbox.lldap.http import LldapServer
-from tests.controller.test_bootstrap import command
-from tests.controller.test_export_command import exported
+from tests.controller.commands.test_bootstrap import command
+from tests.controller.commands.test_export_command import exported
 from tests.support.bed import Bed
 from tests.support.bootstrapfolder import Bootstrap
 from tests.support.migration import VIRTUAL, built_in_id, client_of, declare

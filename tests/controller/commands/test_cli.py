@@ -10,9 +10,9 @@ import pytest
 
 from controller.commands.cli import main
 from controller.configuration.config import VARIABLES, flag_of
-from tests.controller.test_run_cluster import kubeconfig
+from tests.controller.kubernetes.test_run_cluster import kubeconfig
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 
 
 def run(*arguments, environ, stdout=subprocess.DEVNULL):

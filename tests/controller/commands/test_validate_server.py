@@ -8,8 +8,8 @@ from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
+from tests.controller.api.test_crds import ACCEPTED, REFUSED, each
 from tests.controller.crd_samples import SPECS, changed
-from tests.controller.test_crds import ACCEPTED, REFUSED, each
 from tests.support.envtest import collection
 from tests.support.manifestfiles import manifest, stream_of
 

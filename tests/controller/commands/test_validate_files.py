@@ -12,8 +12,8 @@ from controller.api import KINDS
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import load_objects
-from tests.controller.test_api_specs import json as any_value
-from tests.controller.test_api_specs import nearly
+from tests.controller.api.test_api_specs import json as any_value
+from tests.controller.api.test_api_specs import nearly
 from tests.support.manifestfiles import group, manifest, stream_of, user, validate
 
 OBJECTS = [group("devs"), user("ida", displayName="Ida Ö 😀", groups=["devs"])]
