@@ -94,6 +94,8 @@ class DirectRules:
             return None
         # The operator creates the object of a built-in group before Git can fill in its spec.
         is_blank = is_built_in(self._group.display_name) and group.generation == 1
+        if is_blank and user is None and "allowedNamespaces" not in group.spec:
+            return None  # a new install takes nothing from the accounts that the last one left
         if is_blank and (seconds := self._declared.restore_seconds_left(group)):
             return self._wait_for_restore(seconds)
         return self._say(Verdict.LEAVE, Cause.NOT_ALLOWED, group)

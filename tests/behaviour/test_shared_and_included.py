@@ -53,6 +53,22 @@ def test_what_a_namespace_retained_goes_when_it_is_taken_off_the_list(bed):
     has_members(bed, vpn=[])
 
 
+def test_a_new_object_of_a_built_in_group_leaves_accounts_without_an_object_alone():
+    """As after an uninstall and a new install."""
+    bed = Bed()
+    becomes(bed, "LldapGroup", READERS, ("True", "BuiltIn"), VIRTUAL)
+    bed.merge("LldapGroup", READERS, {"spec": {"allowedNamespaces": ["team-a"]}}, VIRTUAL)
+    for name in ("left", "managed"):
+        bed.user(name, groups=["lldap_strict_readonly"], deletionPolicy="Retain")
+    has_members(bed, lldap_strict_readonly=["left", "managed"])
+    delete(bed, "LldapUser", "left")
+    bed.delete("LldapGroup", READERS, VIRTUAL)
+    bed.run(1400, step=50)
+    has_members(bed, lldap_strict_readonly=["left"])
+    bed.merge("LldapGroup", READERS, {"spec": {"allowedNamespaces": ["team-b"]}}, VIRTUAL)
+    has_members(bed, lldap_strict_readonly=[])
+
+
 def test_rights_are_given_by_name_and_times_are_real(bed):
     bed.group("admins")
     bed.user("alice")

@@ -50,12 +50,6 @@ class Walk:
             self.place.build(folder, commit)
             yield Path(folder)
 
-    def allow_auth_again(self, home):
-        """As the uninstall page asks of an install that follows one."""
-        listed = ("get", "lldapgroups", "-n", home)
-        wait(lambda: "lldap_strict_readonly" in self.place.kubectl(*listed), "the built-in groups")
-        self.place.shell(ALLOW_AUTH.replace(f"namespace: {NAME}", f"namespace: {home}"))
-
     def start(self):
         said = self.place.start()
         found = self.place.kubectl("get", "--ignore-not-found", "-o", "name", "ns", *NAMESPACES)
@@ -206,7 +200,6 @@ class Walk:
     def upgrade_last(self):
         with self.people.access_stays() as kept:
             self.operator.kustomize()
-            self.allow_auth_again(NAME)
             wait(lambda: not self.secret_owners(), "Secrets without owner references")
             seen = self.people.exercise("migrated")
         assert self.lldap.login("old", "password of old")
@@ -256,7 +249,6 @@ class Walk:
         self.shared.create_secret("password", self.password, "hash-key")
         before = self.neighbours()
         self.shared.kustomize()
-        self.allow_auth_again(SHARED)
         seen = f"{self.people.exercise('overlay')}; {self.shared.doctor()}"
         with self.people.access_stays():
             self.shared.uninstall()
@@ -265,7 +257,6 @@ class Walk:
 
     def helm_install(self):
         self.shared.helm_upgrade()
-        self.allow_auth_again(SHARED)
         self.people.declare(group("chart", exactMembers=True), *person("chart", groups=["chart"]))
         assert self.lldap.login("chart", "password of chart")
         return f"two values, in a shared namespace; {self.shared.doctor()}"
