@@ -1,7 +1,6 @@
 """A bed whose lldap is a real one, somewhere else; the API server is the sandbox's or real."""
 
 import functools
-import re
 from http.cookiejar import DefaultCookiePolicy
 
 import orjson
@@ -13,6 +12,7 @@ from sandbox.lldap.exchange import Call, Entry, Response
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.accounts import reference
 from tests.support.bed import ADMIN_PASSWORD, Bed
+from tests.support.directory import without_ids
 from tests.support.lldap_session import log_in
 from tests.support.realbed import RealBed
 
@@ -181,7 +181,7 @@ def _varies(attribute):
 def _without_ids(attribute):
     if attribute["name"] != GRANTS_ATTRIBUTE:
         return attribute["value"]
-    return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in attribute["value"])
+    return without_ids(attribute["value"])
 
 
 # --- what a case shows, and how it looks -----------------------------------------------------

@@ -7,8 +7,9 @@ from typing import Any
 from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 
+from controller.api.names import GRANTS_ATTRIBUTE
 from tests.support.bed import Bed
-from tests.support.directory import Directory
+from tests.support.directory import Directory, without_ids
 
 MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
 
@@ -219,7 +220,7 @@ def standing(bed):
 def _seen(values):
     hidden = ("uuid", "kubernetes-owner", "group_id")
     return {
-        name: value
+        name: without_ids(value) if name == GRANTS_ATTRIBUTE else value
         for name, value in values.items()
         if name not in hidden and not name.endswith("_date")
     }

@@ -1,6 +1,7 @@
 """What stands in a bed's lldap: read, and changed behind everybody's back."""
 
 import copy
+import re
 
 from controller.api import MARK_ATTRIBUTE
 from controller.api.names import OPERATOR_ATTRIBUTES
@@ -150,6 +151,11 @@ class Directory:
         with self._bed.lldap.database() as store:
             for table in (store.state.users, store.state.groups):
                 table.stored.setdefault(MARK_ATTRIBUTE, shape)
+
+
+def without_ids(grants):
+    """What of the record of grants is the same on every server."""
+    return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in grants)
 
 
 def _mark_on(row):

@@ -106,7 +106,7 @@ def test_another_type_that_came_while_it_waited_for_its_locks_is_a_mismatch(monk
     bed.settle()
     assert ready(bed) == MISMATCH
     assert bed.mutations() == []
-    assert waits.locks == [(("attribute", "User/department"), ("attribute", "Group/department"))]
+    assert waits.locks == [(("attribute", "Group/department"), ("attribute", "User/department"))]
 
 
 def test_an_edited_spec_never_deletes_the_attribute():
