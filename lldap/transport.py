@@ -1,26 +1,19 @@
 """How a call gets to lldap and its answer back, in a time that is that of the whole call."""
 
 import gzip
-import zlib
+import io
+import ssl
 from collections.abc import Callable, Mapping
-from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Protocol
 from urllib.parse import urlsplit
 
-from httppool import (
-    CallFailedError,
-    Pool,
-    ReloadingContext,
-    Request,
-    Response,
-    Route,
-    TooLargeError,
-    deadline,
-    tls_context,
-)
-from lldap.clock import Clock
+from requests import PreparedRequest, Request, Response
+from urllib3.exceptions import HTTPError
+
+from lldap.clock import Clock, Deadline
+from lldap.connection import CALL, Adapter, Call
 from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, Unavailable
 
 BeforeSend = Callable[[float], None]
@@ -29,11 +22,10 @@ BeforeSend = Callable[[float], None]
 COMPRESSED_ABOVE = 2**19
 """Bytes of a body. nginx refuses those of more than 2**20, unless it is told otherwise."""
 
-IDLE_SECONDS = 1.0
-"""lldap closes what was idle for 5 s, and counts the time in which it was too busy to read."""
-
 _BROKEN = "the connection broke before the whole answer was there"
-_GZIP_OR_ZLIB = zlib.MAX_WBITS | 32
+_PIECE_BYTES = 2**16
+_OUT_OF_DATE = {9, 10}  # X509_V_ERR_CERT_NOT_YET_VALID, X509_V_ERR_CERT_HAS_EXPIRED
+_OTHER_NAME = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,9 +80,13 @@ class HttpTransport:
         ca_file: Path | None = None,
         pool_size: int = 20,
     ) -> None:
-        self._route = _route(base_url, ca_file)
+        self._url = _prepare_url(base_url)
+        # A last dot is for the resolver: virtual hosts are named without it.
+        host = urlsplit(self._url).netloc.replace(".:", ":").rstrip(".")
+        self._headers = {"Host": host, "User-Agent": "lldap-operator"}
         self._clock = clock
-        self._pool = Pool(pool_size, clock.monotonic, IDLE_SECONDS)
+        # No Session: it adds only cookies, redirects and the environment's settings.
+        self._adapter = Adapter(self._url, clock, ca_file, pool_size)
 
     def send(
         self,
@@ -104,57 +100,71 @@ class HttpTransport:
         before_send: BeforeSend | None = None,
     ) -> Answer:
         """See Transport."""
-        left = deadline(timeout, self._clock.monotonic)
-        headers = {"User-Agent": "lldap-operator", **headers}
-        if body is not None and len(body) > COMPRESSED_ABOVE:
-            body = gzip.compress(body, compresslevel=1)
-            headers["Content-Encoding"] = "gzip"
-        request = Request(method, path, headers.items(), body, left, before_send)
+        call = Call(Deadline(self._clock, timeout), before_send)
+        previous = CALL.set(call)
         try:
-            with closing(self._pool.send(self._route, request)) as response:
+            request = self._prepare(method, path, headers, body)
+            with self._adapter.send(request, stream=True) as response:
                 return _read_answer(response, max_bytes)
-        except CallFailedError as error:
-            failure = self._failure(error, timeout)
-        except TooLargeError:
-            failure = AnswerTooLarge(f"an answer of more than {max_bytes} bytes")
+        except (OSError, ValueError, HTTPError) as error:  # those of requests are OSErrors
+            failure = call.stopped or self._failure(call, _cause(error), timeout)
+        finally:
+            CALL.reset(previous)
         raise failure  # outside of the handler, whose context may quote a header
 
     def close(self) -> None:
         """Close the connections that are idle; the others are closed when their call ends."""
-        self._pool.close()
+        self._adapter.close()
 
-    def _failure(self, error: CallFailedError, timeout: float) -> Unavailable:
-        if not error.sent:
-            return ConnectionFailed(f"no connection to {self._route.dialled}: {error}")
-        if error.timed_out:
+    def _prepare(
+        self, method: str, path: str, headers: Mapping[str, str], body: bytes | None
+    ) -> PreparedRequest:
+        request = PreparedRequest()
+        request.method, request.url = method, self._url + path
+        request.prepare_headers({**self._headers, **headers})
+        if body is not None and len(body) > COMPRESSED_ABOVE:
+            body = gzip.compress(body, compresslevel=1)
+            request.headers["Content-Encoding"] = "gzip"
+        request.prepare_content_length(body)
+        request.body = body or None  # requests would send an empty one in chunks
+        return request
+
+    def _failure(self, call: Call, cause: BaseException, timeout: float) -> Unavailable:
+        if not call.sent:
+            return ConnectionFailed(f"no connection to {self._adapter.address}: {_describe(cause)}")
+        if isinstance(cause, TimeoutError):
             return OutcomeUnknown(f"no whole answer within {timeout:.3g} s")
         failure = OutcomeUnknown(_BROKEN)
-        failure.stale_connection = error.stale
+        ended = isinstance(cause, ConnectionError | ssl.SSLEOFError)
+        failure.stale_connection = ended and call.reused and not call.answered
         return failure
 
 
-def _route(base_url: str, ca_file: Path | None) -> Route:
+def _prepare_url(base_url: str) -> str:
     parts = urlsplit(base_url)
     if parts.scheme not in {"http", "https"} or not parts.hostname:
         raise ValueError("the URL of lldap must begin with http:// or https:// and a host")
     if parts.query or parts.fragment or "@" in parts.netloc:
         raise ValueError("the URL of lldap must have no user, no query and no fragment")
-    tls = ReloadingContext(lambda: tls_context(ca_file), ca_file)
-    if parts.scheme == "https":
-        tls()  # a wrong file is a mistake at the start
-    return Route(base_url.lstrip(), tls=tls)
+    try:
+        return (Request("POST", base_url).prepare().url or "").rstrip("/")
+    except ValueError:  # it is an OSError too, which here means the CA file
+        raise ValueError("the URL of lldap must have a valid host and port") from None
 
 
 def _read_answer(response: Response, max_bytes: int) -> Answer:
-    if response.status >= 400:
-        # After a refusal for which it did not read the body, lldap 0.6.2 answers nothing more.
-        response.keep_alive = False
-    body = response.read_all(max_bytes)
-    if not body and _broke_off(response):
+    if response.status_code < 200:  # http.client takes a hint, such as 103, for the answer
         raise OutcomeUnknown(_BROKEN)
-    if body and response.headers.get("Content-Encoding", "").lower() in {"gzip", "deflate"}:
-        body = _decompress(body, max_bytes)
-    return Answer(response.status, response.headers.get("Content-Type", ""), body)
+    body = io.BytesIO()  # gives its buffer away without a copy
+    pieces = response.iter_content(_PIECE_BYTES)
+    while body.tell() + (response.raw.length_remaining or 0) <= max_bytes:
+        if body.write(next(pieces, b"")):
+            continue
+        if not body.tell() and _broke_off(response):
+            raise OutcomeUnknown(_BROKEN)
+        content_type = response.headers.get("Content-Type", "")
+        return Answer(response.status_code, content_type, body.getvalue())
+    raise AnswerTooLarge(f"an answer of more than {max_bytes} bytes")
 
 
 def _broke_off(response: Response) -> bool:
@@ -164,16 +174,28 @@ def _broke_off(response: Response) -> bool:
     """
     headers = response.headers
     says_its_length = "Content-Length" in headers or "Transfer-Encoding" in headers
-    return not says_its_length and response.status != 204 and response.version > 10
+    return not says_its_length and response.status_code != 204 and response.raw.version > 10
 
 
-def _decompress(body: bytes, max_bytes: int) -> bytes:
-    """Some proxies compress although they were asked not to."""
-    decompressor = zlib.decompressobj(_GZIP_OR_ZLIB)
-    with suppress(zlib.error):
-        plain = decompressor.decompress(body, max_bytes + 1)
-        if len(plain) > max_bytes:
-            raise TooLargeError
-        if decompressor.eof:
-            return plain
-    raise OutcomeUnknown(_BROKEN)
+def _cause(error: BaseException) -> BaseException:
+    """The error that requests and urllib3 have wrapped."""
+    for inner in (error.__cause__, *error.args):
+        if isinstance(inner, BaseException):
+            return _cause(inner)
+    return error
+
+
+def _describe(error: BaseException) -> str:
+    """Why no connection came about, without anything of the request."""
+    if isinstance(error, ssl.SSLCertVerificationError):
+        wrong = "is not signed by the CA that is trusted here"
+        if error.verify_code in _OUT_OF_DATE:
+            wrong = "is out of date"
+        elif error.verify_code in _OTHER_NAME:
+            wrong = "is for another name"
+        return f"its certificate {wrong} ({error.verify_message})"
+    if isinstance(error, ssl.SSLError):
+        return f"TLS failed: {error.reason or error.strerror}"
+    if isinstance(error, TimeoutError):
+        return "it took too long"
+    return getattr(error, "strerror", None) or type(error).__name__

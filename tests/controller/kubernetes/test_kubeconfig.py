@@ -224,6 +224,6 @@ def test_the_operator_connects_without_importing_the_large_packages(file):
     program = (
         "import sys, controller.commands.cli, controller.commands.run\n"
         "controller.kubernetes.cluster.connect(sys.argv[1], user_agent='x')\n"
-        "print(*{'kubernetes', 'requests', 'cryptography'} & set(sys.modules), end='')"
+        "print(*{'kubernetes', 'cryptography'} & set(sys.modules), end='')"
     )
     assert subprocess.check_output([sys.executable, "-c", program, file], timeout=60) == b""

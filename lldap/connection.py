@@ -1,0 +1,183 @@
+"""An adapter for requests with a deadline for the whole call and a check before its first byte."""
+
+import math
+import socket
+import ssl
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import ContextVar
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from requests.adapters import HTTPAdapter
+from urllib3 import HTTPConnectionPool, HTTPResponse
+from urllib3.connection import HTTPConnection
+from urllib3.util import parse_url
+
+from lldap.clock import Clock, Deadline
+
+if TYPE_CHECKING:
+    from _typeshed import ReadableBuffer, WriteableBuffer
+
+IDLE_SECONDS = 1.0
+"""lldap closes what was idle for 5 s, and counts the time in which it was too busy to read."""
+
+ADDRESS_SECONDS = 1.0
+"""An address that does not answer holds up the next one for so long."""
+
+
+@dataclass(slots=True)
+class Call:
+    """The limits of a call, and how far it got."""
+
+    deadline: Deadline
+    before_send: Callable[[float], None] | None
+    stopped: Exception | None = None  # what before_send raised; requests would wrap it
+    sent: bool = False
+    reused: bool = False
+    answered: bool = False
+
+    def left(self) -> float:
+        """Seconds until the deadline. Raises TimeoutError after it."""
+        if (left := self.deadline.left()) <= 0:
+            raise TimeoutError
+        return left
+
+
+CALL: ContextVar[Call] = ContextVar("call")
+"""The call of this thread: requests passes no arguments on to a connection."""
+
+
+class Adapter(HTTPAdapter):
+    """Sends to the server of `url`, within `CALL`. Raises OSError for a CA file that is none."""
+
+    def __init__(self, url: str, clock: Clock, ca_file: Path | None, pool_size: int) -> None:
+        super().__init__()
+        parts = parse_url(url)
+        trust = _Trust(ca_file) if parts.scheme == "https" else None
+        host, port = parts.host or "", parts.port or (443 if trust else 80)
+        self.address = f"{host}:{port}"
+        self._pool = HTTPConnectionPool(host, port, maxsize=pool_size, clock=clock, trust=trust)
+        self._pool.ConnectionCls = _Connection
+
+    def get_connection_with_tls_context(self, *_: object, **__: object) -> HTTPConnectionPool:
+        """The one pool."""
+        return self._pool
+
+    def cert_verify(self, *_: object, **__: object) -> None:
+        """Do nothing: the connections verify, and not with certifi's CAs."""
+
+    def close(self) -> None:
+        """Close idle connections and refuse new calls."""
+        self._pool.close()
+
+
+class _TimedSocket(socket.socket):
+    """With the usual timeout, a server that sends a byte now and then holds a call for ever."""
+
+    def recv_into(
+        self, buffer: "WriteableBuffer", nbytes: int | None = None, flags: int = 0
+    ) -> int:
+        self.settimeout(CALL.get().left())
+        return super().recv_into(buffer, nbytes or 0, flags)
+
+    def send(self, data: "ReadableBuffer", flags: int = 0) -> int:
+        self.settimeout(CALL.get().left())
+        return super().send(data, flags)
+
+    def sendall(self, data: "ReadableBuffer", flags: int = 0) -> None:
+        self.settimeout(CALL.get().left())
+        super().sendall(data, flags)
+
+
+class _TimedTlsSocket(_TimedSocket, ssl.SSLSocket):
+    pass
+
+
+class _Trust:
+    """The TLS context for the last good content of a CA file, or for the system's CAs."""
+
+    def __init__(self, ca_file: Path | None) -> None:
+        self._file = ca_file
+        self._loaded = self._load()
+
+    def context(self) -> ssl.SSLContext:
+        with suppress(OSError):
+            if self._file and self._file.read_bytes() != self._loaded[0]:
+                self._loaded = self._load()
+        return self._loaded[1]
+
+    def _load(self) -> tuple[bytes, ssl.SSLContext]:
+        content = self._file.read_bytes() if self._file else b""
+        context = ssl.create_default_context(cafile=self._file)
+        # Python 3.13 sets this flag; it refuses CAs that were made without a key identifier.
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        context.sslsocket_class = _TimedTlsSocket
+        return content, context
+
+
+class _Connection(HTTPConnection):
+    def __init__(
+        self, host: str, port: int, *, clock: Clock, trust: _Trust | None, **_: object
+    ) -> None:
+        super().__init__(host, port)
+        self._name = host  # self.host drops a last dot, which the resolver needs
+        self._clock = clock
+        self._trust = trust
+        self._used = -math.inf
+
+    @property
+    def is_connected(self) -> bool:
+        if isinstance(self.sock, ssl.SSLSocket) and self.sock.pending():
+            return False  # something came after the end of the last answer
+        return self._clock.monotonic() - self._used < IDLE_SECONDS and super().is_connected
+
+    def connect(self) -> None:
+        self.sock = _connect_to_any(self._name, self.port)
+        if self._trust:
+            context = self._trust.context()
+            self.sock.settimeout(CALL.get().left())
+            self.sock = context.wrap_socket(self.sock, server_hostname=self.host)
+
+    def request(self, *args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - passed on
+        call = CALL.get()
+        call.reused = not self.is_closed
+        if self.is_closed:
+            try:
+                self.connect()
+            except ConnectionError as error:
+                raise OSError from error  # after a reset, urllib3 would look for an answer
+        seconds = call.left()
+        try:
+            if call.before_send:
+                call.before_send(seconds)
+        except Exception as error:
+            call.stopped = error
+            raise OSError from error
+        call.sent = True
+        super().request(*args, **kwargs)
+
+    def getresponse(self) -> HTTPResponse:  # type: ignore[override]  # as in urllib3
+        response = super().getresponse()
+        CALL.get().answered = True
+        # After a refusal for which it did not read the body, lldap 0.6.2 answers nothing more.
+        self._used = self._clock.monotonic() if response.status < 400 else -math.inf
+        return response
+
+
+def _connect_to_any(host: str, port: int) -> socket.socket:
+    """urllib3 would give a dead node, or IPv6 that leads nowhere, all the time of the call."""
+    failure = OSError("the name has no address")
+    addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    for number, (family, kind, protocol, _, address) in enumerate(addresses, 1):
+        left = CALL.get().left()
+        try:
+            with socket.socket(family, kind, protocol) as sock:
+                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                sock.settimeout(left if number == len(addresses) else min(left, ADDRESS_SECONDS))
+                sock.connect(address)
+                return _TimedSocket(fileno=sock.detach())
+        except OSError as error:
+            failure = error
+    raise failure
