@@ -14,7 +14,8 @@ from typing import Any
 
 from benchmarks import results
 from benchmarks.bare import CallFailed
-from benchmarks.bed import LLDAP_URL, ROOT, Bed, bed
+from benchmarks.bed import Bed, bed
+from benchmarks.lldap_server import LLDAP_URL, ROOT
 from benchmarks.plan import PLANS, Plan, only, sized
 from benchmarks.results import Kept, Run
 

@@ -1,9 +1,8 @@
-"""The servers of a run: a real API server, and an lldap by URL or the sandbox's."""
+"""The servers of a run: a real API server, and an lldap."""
 
 import itertools
 import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -15,13 +14,10 @@ from typing import Any
 import yaml
 
 from benchmarks.bare import CallFailed, Connection, LldapConnection
+from benchmarks.lldap_server import ROOT, Server, start_lldap
 from benchmarks.objects import Job, Object, collection, in_parallel
-from sandbox.cli import PASSWORD_FILE
-from sandbox.controlplane import ASSETS_VARIABLE, OPERATOR_NAMESPACE, ControlPlane
+from sandbox.controlplane import ASSETS_VARIABLE, OPERATOR_NAMESPACE, ControlPlane, free_ports
 
-ROOT = Path(__file__).parents[1]
-LLDAP_URL = "BENCH_LLDAP_URL"
-LLDAP_PASSWORD = "BENCH_LLDAP_PASSWORD"
 THREADS = 16
 MARK = "kubernetes-owner"
 BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
@@ -30,10 +26,12 @@ BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
 class Bed:
     """Where contestants run. One thread."""
 
-    def __init__(self, plane: ControlPlane, lldap: str, password: str, folder: Path) -> None:
+    def __init__(self, plane: ControlPlane, server: Server, folder: Path) -> None:
         self.plane = plane
-        self.lldap = lldap
-        self.password = password
+        self.server = server
+        self.lldap = server.url
+        self.password = server.password
+        (self.metrics_port,) = free_ports(1)
         self.folder = folder
         self._numbers = itertools.count(1)
         self._run = format(int(time.time()) % 10**6, "06d")
@@ -131,10 +129,7 @@ def bed() -> Iterator[Bed]:
         if not assets:
             raise SystemExit(f"{ASSETS_VARIABLE} must name the folder of etcd and kube-apiserver")
         plane = stack.enter_context(ControlPlane(Path(assets)))
-        url, password = os.environ.get(LLDAP_URL), os.environ.get(LLDAP_PASSWORD, "")
-        if not url:
-            url, password = stack.enter_context(_sandbox(folder))
-        made = Bed(plane, url.rstrip("/"), password, folder)
+        made = Bed(plane, stack.enter_context(start_lldap(folder)), folder)
         _install(made, folder / "roles")
         yield made
 
@@ -147,19 +142,6 @@ def _tidy(folder: Path, *, failed: bool) -> None:
     for file in folder.rglob("job-*.json"):
         file.unlink()
     print(f"the logs are in {folder}", file=sys.stderr)
-
-
-@contextmanager
-def _sandbox(folder: Path) -> Iterator[tuple[str, str]]:
-    """The URL and the password of the sandbox's lldap."""
-    command = [sys.executable, "-m", "sandbox.cli", "lldap", f"--folder={folder}"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=ROOT) as server:
-        assert server.stdout is not None
-        try:
-            _, url, *_ = server.stdout.readline().split()
-            yield url, (folder / PASSWORD_FILE).read_text()
-        finally:
-            server.terminate()
 
 
 def _install(made: Bed, roles: Path) -> None:

@@ -6,13 +6,14 @@ import signal
 import subprocess
 import sys
 import time
-import urllib.request
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from types import MappingProxyType
 from typing import Self
 
-from benchmarks.bed import ROOT, THREADS, Bed
+from benchmarks.bare import Connection
+from benchmarks.bed import THREADS, Bed
+from benchmarks.lldap_server import ROOT
 from benchmarks.objects import CLUSTER
 from benchmarks.watch import Sample
 
@@ -24,6 +25,16 @@ LEAST_CPU = 0.2  # seconds: an idle operator has used 0.5 when it is up
 MIB = 2**20
 BYTE_CODE = {"PYTHONDONTWRITEBYTECODE": ""}
 """Compiling at each start, as with that variable set, takes 6 MiB and a second."""
+
+
+def cpu_seconds(pid: int | None) -> float:
+    """Of all threads, user and system; 0 of a process that is not known."""
+    try:
+        text = Path(f"/proc/{pid}/stat").read_text(encoding="ascii")
+    except OSError:
+        return 0.0
+    fields = text.rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / TICKS
 
 
 class Process:
@@ -81,12 +92,7 @@ class Process:
 
     def cpu(self) -> float:
         """Seconds of CPU, of all threads, user and system."""
-        try:
-            text = Path(f"/proc/{self.pid}/stat").read_text(encoding="ascii")
-        except OSError:
-            return 0.0
-        fields = text.rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / TICKS
+        return cpu_seconds(self.pid)
 
     def memory(self, field: str = "VmHWM") -> float:
         """MiB: `VmHWM` is the most that was resident, `VmRSS` what is now."""
@@ -115,7 +121,6 @@ class Process:
 Start = Callable[[Bed, str, str], Process]
 """Takes the bed, the namespace and the work."""
 
-METRICS_PORT = 20500
 IMAGE = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=131072"}
 """Of the environment that the image sets, what has to do with speed."""
 
@@ -132,7 +137,7 @@ def operator(bed: Bed, namespace: str, _work: str, options: Sequence[str] = ()) 
         "run",
         f"--lldap-url={bed.lldap}",
         f"--kubeconfig={bed.plane.write_kubeconfig(bed.plane.operator)}",
-        f"--metrics-address=127.0.0.1:{METRICS_PORT}",
+        f"--metrics-address=127.0.0.1:{bed.metrics_port}",
         "--health-address=0",
         "--pod-namespace=lldap-operator",
         f"--watch-namespaces={namespace},lldap-operator",
@@ -179,14 +184,13 @@ def go_floor(bed: Bed, namespace: str, work: str) -> Process:
 def kopf(bed: Bed, namespace: str, work: str) -> Process:
     """A kopf operator that does the same job."""
     environment = {
-        "PYTHONPATH": str(ROOT),
         # It lists namespaces and CRDs, which the operator has no right to.
         "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),
         "BENCH_JOB": str(bed.job(work, namespace)),
     }
-    command = [sys.executable, "-m", "kopf", "run", "--standalone", "--namespace", namespace]
-    command += ["--module", "benchmarks.kopf_operator"]
-    return Process(command, bed.log("kopf"), environment)
+    options = ["--standalone", "--quiet", f"--namespace={namespace}"]
+    options += ["--module=benchmarks.kopf_operator"]
+    return module(bed, "kopf_main", "run", *options, environment=environment)
 
 
 def built_go_floor(folder: Path) -> Path:
@@ -198,10 +202,10 @@ def built_go_floor(folder: Path) -> Path:
     return program
 
 
-def metrics() -> dict[str, float]:
+def metrics(bed: Bed) -> dict[str, float]:
     """The operator's own numbers: series to value."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{METRICS_PORT}/metrics", timeout=30) as answer:
-        text = answer.read().decode()
+    with Connection(f"http://127.0.0.1:{bed.metrics_port}") as connection:
+        text = connection.open("GET", "/metrics").read().decode()
     return {f"{name}{labels}": float(value) for name, labels, value in _SERIES.findall(text)}
 
 

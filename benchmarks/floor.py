@@ -4,8 +4,8 @@ It knows nothing of failures, of other writers or of what changes later. It says
 and Python allow at most.
 """
 
+import signal
 import sys
-import threading
 from collections.abc import Callable
 from pathlib import Path
 
@@ -17,6 +17,7 @@ from benchmarks.objects import (
     collection,
     in_parallel,
     mark_of,
+    memberships,
     ready_status,
 )
 from controller.api import API_VERSION
@@ -49,7 +50,7 @@ class Worker:
         self._lldap.close()
 
     def user(self, obj: Object) -> None:
-        """Finalizer, account, status."""
+        """Finalizer, account, each of spec.groups, status."""
         version = self._add_finalizer(obj)
         spec = obj["spec"]
         user = {
@@ -59,6 +60,8 @@ class Worker:
             "attributes": [{"name": "kubernetes-owner", "value": [mark_of(obj)]}],
         }
         made = self._lldap.graphql(CREATE_USER, {"user": user})["createUser"]
+        for name in spec.get("groups", ()):
+            self._join(obj, name)
         self._apply_status(obj, version, userId=made["id"], uuid=made["uuid"], origin="Created")
 
     def group(self, obj: Object) -> None:
@@ -72,12 +75,22 @@ class Worker:
         self._apply_status(obj, version, groupId=made["id"], uuid=made["uuid"], origin="Created")
 
     def membership(self, obj: Object) -> None:
-        """Finalizer, edge, status; no two calls at a time for one group, as lldap needs it."""
-        version = self._add_finalizer(obj)
+        """Finalizer, edge, status."""
+        self._add_member(obj, self._add_finalizer(obj))
+
+    def _join(self, user: Object, group: str) -> None:
+        """An LldapMembership that has its finalizer from the start, edge, status."""
+        (obj,) = memberships([user["spec"]["username"]], [group])
+        owner = {"apiVersion": API_VERSION, "kind": user["kind"], "controller": True}
+        owner |= {key: user["metadata"][key] for key in ("name", "uid")}
+        obj["metadata"] |= {"ownerReferences": [owner], "finalizers": [FINALIZERS[obj["kind"]]]}
+        made = self._api.call("POST", collection(self._job.namespace, obj["kind"]), obj)
+        self._add_member(made, made["metadata"]["resourceVersion"])
+
+    def _add_member(self, obj: Object, version: str) -> None:
         spec = obj["spec"]
         group = self._shared.groups[spec["groupName"]]
-        with self._shared.locks[spec["groupName"]]:
-            self._lldap.graphql(ADD_MEMBER, {"user": spec["userName"], "group": group["id"]})
+        self._lldap.graphql(ADD_MEMBER, {"user": spec["userName"], "group": group["id"]})
         edge = {"userId": spec["userName"], "groupId": group["id"], "groupUuid": group["uuid"]}
         self._apply_status(obj, version, **edge)
 
@@ -127,18 +140,16 @@ class Worker:
 
 
 class Shared:
-    """What all threads look at: the groups of lldap, and a lock for each."""
+    """What all threads look at: the groups of lldap."""
 
     def __init__(self, lldap: LldapConnection) -> None:
         self.groups: dict[str, Object] = {}
-        self.locks: dict[str, threading.Lock] = {}
         for group in lldap.graphql(GROUPS)["groups"]:
             self.note(group)
 
     def note(self, group: Object) -> None:
         """One more; each group is noted by one thread, before others ask for it."""
         self.groups[group["displayName"]] = group
-        self.locks[group["displayName"]] = threading.Lock()
 
 
 Do = Callable[[Worker, Object], None]
@@ -170,3 +181,4 @@ def run(job: Job) -> None:
 
 if __name__ == "__main__":
     run(Job.read(Path(sys.argv[1])))
+    signal.pause()  # the kernel tells the memory only of a process that lives

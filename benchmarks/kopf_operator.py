@@ -1,7 +1,7 @@
 """The same job as a kopf operator, written to make no needless call. Loaded by `kopf run`.
 
 Its diff base is status.observedGeneration, so nothing is written for kopf's own bookkeeping; it
-posts no events, keeps connections alive and has no limit on concurrent handlers but lldap's.
+posts no events, keeps connections alive and has as many workers as the others.
 """
 # ruff: noqa: ANN401 - handlers take what kopf gives them
 
@@ -76,8 +76,17 @@ async def start(settings: kopf.OperatorSettings, memo: kopf.Memo, **_: Any) -> N
     settings.persistence.finalizer = FINALIZERS["LldapUser"]
     settings.persistence.diffbase_storage = ObservedGeneration()
     settings.posting.enabled = False
+    settings.scanning.disabled = True
+    settings.queueing.worker_limit = JOB.threads
+    settings.queueing.idle_timeout = 0.001  # an idle worker counts against the limit
+    settings.persistence.consistency_timeout = 0  # or a worker waits 5 s after each deletion
     memo.lldap = Lldap()
     await memo.lldap.login()
+
+
+@kopf.on.cleanup()
+async def stop(memo: kopf.Memo, **_: Any) -> None:
+    await memo.lldap.session.close()
 
 
 @kopf.on.create(*USERS)

@@ -99,6 +99,11 @@ def users(names: Iterable[str], *, passwords: bool = False) -> list[Object]:
     return [_user(name, passwords=passwords) for name in names]
 
 
+def users_in_groups(names: Iterable[str], group_names: Sequence[str]) -> list[Object]:
+    """Users with all of the groups in spec.groups."""
+    return [user | {"spec": user["spec"] | {"groups": group_names}} for user in users(names)]
+
+
 def _user(name: str, *, passwords: bool) -> Object:
     spec: Object = {
         "username": name,

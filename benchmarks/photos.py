@@ -5,8 +5,9 @@ import time
 from collections.abc import Iterator
 
 from benchmarks import contestants, objects
-from benchmarks.bed import ROOT, Bed
+from benchmarks.bed import Bed
 from benchmarks.contestants import Process
+from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
 from benchmarks.settled import UPDATE_USER, Settled
 from tests.support.pictures import picture

@@ -13,14 +13,13 @@ from benchmarks.bare import APPLY, MERGE_PATCH, Connection
 from benchmarks.bed import Bed
 from benchmarks.contestants import Process
 from benchmarks.results import Run, percentile
-from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
+from benchmarks.throughput import CALLS, PATIENCE, SECONDS_PER_OBJECT
 from benchmarks.watch import Sample, Watch
 
 CHANGES = 200  # the 99th percentile of fewer is the slowest one
 REST_SECONDS = 0.02  # between two changes, whoever carries them out
 LISTING_SECONDS = 900.0
 RESYNC_SECONDS = 10
-CALLS = "lldap_operator_lldap_calls_total"
 RECONCILES = "controller_runtime_reconcile_total"
 UPDATE_USER = "mutation($user: UpdateUserInput!) { updateUser(user: $user) { ok } }"
 
@@ -75,7 +74,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     # Not before a start with so many is over, on a slow machine too.
     options = [f"--resync-seconds={max(RESYNC_SECONDS, size // 250)}"]
     with contestants.operator(bed, made.namespace, "users", options) as process:
-        idle, found = _settled_again(process, size)
+        idle, found = _settled_again(bed, process, size)
         memory = process.memory("VmRSS")
         values = {
             "seconds to idle": idle.time - process.started,
@@ -86,7 +85,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
             "RSS MiB": memory,
             "peak MiB": process.memory(),
         }
-        values |= _resync(process)
+        values |= _resync(bed, process)
     yield Run("restart", "operator", size, values)
     job = str(bed.job("listing", made.namespace))
     with contestants.module(bed, "alone", "listing", job) as process:
@@ -95,7 +94,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     yield Run("restart", "listing and parsing alone", size, alone)
 
 
-def _settled_again(process: Process, size: int) -> tuple[Sample, dict[str, float]]:
+def _settled_again(bed: Bed, process: Process, size: int) -> tuple[Sample, dict[str, float]]:
     """When it had looked at everything; while it waits for a server it only looks idle."""
     deadline = time.monotonic() + LISTING_SECONDS
     while True:
@@ -103,7 +102,7 @@ def _settled_again(process: Process, size: int) -> tuple[Sample, dict[str, float
         if time.monotonic() > deadline:
             raise TimeoutError(f"not everything was looked at: see {process.log}")
         try:
-            found = contestants.metrics()
+            found = contestants.metrics(bed)
         except OSError:  # it does not serve yet
             continue
         if contestants.total(found, RECONCILES) >= size and _directories(found):
@@ -114,15 +113,15 @@ def _directories(found: dict[str, float]) -> int:
     return sum(int(v) for name, v in found.items() if CALLS in name and '"directory"' in name)
 
 
-def _resync(process: Process) -> dict[str, float]:
+def _resync(bed: Bed, process: Process) -> dict[str, float]:
     """One resync of what has not changed."""
-    before, began = contestants.metrics(), process.sample()
+    before, began = contestants.metrics(bed), process.sample()
     after, count = before, _directories(before)
     while _directories(after) == count:
         time.sleep(1.0)
-        after = contestants.metrics()
+        after = contestants.metrics(bed)
     ended = process.wait_until_idle(LISTING_SECONDS)
-    after = contestants.metrics()
+    after = contestants.metrics(bed)
     resyncs = _directories(after) - count  # another may have begun before this one was over
     calls = contestants.total(after, CALLS) - contestants.total(before, CALLS)
     return {

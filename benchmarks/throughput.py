@@ -1,5 +1,6 @@
 """Many new or deleted objects: how many a second, at what cost."""
 
+import re
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
@@ -10,8 +11,10 @@ from benchmarks.bed import Bed
 from benchmarks.contestants import Process, Start
 from benchmarks.results import Run
 
-SECONDS_PER_OBJECT = 0.1  # twice what the slowest takes, a password
+SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
 PATIENCE = 60.0
+CALLS = "lldap_operator_lldap_calls_total"
+_WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
 
 Counts = dict[str, int]  # how many objects of each kind
 
@@ -33,6 +36,13 @@ def _users(bed: Bed, namespace: str, size: int, *, passwords: bool = False) -> C
         bed.create(namespace, objects.secrets(names))
     bed.create(namespace, objects.users(names, passwords=passwords))
     return {"LldapUser": size}
+
+
+def _users_in_groups(bed: Bed, namespace: str, size: int) -> Counts:
+    group_names = bed.names(3, "g")
+    bed.create(namespace, objects.groups(group_names))
+    bed.create(namespace, objects.users_in_groups(bed.names(size), group_names))
+    return {"LldapUser": size, "LldapGroup": 3, "LldapMembership": 3 * size}
 
 
 def _memberships(bed: Bed, namespace: str, size: int, *, groups: int) -> Counts:
@@ -68,7 +78,7 @@ def _deletions(bed: Bed, namespace: str, size: int) -> Counts:
 
 _ALL: dict[str, Start] = {
     "operator": contestants.operator,
-    "floor": contestants.floor,
+    "bare calls": contestants.floor,
     "kopf": contestants.kopf,
 }
 _FOR_PASSWORDS: dict[str, Start] = {
@@ -77,12 +87,21 @@ _FOR_PASSWORDS: dict[str, Start] = {
     "argon2 with large pages": contestants.argon2_as_in_the_image,
 }
 MIXED = Work("mixed kinds", "mixed", _mixed, _ALL)
+NEW_USERS = Work("new users", "users", _users, _ALL | {"bare calls in Go": contestants.go_floor})
+DELETED_USERS = Work("deleted users", "deletions", _deletions, _ALL, watch.deleted)
+WITH_GROUPS = Work(
+    "users with three groups",
+    "mixed",
+    _users_in_groups,
+    {"operator": contestants.operator, "bare calls": contestants.floor},
+)
 WITHOUT_PASSWORDS = (
-    Work("new users", "users", _users, _ALL | {"go floor": contestants.go_floor}),
+    NEW_USERS,
+    DELETED_USERS,
+    WITH_GROUPS,
     Work("memberships, one group", "memberships", partial(_memberships, groups=1), _ALL),
     Work("memberships, many groups", "memberships", partial(_memberships, groups=100), _ALL),
     MIXED,
-    Work("deleted users", "deletions", _deletions, _ALL, watch.deleted),
 )
 WITH_PASSWORDS = Work(
     "new users with passwords", "passwords", partial(_users, passwords=True), _FOR_PASSWORDS
@@ -90,7 +109,7 @@ WITH_PASSWORDS = Work(
 
 
 def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
-    """One contestant does all of the work; lldap is clean before."""
+    """One contestant does all of the work, timed from the start of its process."""
     bed.clean_lldap()
     namespace = bed.namespace()
     counts = work.prepare(bed, namespace, size)
@@ -103,7 +122,7 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
         ]
         process = stack.enter_context(work.contestants[contestant](bed, namespace, work.job))
         values = _measured(process, watches, size)
-        values |= _calls(size) if contestant == "operator" else {}
+        values |= _calls(bed, size) if contestant == "operator" else {}
     return Run(work.name, contestant, size, values)
 
 
@@ -112,20 +131,18 @@ def _measured(process: Process, watches: list[watch.Watch], size: int) -> dict[s
         each.sample_with(process.sample)
     for each in watches:
         each.wait(PATIENCE + size * SECONDS_PER_OBJECT, check=process.check)
-    began = min((w.began for w in watches if w.began), key=lambda sample: sample.time)
     ended = max((w.ended for w in watches if w.ended), key=lambda sample: sample.time)
-    values = {
-        "objects a second": (size - 1) / (ended.time - began.time),
-        "CPU ms an object": (ended.cpu - began.cpu) / size * 1000,
-    }
+    seconds = ended.time - process.started
+    values = {"seconds": seconds, "objects a second": size / seconds, "CPU s": ended.cpu}
     memory = process.memory()  # not known of one that ends with its last object
     return values | ({"peak MiB": memory} if memory else {})
 
 
-def _calls(size: int) -> dict[str, float]:
-    found = contestants.metrics()
+def _calls(bed: Bed, size: int) -> dict[str, float]:
+    found = contestants.metrics(bed)
+    writes = sum(count for series, count in found.items() if _WRITE.match(series))
     return {
-        "lldap calls an object": contestants.total(found, "lldap_operator_lldap_calls_total")
-        / size,
+        "lldap calls an object": contestants.total(found, CALLS) / size,
+        "lldap writes an object": writes / size,
         "API calls an object": contestants.total(found, "rest_client_requests_total") / size,
     }

@@ -53,7 +53,7 @@ def _nothing() -> None:
 class Watch:
     """Notes when each object of a kind was `done`; from `start` on. Its thread ends with it.
 
-    `began` and `ended`: `sample()` at the first event at all, and at the last object.
+    `ended`: `sample()` at the last object.
     """
 
     def __init__(
@@ -72,7 +72,6 @@ class Watch:
         self._sample: Callable[[], Sample] = lambda: Sample(time.monotonic(), 0.0)
         self._changed = threading.Condition()  # guards all below
         self._closed = False
-        self.began: Sample | None = None
         self.ended: Sample | None = None
         self.done: dict[str, float] = {}
         version = self._connection.call("GET", f"{self._path}?limit=1")["metadata"]
@@ -92,7 +91,7 @@ class Watch:
         self._connection.close()
 
     def sample_with(self, sample: Callable[[], Sample]) -> None:
-        """Whom `began` and `ended` ask."""
+        """Whom `ended` asks."""
         self._sample = sample
 
     def wait(
@@ -115,7 +114,7 @@ class Watch:
         """Begin anew: nothing was seen."""
         with self._changed:
             self.done.clear()
-            self.began = self.ended = None
+            self.ended = None
 
     def forget_one(self, name: str) -> None:
         """That object was not seen."""
@@ -141,8 +140,6 @@ class Watch:
     def _take(self, event: str, obj: Object) -> None:
         now = time.monotonic()
         with self._changed:
-            if self.began is None and event != "ADDED":
-                self.began = self._sample()
             name = obj["metadata"]["name"]
             if not self._done(event, obj):
                 self.done.pop(name, None)

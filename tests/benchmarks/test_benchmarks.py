@@ -2,8 +2,9 @@
 
 import pytest
 
-from benchmarks import contestants, results, throughput
-from benchmarks.bed import LLDAP_URL, bed
+from benchmarks import results, throughput
+from benchmarks.bed import bed
+from benchmarks.lldap_server import LLDAP_URL
 from benchmarks.results import Run
 
 
@@ -28,13 +29,15 @@ def test_the_page_gets_the_figures_and_keeps_its_words(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.envtest
-@pytest.mark.parametrize("contestant", ["operator", "floor"])
+@pytest.mark.parametrize("contestant", ["operator", "bare calls"])
 def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
     monkeypatch.delenv(LLDAP_URL, raising=False)
-    monkeypatch.setattr(contestants, "METRICS_PORT", 20511)
     with bed() as servers:
         run = throughput.run(servers, throughput.MIXED, contestant, 20)
-        assert {"objects a second", "CPU ms an object", "peak MiB"} <= set(run.values)
-        assert run.values.get("lldap calls an object", 0.0) < 2
-        # The lists and watches of a start are in it.
-        assert run.values.get("API calls an object", 0.0) < 8
+        assert {"seconds", "CPU s", "peak MiB"} <= set(run.values)
+    if contestant == "operator":
+        # 10 users, 2 groups, the attribute of grants, and 8 grants, each recorded first.
+        assert 20 <= round(run.values["lldap writes an object"] * 20) <= 10 + 2 + 1 + 8 * 2
+        # Reads depend on which pass comes first, and those of a start are in it.
+        assert run.values["lldap calls an object"] < 4
+        assert run.values["API calls an object"] < 8

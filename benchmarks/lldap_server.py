@@ -1,0 +1,84 @@
+"""The lldap of a run: one that is given by URL, a real one that is started, or the sandbox's."""
+
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from benchmarks.bare import Connection
+from sandbox.cli import PASSWORD_FILE
+from sandbox.controlplane import free_ports
+
+ROOT = Path(__file__).parents[1]
+LLDAP_URL = "BENCH_LLDAP_URL"
+LLDAP_PASSWORD = "BENCH_LLDAP_PASSWORD"
+LLDAP_SERVERS = "LLDAP_SERVERS"
+VERSION = "0.6.3"
+TEST_PASSWORD = "admin-password-1"  # as LLDAP_SERVERS/run sets it
+START_SECONDS = 60.0
+
+
+@dataclass(frozen=True, slots=True)
+class Server:
+    """`pid` is known only of one that was started here."""
+
+    description: str
+    url: str
+    password: str = field(repr=False)
+    pid: int | None = None
+
+
+def start_lldap(folder: Path) -> AbstractContextManager[Server]:
+    """The one that the environment asks for."""
+    if url := os.environ.get(LLDAP_URL):
+        password = os.environ.get(LLDAP_PASSWORD, "")
+        return nullcontext(Server(f"the one at {LLDAP_URL}", url.rstrip("/"), password))
+    if servers := os.environ.get(LLDAP_SERVERS):
+        return _start_real(Path(servers))
+    return _start_sandbox(folder)
+
+
+@contextmanager
+def _start_real(servers: Path) -> Iterator[Server]:
+    ports = free_ports(2)
+    url = f"http://127.0.0.1:{ports[0]}"
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
+        command = [str(servers / "run"), VERSION, folder, *map(str, ports)]
+        environment = {"PATH": os.environ["PATH"]}  # lldap reads every LLDAP_ variable
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, env=environment) as server:
+            try:
+                _wait_until_healthy(url)
+                yield Server(f"{VERSION}, SQLite in memory", url, TEST_PASSWORD, server.pid)
+            finally:
+                server.kill()
+
+
+def _wait_until_healthy(url: str) -> None:
+    deadline = time.monotonic() + START_SECONDS
+    while True:
+        try:
+            with Connection(url) as connection:
+                connection.call("GET", "/health")
+                return
+        except ConnectionError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.1)
+
+
+@contextmanager
+def _start_sandbox(folder: Path) -> Iterator[Server]:
+    command = [sys.executable, "-m", "sandbox.cli", "lldap", f"--folder={folder}"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=ROOT) as server:
+        assert server.stdout is not None
+        try:
+            _, url, *_ = server.stdout.readline().split()
+            password = (folder / PASSWORD_FILE).read_text()
+            yield Server("**the sandbox's: not for ratios**", url.rstrip("/"), password, server.pid)
+        finally:
+            server.terminate()
