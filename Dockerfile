@@ -16,7 +16,6 @@ RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements/dev.lock > requirements/buil
     && /src/tools/bin/python -m pip install --require-hashes -r requirements/build.lock
 COPY pyproject.toml setup.cfg README.md LICENSE ./
 COPY workqueue workqueue
-COPY httppool httppool
 COPY informers informers
 COPY lldap lldap
 COPY controller controller

@@ -2,21 +2,21 @@
 
 import contextlib
 import http
+import io
 import threading
 import time
 import urllib.parse
+import weakref
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Final, TypeVar
 
-from httppool import CallFailedError, Pool, Request, Response, TooLargeError, deadline
-from informers.connection import Server
-from informers.errors import (
-    AnswerTooLarge,
-    ApiFailure,
-    ConnectionFailed,
-    DeadlineExceeded,
-    StreamClosed,
-)
+from urllib3 import BaseHTTPResponse, HTTPHeaderDict
+from urllib3.exceptions import ClosedPoolError
+
+from informers.call import NETWORK_ERRORS, Call
+from informers.connection import Endpoint
+from informers.errors import AnswerTooLarge, ApiFailure, ConnectionFailed, StreamClosed
+from informers.server import Server
 from informers.transport import NO_HEADERS, BeforeSend, Query, RawResponse
 
 if TYPE_CHECKING:
@@ -24,6 +24,11 @@ if TYPE_CHECKING:
 
 MAX_BYTES: Final = 512 * 1024 * 1024
 """The largest accepted answer: a list of 100,000 large objects stays below it."""
+
+MAX_TOKEN_CHARACTERS: Final = 2**20
+"""An API server takes no more headers than that."""
+
+_PIECE_BYTES: Final = 64 * 1024
 
 _T = TypeVar("_T")
 
@@ -48,17 +53,20 @@ class ApiClientTransport:
     ) -> None:
         """`pool_size`: how many connections to keep alive. Raises ValueError for a SOCKS proxy."""
         self._user_agent = user_agent
-        self._pool = Pool(pool_size, monotonic)
+        self._pool_size = pool_size
         self._max_bytes = max_bytes
         self._monotonic = monotonic
         self._renew = renew
         self._loading = threading.Lock()  # held for seconds if a plugin gives the credentials
-        self._server = Server.of(api_client)
+        self._endpoint = Endpoint(Server.of(api_client), pool_size)
+        self._lock = threading.Lock()  # guards the two below
+        self._calls: weakref.WeakSet[Call] = weakref.WeakSet()
+        self._closed = False
 
     @property
     def host(self) -> str:
         """Host and port of the server, as a label for metrics."""
-        return self._server.route.host
+        return self._endpoint.server.url.netloc or ""
 
     def request(
         self,
@@ -72,17 +80,10 @@ class ApiClientTransport:
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
         """See Transport."""
-        left = deadline(timeout, self._monotonic)
-        request = Request(method, _target(path, query), headers.items(), body, left, before_send)
-        with contextlib.closing(self._call(request)) as response:
-            try:
-                content = response.read_all(self._max_bytes)
-            except TooLargeError:
-                why = f"{request}: the answer is longer than {self._max_bytes} bytes"
-                raise AnswerTooLarge(why) from None
-            except CallFailedError as error:
-                raise _failure(str(request), error) from None
-        return RawResponse(response.status, cast("Mapping[str, str]", response.headers), content)
+        call = Call(f"{method} {path}", timeout, self._monotonic, before_send)
+        answer = self._open(call, method, _target(path, query), headers, body)
+        with contextlib.closing(answer):
+            return RawResponse(answer.status, answer.headers, answer.read_all(self._max_bytes))
 
     def stream(
         self,
@@ -94,89 +95,114 @@ class ApiClientTransport:
         read_timeout: float,
     ) -> "HTTPStream":
         """GET; an answer other than 200 must come whole within `timeout`."""
-        left = deadline(timeout, self._monotonic)
-        request = Request("GET", _target(path, query), headers.items(), None, left)
-        response = self._call(request)
-        if response.status == http.HTTPStatus.OK:
-            response.set_deadline(lambda: read_timeout)
-        return HTTPStream(str(request), response)
+        call = Call(f"GET {path}", timeout, self._monotonic)
+        answer = self._open(call, "GET", _target(path, query), headers, None)
+        if answer.status == http.HTTPStatus.OK:
+            call.read_timeout = read_timeout
+        return answer
 
     def close(self) -> None:
         """Refuse new calls and end those in progress."""
-        self._pool.abort()
+        with self._lock:
+            self._closed = True
+            for call in self._calls:
+                call.abort()
+        self._endpoint.close()
 
-    def _call(self, request: Request) -> Response:
-        server = self._server
-        if server.is_expired():
-            server = self._renew_credentials(server)
-        response = self._send(server, request)
-        if response.status == http.HTTPStatus.UNAUTHORIZED and self._renew is not None:
-            response.close()
-            response = self._send(self._renew_credentials(server), request)
-        return response
-
-    def _send(self, server: Server, request: Request) -> Response:
+    def _open(
+        self, call: Call, method: str, target: str, headers: Mapping[str, str], body: bytes | None
+    ) -> "HTTPStream":
         """Send a request and read the head of its answer."""
-        headers = {"User-Agent": self._user_agent, **dict(request.headers)}
+        with self._lock:
+            self._calls.add(call)
+            if self._closed:
+                call.abort()
+        if (endpoint := self._endpoint).server.is_expired():
+            self._renew_credentials(endpoint)
+        may_renew = self._renew is not None
+        while True:
+            endpoint, call.sent = self._endpoint, False
+            server = endpoint.server
+            try:
+                call.require_open()
+                response = endpoint.send(call, method, target, self._headers(server, headers), body)
+            except ClosedPoolError:  # another thread has just renewed or closed
+                continue
+            except NETWORK_ERRORS as error:
+                address = (server.proxy or server.url).netloc or ""
+                failure = call.stopped or call.failure(error, address)
+                break
+            if response.status != http.HTTPStatus.UNAUTHORIZED or not may_renew:
+                return HTTPStream(call, response)
+            response.close()
+            may_renew = False
+            self._renew_credentials(endpoint)
+        raise failure  # outside of the handler, whose context may quote a header
+
+    def _headers(self, server: Server, own: Mapping[str, str]) -> HTTPHeaderDict:
+        headers = HTTPHeaderDict()
+        for name, values in server.headers.items():
+            for value in [values] if isinstance(values, str) else values:
+                headers.add(name, value)
+        headers.update({"Accept-Encoding": "identity", "User-Agent": self._user_agent, **own})
         with self._loading:
             token = (_loaded(server.authorization) or "").strip()  # files end with a newline
+        if len(token) > MAX_TOKEN_CHARACTERS:
+            raise ConnectionFailed("the token is longer than an API server takes", sent=False)
         if not (token.isascii() and token.isprintable()):
             raise ConnectionFailed("the token holds characters that no header can", sent=False)
         if token:
             headers["Authorization"] = token
-        replaced = {"accept-encoding", *map(str.lower, headers)}
-        defaults = [each for each in server.headers if each[0].lower() not in replaced]
-        try:
-            return self._pool.send(
-                server.route, request._replace(headers=[*defaults, *headers.items()])
-            )
-        except CallFailedError as error:
-            what = str(request) if error.sent else f"no connection to {server.route.dialled}"
-            failure = _failure(what, error)
-        raise failure  # outside of the handler, whose context may quote a header
+        return headers
 
-    def _renew_credentials(self, old: Server) -> Server:
+    def _renew_credentials(self, old: Endpoint) -> None:
         """Load the credentials again, unless another thread has done so meanwhile."""
         with self._loading:
-            if self._server is old and (renew := self._renew):
-                self._server = _loaded(lambda: Server.of(renew()))
-            return self._server
+            if self._endpoint is old and (renew := self._renew):
+                self._endpoint = _loaded(lambda: Endpoint(Server.of(renew()), self._pool_size))
+                old.close()
 
 
 class HTTPStream:
     """An answer that is read piece by piece. Only `close` is thread-safe."""
 
-    def __init__(self, what: str, response: Response) -> None:
+    def __init__(self, call: Call, response: BaseHTTPResponse) -> None:
         self.status = response.status
-        self.headers = cast("Mapping[str, str]", response.headers)
-        self._what = what
+        self.headers: Mapping[str, str] = response.headers
+        self._call = call
         self._response = response
+        self._closed = False
+        self._lock = threading.Lock()  # held while reading and closing
 
     def read(self) -> bytes:
         """See RawStream."""
         try:
-            piece = self._response.read()
-        except CallFailedError as error:
-            if not self._response.closed:
-                raise _failure(self._what, error) from None
-        else:
-            if not self._response.closed:
-                return piece
-        raise StreamClosed(self._what)
+            with self._lock:
+                if not self._closed:
+                    return self._response.read1(_PIECE_BYTES)
+        except NETWORK_ERRORS as error:
+            if not self._closed:
+                raise self._call.failure(error) from None
+        raise StreamClosed(self._call.name)
+
+    def read_all(self, max_bytes: int) -> bytes:
+        """The whole body. Raises AnswerTooLarge too."""
+        body = io.BytesIO()  # gives its buffer away without a copy
+        while body.tell() + (self._response.length_remaining or 0) <= max_bytes:
+            if not body.write(self.read()):
+                return body.getvalue()
+        raise AnswerTooLarge(f"{self._call.name}: the answer is longer than {max_bytes} bytes")
 
     def close(self) -> None:
         """See RawStream."""
-        self._response.close()
+        self._closed = True
+        self._call.abort()  # a read that waits ends and releases the lock
+        with self._lock:
+            self._response.close()
 
 
 def _target(path: str, query: Query) -> str:
     return f"{path}?{urllib.parse.urlencode(query)}" if query else path
-
-
-def _failure(what: str, error: CallFailedError) -> ApiFailure:
-    if error.timed_out:
-        return DeadlineExceeded(f"{what}: no answer in time", sent=error.sent)
-    return ConnectionFailed(f"{what}: {error}", sent=error.sent)
 
 
 def _loaded(load: Callable[[], _T]) -> _T:

@@ -1,69 +1,183 @@
-"""An API server: the route to it and the credentials."""
+"""A pool of urllib3 whose connections keep to the limits of a Call."""
 
+# ruff: noqa: ANN401 - arguments are passed on to urllib3 and http.client
+
+import http.client
+import io
+import socket
 import ssl
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Self
+from collections.abc import Mapping
+from contextvars import ContextVar
+from typing import Any, Final
+from urllib.parse import unquote
 
-from httppool import Proxy, ReloadingContext, Route, tls_context
+import urllib3
+from urllib3.connection import HTTPConnection, HTTPSConnection
+from urllib3.util.ssltransport import SSLTransport
 
-if TYPE_CHECKING:
-    from kubernetes.client import ApiClient
+from informers.call import Call
+from informers.server import Server, tls_context
 
+CONNECT_SECONDS: Final = 10.0
+"""Time to connect, and again for TLS, if the call has that much."""
 
-@dataclass(frozen=True, slots=True)
-class Server:
-    """What an ApiClient knows of a server, without the 20 MiB that importing one takes."""
+_TLS_RECORD_BYTES: Final = 2**14
 
-    route: Route
-    authorization: Callable[[], str | None] = lambda: None
-    """Gives that header for each request."""
-    headers: Sequence[tuple[str, str]] = field(default=(), repr=False)
-    is_expired: Callable[[], bool] = lambda: False
-    """Whether the credentials have to be loaded again."""
+# Keep-alive finds a dead peer after a minute. macOS has TCP_KEEPALIVE for TCP_KEEPIDLE.
+_TCP: Final = {"NODELAY": 1, "KEEPIDLE": 30, "KEEPALIVE": 30, "KEEPINTVL": 10, "KEEPCNT": 3}
+_SOCKET_OPTIONS: Final = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)] + [
+    (socket.IPPROTO_TCP, option, value)
+    for name, value in _TCP.items()
+    if (option := getattr(socket, f"TCP_{name}", None))
+]
 
-    @classmethod
-    def of(cls, api_client: "ApiClient | Self") -> Self:
-        """The server of the `kubernetes` package's client. Raises ValueError for a SOCKS proxy."""
-        if isinstance(api_client, cls):
-            return api_client
-        return cls(_route(api_client), _authorization(api_client), _headers(api_client))
-
-
-def _route(api_client: "ApiClient") -> Route:
-    settings = api_client.configuration
-    # Fixed here: the package would read the environment again with each new token.
-    settings.proxy = settings.proxy
-    manager = api_client.rest_client.pool_manager  # it has applied no_proxy
-    proxy = None
-    if manager.proxy or hasattr(manager, "proxy_url"):
-        proxy = Proxy(settings.proxy, settings.proxy_headers or {}, settings.proxy_ssl_context)
-
-    def load() -> ssl.SSLContext:
-        context = tls_context(settings.ssl_ca_cert, verify=settings.verify_ssl)
-        if settings.assert_hostname is False:
-            context.check_hostname = False
-        if settings.cert_file:
-            context.load_cert_chain(settings.cert_file, settings.key_file, password="")
-        return context
-
-    expected = settings.assert_hostname if isinstance(settings.assert_hostname, str) else None
-    return Route(
-        settings.host if "://" in settings.host else f"https://{settings.host}",
-        tls=ReloadingContext(load, settings.ssl_ca_cert, settings.cert_file, settings.key_file),
-        server_name=expected or settings.tls_server_name,
-        proxy=proxy,
-    )
+_CALL: Final[ContextVar[Call]] = ContextVar("call")
+"""The call of this thread: urllib3 passes no arguments on to a connection."""
 
 
-def _authorization(api_client: "ApiClient") -> Callable[[], str | None]:
-    read = api_client.configuration.get_api_key_with_prefix
-    return lambda: read("BearerToken", alias="authorization")
+class Endpoint:
+    """Sends requests to one server with one set of credentials. Thread-safe."""
+
+    def __init__(self, server: Server, pool_size: int) -> None:
+        self.server = server
+        self.epoch = object()  # replaced to retire the connections that stand
+        self._tls: ssl.SSLContext | None = None
+        self._pool = _pool_manager(server, pool_size).connection_from_url(server.url.url)
+        self._pool.ConnectionCls = _TLSConnection if self._pool.scheme == "https" else _Connection
+        self._pool.conn_kw["endpoint"] = self
+        self._prefix = (server.url.path or "").rstrip("/")
+        if server.proxy and server.url.scheme == "http":  # no tunnel
+            self._prefix = f"http://{server.url.netloc}{self._prefix}"
+
+    def send(
+        self, call: Call, method: str, target: str, headers: Mapping[str, str], body: bytes | None
+    ) -> urllib3.BaseHTTPResponse:
+        """Send once, and read the head of the answer. Raises NETWORK_ERRORS."""
+        previous = _CALL.set(call)
+        try:
+            response = self._pool.urlopen(
+                method,
+                self._prefix + target,
+                body,
+                headers,
+                retries=False,
+                redirect=False,
+                assert_same_host=False,
+                preload_content=False,
+                decode_content=False,
+            )
+        except urllib3.exceptions.HTTPError:
+            if call.sent:
+                self.epoch = object()  # the idle ones are older, and probably no better
+            raise
+        finally:
+            _CALL.reset(previous)
+        if response.status < http.HTTPStatus.OK:  # http.client takes a hint for the answer
+            response.close()
+            raise OSError(f"an answer {response.status} whose end cannot be told")
+        return response
+
+    def close(self) -> None:
+        """Close idle connections; `send` then raises ClosedPoolError."""
+        self._pool.close()
+
+    def load_tls(self) -> ssl.SSLContext:
+        """The context for a new connection. Files that are gone or broken leave the last one."""
+        try:
+            self._tls = self.server.tls()
+        except OSError:
+            if self._tls is None:
+                raise
+        return self._tls
 
 
-def _headers(api_client: "ApiClient") -> list[tuple[str, str]]:
-    return [
-        (name, value)
-        for name, values in api_client.default_headers.items()  # a list means several headers
-        for value in ([values] if isinstance(values, str) else values)
-    ]
+def _pool_manager(server: Server, size: int) -> urllib3.PoolManager:
+    options: dict[str, Any] = {"maxsize": size, "socket_options": _SOCKET_OPTIONS}
+    if server.proxy is None:
+        return urllib3.PoolManager(**options)
+    headers = dict(server.proxy_headers)
+    if server.proxy.auth:
+        headers |= urllib3.make_headers(proxy_basic_auth=unquote(server.proxy.auth))
+    if server.proxy.scheme == "https":
+        options["proxy_ssl_context"] = server.proxy_tls or tls_context()
+    return urllib3.ProxyManager(server.proxy.url, proxy_headers=headers, **options)
+
+
+class _TimedReader(io.RawIOBase):
+    """With the usual timeout, a server that sends a byte now and then holds a call for ever."""
+
+    def __init__(self, raw: io.RawIOBase, sock: socket.socket) -> None:
+        self._raw = raw
+        self._sock = sock
+        self._call = _CALL.get()
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int | None:
+        self._sock.settimeout(self._call.left())
+        count = self._raw.readinto(buffer)
+        self._call.require_open()  # an abort looks like the end of the answer
+        return count
+
+    def close(self) -> None:
+        self._call.end()
+        self._raw.close()
+        super().close()
+
+
+class _TimedResponse(http.client.HTTPResponse):
+    def __init__(self, sock: socket.socket, *args: Any, **kwargs: Any) -> None:
+        super().__init__(sock, *args, **kwargs)
+        raw: Any = self.fp.detach()
+        self.fp = io.BufferedReader(_TimedReader(raw, sock))
+
+
+class _TimedHandshake(ssl.SSLSocket):
+    def do_handshake(self, *args: Any, **kwargs: Any) -> None:
+        self.settimeout(min(_CALL.get().left(), CONNECT_SECONDS))
+        super().do_handshake(*args, **kwargs)
+
+
+class _Connection(HTTPConnection):
+    response_class = _TimedResponse
+
+    def __init__(self, host: str, port: int, *, endpoint: Endpoint, **options: Any) -> None:
+        super().__init__(host, port, **options)
+        self._name = host.strip("[]")  # self.host drops a last dot, which the resolver needs
+        self._endpoint = endpoint
+        self._epoch = endpoint.epoch
+
+    @property
+    def is_connected(self) -> bool:
+        if isinstance(self.sock, ssl.SSLSocket) and self.sock.pending():
+            return False  # something came after the end of the last answer
+        return self._epoch is self._endpoint.epoch and super().is_connected
+
+    def connect(self) -> None:
+        # urllib3 gives each address the whole timeout, and the first may be a dead node.
+        addresses = socket.getaddrinfo(self._name, self.port, type=socket.SOCK_STREAM)
+        self.timeout = min(_CALL.get().left(), CONNECT_SECONDS) / len(addresses)
+        self._epoch = self._endpoint.epoch
+        super().connect()
+
+    def request(self, *args: Any, **kwargs: Any) -> None:
+        if self.is_closed:
+            self.connect()
+        _CALL.get().begin(self.sock.socket if isinstance(self.sock, SSLTransport) else self.sock)
+        super().request(*args, **kwargs)
+
+    def send(self, data: Any) -> None:
+        for start in range(0, len(data), _TLS_RECORD_BYTES):  # a timeout starts anew with each
+            self.sock.settimeout(_CALL.get().left())
+            super().send(data[start : start + _TLS_RECORD_BYTES])
+
+
+class _TLSConnection(_Connection, HTTPSConnection):
+    def connect(self) -> None:
+        self.ssl_context = context = self._endpoint.load_tls()
+        context.sslsocket_class = _TimedHandshake
+        self.cert_reqs = context.verify_mode
+        self.assert_hostname = None if context.check_hostname else False
+        self.server_hostname = self._endpoint.server.server_name
+        super().connect()

@@ -18,7 +18,7 @@ from controller.version import VERSION
 from tests.machines import IN_IMAGE, OLDEST
 
 ROOT = Path(__file__).parent.parent
-PRODUCT = ("controller", "httppool", "informers", "lldap", "workqueue")
+PRODUCT = ("controller", "informers", "lldap", "workqueue")
 PACKAGES = (*PRODUCT, "sandbox")
 SECONDS = 120.0
 

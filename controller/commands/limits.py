@@ -16,7 +16,6 @@ from controller.commands.validate.references import MAX_NESTED_GROUPS
 from controller.configuration import values
 from controller.harness.conditions import MAX_CONDITION_MESSAGE_BYTES
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
-from controller.kubernetes import credentials, kubeconfig
 from controller.process import httpserver
 from informers import apiclient, listwatch
 from lldap import documents, passwords, session
@@ -50,8 +49,8 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         "Beyond these a command does not start. [Configuration](configuration.md) has the rest.",
         {
             "a file with a password, key or certificates": _size(values.MAX_FILE_BYTES),
-            "a kubeconfig": _size(kubeconfig.MAX_BYTES),
-            "a token for the API server": f"{credentials.MAX_TOKEN_CHARACTERS:,} characters",
+            "a kubeconfig": _size(values.MAX_FILE_BYTES),
+            "a token for the API server": f"{apiclient.MAX_TOKEN_CHARACTERS:,} characters",
             "`LLDAP_INSTANCE`": f"{INSTANCE_MAX_LENGTH} characters",
             "`LLDAP_CLUSTER_ID`": f"{values.MAX_CLUSTER} characters",
             "`LLDAP_BASE_DN`, an object class": f"{values.MAX_LDAP_NAME} characters",

@@ -3,10 +3,11 @@
 import logging
 import os
 import time
+from collections.abc import Callable
 
 from controller.configuration.config import ConfigError, mistaken
-from controller.kubernetes.credentials import Now, load_server, service_account
-from controller.kubernetes.kubeconfig import Context, read_context
+from controller.kubernetes.proxy import with_proxy
+from controller.kubernetes.serviceaccount import load_service_account
 from controller.process.loop import FOREVER
 from informers import (
     ApiClientTransport,
@@ -17,7 +18,7 @@ from informers import (
     StatusKind,
     UnexpectedAnswer,
 )
-from informers.connection import Server
+from informers.server import Server
 
 _LOG = logging.getLogger("controller.cluster")
 
@@ -28,39 +29,36 @@ _NO_RIGHT = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}  # a retry would not he
 
 
 def connect(
-    kubeconfig: str | None, *, user_agent: str, pool_size: int = 8, now: Now = time.time
+    kubeconfig: str | None,
+    *,
+    user_agent: str,
+    pool_size: int = 8,
+    now: Callable[[], float] = time.time,
 ) -> ApiClientTransport:
     """Connect with `kubeconfig`, else the Pod's service account, else ~/.kube/config.
 
     Credentials that are refused or expired are loaded again, from the same context whichever is
     the current one by then. Raises ConfigError.
     """
-
-    def read(name: str | None) -> Context:
-        own = None if kubeconfig else service_account(os.environ)
-        return own or read_context(
-            kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", name
-        )
+    load = _choose_loader(kubeconfig, now)
 
     def renew() -> Server:
         try:
-            return load_server(read(context.name), os.environ, now)
+            return with_proxy(load(), os.environ)
         except ConfigError as error:
             why = f"the credentials cannot be loaded: {error.mistakes[0]}"
         raise ConnectionFailed(why, sent=False)
 
-    context = read(None)
-    if context.cluster.get("insecure-skip-tls-verify", bool):
-        _LOG.warning(
-            "the kubeconfig says insecure-skip-tls-verify: whoever is on the way to the API server "
-            "can read and change all that goes there, the token included. Name its CA instead"
-        )
-    return ApiClientTransport(
-        load_server(context, os.environ, now),
-        user_agent=user_agent,
-        pool_size=pool_size,
-        renew=renew,
-    )
+    server = with_proxy(load(), os.environ)
+    return ApiClientTransport(server, user_agent=user_agent, pool_size=pool_size, renew=renew)
+
+
+def _choose_loader(kubeconfig: str | None, now: Callable[[], float]) -> Callable[[], Server]:
+    if not kubeconfig and (first := load_service_account(os.environ, now)):
+        return lambda: load_service_account(os.environ, now) or first
+    from controller.kubernetes.kubeconfig import Kubeconfig  # noqa: PLC0415 - a Pod saves 18 MiB
+
+    return Kubeconfig(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", now).load
 
 
 class ClusterId:

@@ -4,9 +4,23 @@ urllib, requests and the `kubernetes` package each read these variables in anoth
 """
 
 import contextlib
+import dataclasses
 import ipaddress
 from collections.abc import Mapping
 from urllib.parse import urlsplit
+
+from controller.configuration.config import mistaken
+from informers.server import Server, http_url
+
+
+def with_proxy(server: Server, environ: Mapping[str, str]) -> Server:
+    """The server with the environment's proxy, unless it has its own. Raises ConfigError."""
+    if server.proxy or not (variable := proxy_variable(server.url.url, environ)):
+        return server
+    try:
+        return dataclasses.replace(server, proxy=http_url(environ[variable], "http"))
+    except ValueError as error:
+        raise mistaken(variable, f"{error}, or add the API server to NO_PROXY") from None
 
 
 def proxy_variable(server: str, environ: Mapping[str, str]) -> str | None:

@@ -10,7 +10,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from kubernetes import client
 
-from httppool import Route
 from informers import (
     AnswerTooLarge,
     ApiClientTransport,
@@ -18,7 +17,7 @@ from informers import (
     DeadlineExceeded,
     StreamClosed,
 )
-from informers.connection import Server
+from informers.server import Server, http_url
 from tests.informers.rawserver import (
     CHUNKED,
     LONG,
@@ -374,7 +373,12 @@ def test_the_token_is_asked_for_on_each_call_and_sent_without_its_line_end():
 
 def test_a_secret_that_no_header_can_hold_is_not_quoted():
     with RawServer(serve(Peer.answer)) as server:
-        for token in ("bearer secret\nX: y", "bearer secrét", "bearer \x00secret"):
+        for token in (
+            "bearer secret\nX: y",
+            "bearer secrét",
+            "bearer \x00secret",
+            "secret" * 2**18,
+        ):
             with transport_to(server.url, token=token) as transport:
                 error, _ = failed(lambda t=transport: t.request("GET", "/", timeout=LONG))
                 assert "secr" not in f"{error!r} {error.__context__!r} {error.__cause__!r}"
@@ -417,7 +421,9 @@ def test_a_server_that_is_never_silent_ends_with_the_deadline():
     ticks = map(float, itertools.count()).__next__
     padding = {f"X_{number}": "x" * 10_000 for number in range(90)}
     with RawServer(serve(lambda peer: peer.answer(**padding))) as server:
-        transport = ApiClientTransport(Server(Route(server.url)), user_agent="x", monotonic=ticks)
+        transport = ApiClientTransport(
+            Server(http_url(server.url, "http")), user_agent="x", monotonic=ticks
+        )
         error, _ = failed(lambda: transport.request("GET", "/x", timeout=12.0))
         assert error.sent
         assert isinstance(error, DeadlineExceeded)

@@ -9,7 +9,6 @@ _PATTERNS = (
     "controller/ownership/ownership.py",
     "controller/reconcilers/*.py",
     "controller/watching/*.py",
-    "httppool/*.py",
     "workqueue/*.py",
     "informers/*.py",
     "lldap/mirror.py",

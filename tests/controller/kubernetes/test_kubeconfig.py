@@ -3,8 +3,6 @@
 import base64
 import json
 import ssl
-import subprocess
-import sys
 from contextlib import closing
 from unittest.mock import Mock
 
@@ -12,8 +10,8 @@ import pytest
 import yaml
 
 from controller.configuration.config import ConfigError
+from controller.configuration.values import MAX_FILE_BYTES
 from controller.kubernetes.cluster import connect
-from controller.kubernetes.kubeconfig import MAX_BYTES
 from controller.kubernetes.proxy import proxy_variable
 from informers import ConnectionFailed
 from tests.controller.kubernetes.test_run_cluster import host_of, kubeconfig, only, statuses
@@ -43,11 +41,11 @@ def connected(file, **options):
 @pytest.mark.parametrize(
     "content",
     [
-        GOOD.replace("\n", "\r\n").encode("utf-16"),
-        f"---\n{GOOD}---\n".encode("utf-8-sig"),
-        json.dumps(yaml.safe_load(GOOD), indent="\t").encode(),
+        GOOD.replace("\n", "\r\n").encode(),
+        f"---\n{GOOD}".encode("utf-8-sig"),
+        json.dumps(yaml.safe_load(GOOD), indent=2).encode(),
     ],
-    ids=["UTF-16", "byte order mark", "JSON"],
+    ids=["CRLF", "byte order mark", "JSON"],
 )
 def test_a_file_is_read_as_people_save_it(file, content):
     file.write_bytes(content)
@@ -62,16 +60,17 @@ def test_a_file_is_read_as_people_save_it(file, content):
         ("cluster: c,", "cluster: d,", "context 'c' .* names no cluster"),
         ("    token", "\ttoken", "config:6 has a tab"),
         ("S3cr3t", "*S3cr3t", "config:6 is not valid YAML"),
-        ("S3cr3t", "S3cr3t \xe9", "is no text in UTF-8"),
-        ("S3cr3t", "[S3cr3t]", "token of the user 'u' .* must be a text"),
-        ("token", "tokenFile", "tokenFile of .* names no file"),
-        ("token", "client-key-data", "is not base64"),
-        ("token: ", "client-key-data: AA", "no matching pair"),
-        ("{server", "{certificate-authority-data: ////, server", "is no certificate"),
+        ("S3cr3t", "S3cr3t \xe9", "Save it as UTF-8"),
+        ("token", "as-groups", "must be lists"),
+        ("token", "tokenFile", "credential .* No such file"),
+        ("token", "client-key-data", "malformed"),
+        ("token: ", "client-certificate-data: AA", "malformed"),
+        ("{server", "{certificate-authority-data: ////, server", "malformed"),
         (":1", ":S3cr3t", "valid port"),
-        ("token: S3cr3t", "exec: {apiVersion: v, command: ./none}", "not installed"),
-        pytest.param("S3cr3t", "x" * MAX_BYTES, "larger than 8 MiB", id="large"),
-        pytest.param("S3cr3t", "\n      " + "- " * 2000, "nested too deeply", id="deep"),
+        ("{server", "{insecure-skip-tls-verify: 'false', server", "must be true or false"),
+        ("token: S3cr3t", "exec: {apiVersion: v, command: ./none}", "that it is installed"),
+        pytest.param("S3cr3t", "x" * MAX_FILE_BYTES, "larger than 8 MiB", id="large"),
+        pytest.param("S3cr3t", "\n      " + "- " * 2000, "cannot be read", id="deep"),
     ],
 )
 def test_a_mistake_is_named_and_no_credential_quoted(file, right, wrong, said):
@@ -217,13 +216,3 @@ def test_a_socks_proxy_is_blamed_on_its_variable(file, monkeypatch):
     monkeypatch.setenv("http_proxy", "socks5://127.0.0.1:1")
     with pytest.raises(ConfigError, match="http_proxy: a SOCKS proxy is not supported"):
         host_of(kubeconfig(file, "http://api.test"))
-
-
-def test_the_operator_connects_without_importing_the_large_packages(file):
-    file.write_text(GOOD)
-    program = (
-        "import sys, controller.commands.cli, controller.commands.run\n"
-        "controller.kubernetes.cluster.connect(sys.argv[1], user_agent='x')\n"
-        "print(*{'kubernetes', 'cryptography'} & set(sys.modules), end='')"
-    )
-    assert subprocess.check_output([sys.executable, "-c", program, file], timeout=60) == b""

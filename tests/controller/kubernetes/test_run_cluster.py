@@ -2,6 +2,7 @@
 
 import base64
 import ssl
+import subprocess
 import sys
 from contextlib import closing
 from unittest.mock import Mock
@@ -82,7 +83,7 @@ def service_account(tmp_path, monkeypatch):
     (tmp_path / "token").write_text("a-token")
     certificate = Certificate(tmp_path)
     (tmp_path / "ca.crt").write_bytes(certificate.path.read_bytes())
-    monkeypatch.setattr("controller.kubernetes.credentials.SERVICE_ACCOUNT", tmp_path)
+    monkeypatch.setattr("controller.kubernetes.serviceaccount.SERVICE_ACCOUNT", tmp_path)
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
     return certificate
@@ -109,6 +110,16 @@ def test_a_named_kubeconfig_comes_first(tmp_path, service_account):
 def test_in_a_cluster_its_service_account_comes_before_the_users_file(home, service_account):
     kubeconfig(home, "http://127.0.0.1:2")
     assert host_of(None) == "127.0.0.1:443"
+
+
+def test_a_pod_connects_without_importing_the_large_packages(service_account, tmp_path):
+    program = (
+        "import pathlib, sys, controller.commands.cli, controller.commands.run\n"
+        "controller.kubernetes.serviceaccount.SERVICE_ACCOUNT = pathlib.Path(sys.argv[1])\n"
+        "controller.kubernetes.cluster.connect(None, user_agent='x')\n"
+        "print(*{'kubernetes', 'cryptography'} & set(sys.modules), end='')"
+    )
+    assert subprocess.check_output([sys.executable, "-c", program, tmp_path], timeout=60) == b""
 
 
 def test_outside_of_a_cluster_the_users_file_counts(home):
@@ -250,11 +261,13 @@ def test_who_acts_as_another_says_so(tmp_path):
         assert headers["impersonate-extra-team%2fx"] == "a"
 
 
-def test_a_plugin_that_gives_nothing_is_a_mistake(tmp_path):
-    plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "false"}
+def test_a_plugin_that_gives_nothing_is_a_mistake_and_is_not_quoted(tmp_path, caplog):
+    plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "sh"}
+    plugin["args"] = ["-c", f"echo {SECRET} >&2; false"]
     file = kubeconfig(tmp_path / "config", "http://127.0.0.1:1", {"exec": plugin})
-    with pytest.raises(ConfigError, match=r"a plugin \(exec\) that gave no credentials"):
+    with pytest.raises(ConfigError, match=r"a plugin \(exec\) that gave no credentials") as caught:
         connect(str(file), user_agent="x")
+    assert SECRET not in f"{caught.value} {caplog.text}"
 
 
 def test_a_proxy_that_cannot_be_used_is_a_mistake(tmp_path):
