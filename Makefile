@@ -122,13 +122,16 @@ $(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
 	@$(BENCH)/bin/python $(INSTALL) --require-hashes $(^:%=-r %)
 	@touch $@
 
-bench: $(BENCH)/.set-up ## how fast it is, in half an hour; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/performance.md)
+bench: $(BENCH)/.set-up ## how fast it is, every scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/performance.md)
 	$(BENCH)/bin/python -m benchmarks quick $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
+
+bench-targets: $(BENCH)/.set-up ## only the tables of docs/performance.md; COUNT=, ONLY=
+	$(BENCH)/bin/python -m benchmarks targets $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute
 	$(BIN)/python -m benchmarks.validating
 
-bench-full: $(BENCH)/.set-up ## the same with 10,000 and 50,000 objects: hours
+bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 objects: hours
 	$(BENCH)/bin/python -m benchmarks full
 
 clean: ## remove what was built here

@@ -72,7 +72,6 @@ nav:
       - Limits: reference/limits.md
       - Metrics: reference/metrics.md
       - What a tenant cannot do: reference/tenant-safety.md
-      - Measurements: performance/results.md
   - Project:
       - Comparison: compare.md
       - Releases: releases.md

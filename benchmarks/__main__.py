@@ -1,22 +1,22 @@
 """`python -m benchmarks PLAN`: measure, keep the results, write the page.
 
-`python -m benchmarks page --beside FILE ...` measures nothing: it writes the page of kept results.
+With --only or --count, or after a failure, the page stays as it is. `python -m benchmarks page`
+measures nothing: it writes the page from kept results, by default those of the plan `targets`.
 """
 
 import argparse
-import os
 import sys
 import time
 from collections.abc import Iterator
 from dataclasses import replace
+from http.client import HTTPException
 from pathlib import Path
-from typing import Any
 
-from benchmarks import results
+from benchmarks import page, results
 from benchmarks.bare import CallFailed
 from benchmarks.bed import Bed, bed
-from benchmarks.lldap_server import LLDAP_URL, ROOT
-from benchmarks.plan import PLANS, Plan, only, sized
+from benchmarks.lldap_server import ROOT
+from benchmarks.plan import PLANS, Contest, only
 from benchmarks.results import Kept, Run
 
 PAGE = "page"
@@ -26,73 +26,68 @@ def main() -> None:
     """The command line."""
     parser = argparse.ArgumentParser("benchmarks", description=__doc__)
     parser.add_argument("plan", choices=[*PLANS, PAGE])
-    parser.add_argument("--count", type=int, help="so many objects instead of the plan's")
+    parser.add_argument("--count", type=int, help="so many objects instead of 1,000")
     parser.add_argument("--repetitions", type=int, help="instead of the plan's")
-    parser.add_argument(
-        "--only", action="append", help="steps whose name holds this; the page stays as it is"
-    )
+    parser.add_argument("--only", action="append", help="steps whose name holds this")
     parser.add_argument(
         "--beside", action="append", type=Path, default=[], help="kept results, for the page too"
     )
-    parser.add_argument("--results", type=Path, default=ROOT / "build/benchmarks/results.json")
+    parser.add_argument("--results", type=Path, help="default: build/benchmarks/PLAN[-COUNT].json")
     arguments = parser.parse_args()
-    kept = [Kept.read(path) for path in arguments.beside]
-    if arguments.plan != PAGE:
-        kept.insert(0, _measured(_plan(arguments), arguments.results))
-    elif not kept:
-        parser.error("page is made of kept results: --beside FILE")
-    if not arguments.only:
-        rows = results.medians(run for each in kept for run in each.runs)
-        page = ROOT / "docs/performance/results.md"
-        results.write_page(page, [each.about for each in kept], rows)
+    name = "targets" if arguments.plan == PAGE else arguments.plan
+    suffix = f"-{arguments.count}" if arguments.count else ""
+    file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
+    failed = [] if arguments.plan == PAGE else measure(_plan(arguments), file)
+    kept = Kept.read(file) if file.exists() else Kept({}, [])
+    for path in arguments.beside:
+        kept = kept.updated(Kept.read(path))
+    print(*page.target_table(kept.runs), sep="\n")
+    if failed:
+        raise SystemExit(f"failed: {'; '.join(failed)}")
+    if not kept.runs:
+        parser.error(f"there are no results in {file}")
+    if not (arguments.only or arguments.count):
+        page.write_page(ROOT / "docs/performance.md", kept)
 
 
-def _plan(arguments: argparse.Namespace) -> Plan:
-    plan = PLANS[arguments.plan]
-    if arguments.count:
-        plan = sized(plan, arguments.count)
+def _plan(arguments: argparse.Namespace) -> list[Contest]:
+    plan = PLANS[arguments.plan](arguments.count or 1_000)
     if arguments.only:
         plan = only(plan, arguments.only)
-    return replace(plan, repetitions=arguments.repetitions or plan.repetitions)
+    return [replace(each, repetitions=arguments.repetitions or each.repetitions) for each in plan]
 
 
-def _measured(plan: Plan, file: Path) -> Kept:
-    """All runs; each is kept as soon as it is done, for a run of hours may be stopped.
+def measure(plan: list[Contest], file: Path) -> list[str]:
+    """Keep each run as soon as it is done; returns the names of what failed.
 
-    The whole plan once, then again: what the machine does in one quarter of an hour must not
-    meet one scenario alone. A repetition for which no time is left is not begun.
+    Each contest has new servers, so that what another left behind does not slow it down.
     """
-    failed: list[str] = []
-    about: dict[str, Any] = {"plan": plan.name, "for ratios": bool(os.environ.get(LLDAP_URL))}
-    kept = Kept(about | results.machine() | {"failed": failed}, [])
-    file.parent.mkdir(parents=True, exist_ok=True)
-    with bed() as servers:
-        began, longest = time.monotonic(), 0.0
-        for repetition in range(plan.repetitions):
-            started = time.monotonic()
-            if started - began + longest > plan.minutes * 60:
-                break
-            kept.about["repetitions"] = repetition + 1
-            for run in _once(servers, plan, failed):
-                kept.runs.append(run)
-                kept.about["minutes"] = round((time.monotonic() - began) / 60)
-                kept.write(file)
-            longest = max(longest, time.monotonic() - started)
-    return kept
-
-
-def _once(servers: Bed, plan: Plan, failed: list[str]) -> Iterator[Run]:
-    """One repetition. A step that fails is named in `failed`; the others go on."""
-    for step in plan.steps:
+    earlier = Kept.read(file) if file.exists() else Kept({}, [])
+    failed, runs = list[str](), list[Run]()
+    for contest in plan:
         try:
-            for run in step.measure(servers, step.size):
+            with bed() as servers:
+                about = results.machine() | servers.versions()
+                for run in _take_turns(servers, contest):
+                    runs.append(run)
+                    earlier.updated(Kept(about, runs)).write(file)
+        except (CallFailed, HTTPException, OSError, RuntimeError) as error:
+            failed.append(f"{', '.join(contest.steps)} with {contest.size:,}")
+            print(f"{failed[-1]}: {error!r}", file=sys.stderr, flush=True)
+    return failed
+
+
+def _take_turns(servers: Bed, contest: Contest) -> Iterator[Run]:
+    """Every other round goes backwards, so that nobody always has the cold servers."""
+    steps = list(contest.steps.values())
+    for _ in range(contest.repetitions):
+        for step in steps:
+            for run in step(servers, contest.size):
                 values = ", ".join(f"{name} {value:.4g}" for name, value in run.values.items())
                 now = time.strftime("%H:%M:%S")
                 print(f"{now} {run.scenario} {run.size} {run.contestant}: {values}", flush=True)
                 yield run
-        except (CallFailed, OSError, RuntimeError, TimeoutError) as error:
-            failed.append(f"{step.name} with {step.size:,}")
-            print(f"{failed[-1]}: {error}", file=sys.stderr, flush=True)
+        steps.reverse()
 
 
 if __name__ == "__main__":

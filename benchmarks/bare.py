@@ -4,7 +4,7 @@ import contextlib
 import http.client
 import socket
 import ssl
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, Self
 from urllib.parse import urlsplit
 
@@ -103,3 +103,11 @@ class LldapConnection(Connection):
         if answer.get("errors"):
             raise CallFailed(str(answer["errors"])[:300])
         return answer["data"]
+
+    def mutate_each(self, field: str, type_name: str, items: Iterable[object]) -> list[Json]:
+        """One request with the mutation `field` for each item, which it calls `$it`."""
+        variables = {f"v{number}": item for number, item in enumerate(items)}
+        declared = ", ".join(f"${name}: {type_name}" for name in variables)
+        fields = " ".join(f"{name}: {field.replace('$it', '$' + name)}" for name in variables)
+        data = self.graphql(f"mutation({declared}) {{ {fields} }}", variables)
+        return [data[name] for name in variables]

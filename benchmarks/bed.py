@@ -6,7 +6,7 @@ import shutil
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -19,6 +19,7 @@ from benchmarks.objects import Job, Object, collection, in_parallel
 from sandbox.controlplane import ASSETS_VARIABLE, OPERATOR_NAMESPACE, ControlPlane, free_ports
 
 THREADS = 16
+BATCH = 100  # mutations in one request of a set-up
 MARK = "kubernetes-owner"
 BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
 
@@ -33,6 +34,7 @@ class Bed:
         self.password = server.password
         (self.metrics_port,) = free_ports(1)
         self.folder = folder
+        self._token = ""  # a login costs lldap a key stretching
         self._numbers = itertools.count(1)
         self._run = format(int(time.time()) % 10**6, "06d")
 
@@ -42,7 +44,18 @@ class Bed:
 
     def directory(self) -> LldapConnection:
         """A connection to lldap as its admin."""
-        return LldapConnection(self.lldap, self.password)
+        connection = LldapConnection(self.lldap, self.password, self._token)
+        self._token = connection.token
+        return connection
+
+    def versions(self) -> dict[str, str]:
+        """Which servers these are."""
+        with self.api() as api:
+            version = api.call("GET", "/version")
+        return {
+            "API server": f"{version['major']}.{version['minor']}",
+            "lldap": self.server.description,
+        }
 
     def names(self, count: int, what: str = "u") -> list[str]:
         """New names, never used before in this run."""
@@ -92,7 +105,7 @@ class Bed:
             users = [user["id"] for user in found["users"] if user["id"] != "admin"]
             groups = [g["id"] for g in found["groups"] if g["displayName"] not in BUILT_IN]
             self.delete_accounts(users)
-            self._change_each("mutation($it: Int!) { deleteGroup(groupId: $it) { ok } }", groups)
+            self.change_each("deleteGroup(groupId: $it) { ok }", "Int!", groups)
             for target in ("User", "Group"):
                 mutation = (
                     f'mutation {{ add{target}Attribute(name: "{MARK}", attributeType: STRING, '
@@ -101,22 +114,24 @@ class Bed:
                 with suppress(CallFailed):  # it is there
                     lldap.graphql(mutation)
 
-    def _change_each(self, mutation: str, items: Iterable[object]) -> None:
-        """The mutation with each of the items as its variable `it`."""
-        in_parallel(self.directory, items, lambda to, item: to.graphql(mutation, {"it": item}))
+    def change_each(self, field: str, type_name: str, items: Sequence[object]) -> None:
+        """The mutation `field` with each of the items as `$it`."""
+        with self.directory() as lldap:
+            for start in range(0, len(items), BATCH):
+                lldap.mutate_each(field, type_name, items[start : start + BATCH])
 
     def create_accounts(self, names: list[str]) -> None:
         """Accounts that no object stands for."""
         users = [{"id": name, "email": f"{name}@example.org"} for name in names]
-        self._change_each("mutation($it: CreateUserInput!) { createUser(user: $it) { id } }", users)
+        self.change_each("createUser(user: $it) { id }", "CreateUserInput!", users)
 
     def delete_accounts(self, names: list[str]) -> None:
         """Delete them in lldap."""
-        self._change_each("mutation($it: String!) { deleteUser(userId: $it) { ok } }", names)
+        self.change_each("deleteUser(userId: $it) { ok }", "String!", names)
 
     def create_groups(self, names: list[str]) -> None:
         """Groups that no object stands for."""
-        self._change_each("mutation($it: String!) { createGroup(name: $it) { id } }", names)
+        self.change_each("createGroup(name: $it) { id }", "String!", names)
 
 
 @contextmanager

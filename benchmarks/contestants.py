@@ -22,6 +22,7 @@ STOP_SECONDS = 40.0
 QUIET_SECONDS = 1.0  # so long without work is idle
 POLL_SECONDS = 0.1
 LEAST_CPU = 0.2  # seconds: an idle operator has used 0.5 when it is up
+CALLS = "lldap_operator_lldap_calls_total"
 MIB = 2**20
 BYTE_CODE = {"PYTHONDONTWRITEBYTECODE": ""}
 """Compiling at each start, as with that variable set, takes 6 MiB and a second."""
@@ -205,7 +206,17 @@ def built_go_floor(folder: Path) -> Path:
 def metrics(bed: Bed) -> dict[str, float]:
     """The operator's own numbers: series to value."""
     with Connection(f"http://127.0.0.1:{bed.metrics_port}") as connection:
-        text = connection.open("GET", "/metrics").read().decode()
+        return read_metrics(connection)
+
+
+def count_calls(found: dict[str, float], operation: str) -> int:
+    """How often that operation of lldap succeeded."""
+    return int(found.get(f'{CALLS}{{operation="{operation}",outcome="ok"}}', 0))
+
+
+def read_metrics(connection: Connection) -> dict[str, float]:
+    """Any server's numbers: series to value."""
+    text = connection.open("GET", "/metrics").read().decode()
     return {f"{name}{labels}": float(value) for name, labels, value in _SERIES.findall(text)}
 
 

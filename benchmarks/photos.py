@@ -17,8 +17,8 @@ PHOTO_BYTES = 2_000_000
 PATIENCE = 900.0
 
 
-def photos(bed: Bed, size: int) -> Iterator[Run]:
-    """Adopt one account and replace its photo, run the commands, then adopt the others."""
+def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
+    """Adopt one account and replace its photo, run the `commands`, then adopt the others."""
     bed.clean_lldap()
     names = bed.names(size)
     bed.create_accounts(names)
@@ -29,11 +29,12 @@ def photos(bed: Bed, size: int) -> Iterator[Run]:
                 lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
         one = Settled(bed, bed.namespace(), names[:1])
         yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
-        for arguments, proof in (
+        proofs = (
             (["doctor"], f"reads {size + 1} users"),
             (["export"], f"{size} user"),
             (["release", f"--namespace={one.namespace}"], "released: 2"),
-        ):
+        )
+        for arguments, proof in proofs if commands else ():
             yield Run(SCENARIO, arguments[0], size, _run_command(one, arguments, proof))
         others = Settled(bed, bed.namespace(), names[1:])
         yield Run(SCENARIO, "operator, adopting the others", size, _adopt(others))

@@ -1,9 +1,10 @@
 """What is measured, at which sizes, how often."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
-from benchmarks import isolation, photos, settled, throughput
+from benchmarks import growth, isolation, photos, settled, throughput
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -13,87 +14,79 @@ Measure = Callable[[Bed, int], Iterator[Run]]
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
-    """One scenario at one size; of a throughput, one contestant of it."""
+class Contest:
+    """Steps that take turns on the same servers, by name."""
 
-    name: str
-    measure: Measure
+    steps: dict[str, Measure]
     size: int
+    repetitions: int = 1
 
 
-@dataclass(frozen=True, slots=True)
-class Plan:
-    """All steps, in this order, and how often; no further repetition that `minutes` cut short."""
-
-    name: str
-    repetitions: int
-    minutes: float
-    steps: tuple[Step, ...]
+def _run(work: Work, contestant: str, bed: Bed, size: int) -> Iterator[Run]:
+    yield throughput.run(bed, work, contestant, size)
 
 
-def _of(work: Work, contestant: str, size: int) -> Step:
-    def measure(bed: Bed, size: int) -> Iterator[Run]:
-        yield throughput.run(bed, work, contestant, size)
-
-    return Step(f"{work.name}: {contestant}", measure, size)
-
-
-def _all_of(work: Work, sizes: Iterable[int]) -> Iterator[Step]:
-    """Every contestant in turn, so that a change of the machine's mood meets all of them."""
-    for size in sizes:
-        for contestant in work.contestants:
-            yield _of(work, contestant, size)
+def _contest(work: Work, size: int, repetitions: int, *contestants: str) -> Contest:
+    names = contestants or work.contestants
+    steps: dict[str, Measure] = {f"{work.name}: {who}": partial(_run, work, who) for who in names}
+    return Contest(steps, size, repetitions)
 
 
-def _at(name: str, measure: Measure, *sizes: int) -> Iterator[Step]:
-    for size in sizes:
-        yield Step(name, measure, size)
+def _growth(count: int, *, commands: bool) -> list[Contest]:
+    return [
+        Contest({growth.REUSED_NAME: growth.reused_name}, max(1, count // 5)),
+        Contest({growth.WAITING: growth.waiting_memberships}, count),
+        Contest({growth.EXACT_MEMBERS: growth.exact_members}, count),
+        Contest({"photos": partial(photos.photos, commands=commands)}, max(2, count // 2)),
+        Contest({growth.RESTART: growth.restart}, 50 * count),
+    ]
 
 
-LEAST = 10  # of mixed kinds: one of them is a group
+def _targets(count: int) -> list[Contest]:
+    """What has a target, passwords, and a single change."""
+    return [
+        _contest(throughput.NEW_USERS, count, 4, "operator", "kopf", "bare calls"),
+        _contest(throughput.DELETED_USERS, count, 4, "operator", "kopf"),
+        _contest(throughput.WITH_GROUPS, count, 4),
+        _contest(throughput.WITH_PASSWORDS, max(1, count // 5), 1, "operator"),
+        Contest({"one change": settled.one_change}, count),
+        *_growth(count, commands=False),
+    ]
 
 
-def _plan(
-    name: str,
-    repetitions: int,
-    minutes: float,
-    sizes: tuple[int, ...],
-    passwords: tuple[int, ...],
-) -> Plan:
-    """All scenarios; the operator also at a tenth of the smallest size."""
-    tenth = max(LEAST, sizes[0] // 10)
-    steps = (
-        *(_of(work, "operator", tenth) for work in throughput.WITHOUT_PASSWORDS),
-        *(step for work in throughput.WITHOUT_PASSWORDS for step in _all_of(work, sizes)),
-        *_all_of(throughput.WITH_PASSWORDS, passwords),
-        *_at("restart", settled.restart, 0, *sizes),
-        *_at("one change", settled.one_change, sizes[0]),
-        *_at("rotation", settled.rotation, *passwords),
-        *_at("photos", photos.photos, max(2, sizes[0] // 2)),
-        *_at("work queue", isolation.queue, 10_000, 100_000),
-        *_at("informer", isolation.informer, tenth, *sizes[:2]),
-    )
-    return Plan(name, repetitions, minutes, steps)
+def _everything(count: int, *, factors: tuple[int, ...], repetitions: int) -> list[Contest]:
+    sizes = [count * factor for factor in factors]
+    passwords = [max(1, count // 5), count][: len(sizes)]
+    return [
+        *(
+            _contest(work, size, repetitions)
+            for work in throughput.WITHOUT_PASSWORDS
+            for size in sizes
+        ),
+        *(_contest(throughput.WITH_PASSWORDS, size, repetitions) for size in passwords),
+        *(Contest({"restart and resync": settled.restart}, size) for size in (0, *sizes)),
+        Contest({"one change": settled.one_change}, count),
+        *(Contest({"rotation": settled.rotation}, size) for size in passwords),
+        *(Contest({"work queue": isolation.queue}, size) for size in (10_000, 100_000)),
+        *(Contest({"informer": isolation.informer}, size) for size in sizes[:2]),
+        *_growth(count, commands=True),
+    ]
 
 
-def sized(plan: Plan, count: int) -> Plan:
-    """The plan with `count` objects, a fifth of them with passwords, to see that it runs."""
-    passwords = (max(1, count // 5),)
-    made = _plan(plan.name, plan.repetitions, plan.minutes, (count,), passwords)
-    return replace(made, name=f"{plan.name}, {count:,} objects")
-
-
-def only(plan: Plan, words: Iterable[str]) -> Plan:
+def only(plan: list[Contest], words: Sequence[str]) -> list[Contest]:
     """The plan with the steps whose names hold one of `words`. SystemExit if there are none."""
-    wanted = tuple(words)
-    steps = tuple(step for step in plan.steps if any(word in step.name for word in wanted))
-    if not steps:
-        names = ", ".join(dict.fromkeys(step.name for step in plan.steps))
+    chosen = []
+    for each in plan:
+        if steps := {n: step for n, step in each.steps.items() if any(w in n for w in words)}:
+            chosen.append(replace(each, steps=steps))
+    if not chosen:
+        names = "; ".join(dict.fromkeys(name for each in plan for name in each.steps))
         raise SystemExit(f"no step is called that; there are: {names}")
-    return replace(plan, name=f"{plan.name}, only {' and '.join(wanted)}", steps=steps)
+    return chosen
 
 
-PLANS = {
-    "quick": _plan("quick", 3, 28, (1_000,), (200,)),
-    "full": _plan("full", 1, 24 * 60, (1_000, 10_000, 50_000), (200, 1_000)),
+PLANS: dict[str, Callable[[int], list[Contest]]] = {
+    "targets": _targets,
+    "quick": partial(_everything, factors=(1,), repetitions=4),
+    "full": partial(_everything, factors=(1, 10, 50), repetitions=1),
 }

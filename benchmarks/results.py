@@ -1,9 +1,9 @@
-"""What was measured, and docs/performance/results.md made of it."""
+"""What was measured, and the file that keeps it."""
 
 import datetime
 import platform
 import statistics
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 from importlib.metadata import version
 from pathlib import Path
@@ -11,8 +11,6 @@ from typing import Any, Self
 
 import orjson
 
-BEGIN = "<!-- results: begin (written by make bench) -->"
-END = "<!-- results: end -->"
 _PACKAGES = ("kubernetes", "urllib3", "requests", "orjson", "kopf")
 
 
@@ -39,10 +37,20 @@ class Kept:
         kept = orjson.loads(path.read_bytes())
         return cls(kept["about"], [Run(**run) for run in kept["runs"]])
 
+    def updated(self, newer: "Kept") -> "Kept":
+        """A scenario that was measured again is replaced whole: no ratio is of two measurements."""
+        order = list(dict.fromkeys(run.scenario for run in self.runs + newer.runs))
+        again = {run.scenario for run in newer.runs}
+        runs = [run for run in self.runs if run.scenario not in again] + newer.runs
+        return Kept(newer.about, sorted(runs, key=lambda run: order.index(run.scenario)))
+
     def write(self, path: Path) -> None:
         """Write it; a run of hours may be stopped."""
         kept = {"about": self.about, "runs": [asdict(run) for run in self.runs]}
-        path.write_bytes(orjson.dumps(kept, option=orjson.OPT_INDENT_2))
+        path.parent.mkdir(parents=True, exist_ok=True)
+        draft = path.with_suffix(".new")
+        draft.write_bytes(orjson.dumps(kept, option=orjson.OPT_INDENT_2))
+        draft.replace(path)
 
 
 def medians(runs: Iterable[Run]) -> list[Run]:
@@ -77,49 +85,5 @@ def machine() -> dict[str, Any]:
         "cores": len(models),
         "memory GiB": round(int(memory) / 2**20),
         "Python": platform.python_version(),
-        "load before": round(
-            float(Path("/proc/loadavg").read_text(encoding="ascii").split()[0]), 1
-        ),
         **{name: version(name) for name in _PACKAGES},
     }
-
-
-def write_page(path: Path, about: Sequence[dict[str, Any]], rows: Sequence[Run]) -> None:
-    """Put the results between the two marks of the page; the words around them stay."""
-    text = path.read_text(encoding="utf-8")
-    before, _, rest = text.partition(BEGIN)
-    after = rest.partition(END)[2]
-    results = "\n".join(_results(about, rows))
-    path.write_text(f"{before}{BEGIN}\n\n{results}\n{END}{after}", encoding="utf-8")
-
-
-def _results(about: Sequence[dict[str, Any]], rows: Sequence[Run]) -> Iterator[str]:
-    for number, each in enumerate(about):
-        yield from _about(each, about[0] if number else {})
-    for scenario in dict.fromkeys(row.scenario for row in rows):
-        yield from _table(scenario, [row for row in rows if row.scenario == scenario])
-
-
-def _about(about: dict[str, Any], said: dict[str, Any]) -> Iterator[str]:
-    """What, where and when; of a further measurement what is not `said` already."""
-    facts = {name: value for name, value in about.items() if value != said.get(name)}
-    failed = facts.pop("failed", None)
-    yield "\n" * bool(said) + ", ".join(f"{name} {value}" for name, value in facts.items()) + "."
-    if failed:
-        yield f"\n**Failed and not in the figures: {'; '.join(failed)}.**"
-    if not about["for ratios"]:
-        yield "\n**The sandbox's lldap served: not for ratios.**"
-
-
-def _table(scenario: str, rows: Sequence[Run]) -> Iterator[str]:
-    names = list(dict.fromkeys(name for row in rows for name in row.values))
-    yield f"\n### {scenario[0].upper()}{scenario[1:]}\n"
-    yield f"| | size | {' | '.join(names)} |"
-    yield f"|---|---:|{'---:|' * len(names)}"
-    for row in rows:
-        values = [_number(row.values[name]) if name in row.values else "" for name in names]
-        yield f"| {row.contestant} | {row.size:,} | {' | '.join(values)} |"
-
-
-def _number(value: float) -> str:
-    return f"{value:,.0f}" if abs(value) >= 100 or value == int(value) else f"{value:.3g}"

@@ -11,15 +11,16 @@ import orjson
 from benchmarks import contestants, objects
 from benchmarks.bare import APPLY, MERGE_PATCH, Connection
 from benchmarks.bed import Bed
-from benchmarks.contestants import Process
+from benchmarks.contestants import CALLS, Process
 from benchmarks.results import Run, percentile
-from benchmarks.throughput import CALLS, PATIENCE, SECONDS_PER_OBJECT
+from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
 from benchmarks.watch import Sample, Watch
 
 CHANGES = 200  # the 99th percentile of fewer is the slowest one
 REST_SECONDS = 0.02  # between two changes, whoever carries them out
 LISTING_SECONDS = 900.0
 RESYNC_SECONDS = 10
+DIRECTORY_SECONDS = 'lldap_operator_lldap_call_duration_seconds_sum{operation="directory"}'
 RECONCILES = "controller_runtime_reconcile_total"
 UPDATE_USER = "mutation($user: UpdateUserInput!) { updateUser(user: $user) { ok } }"
 
@@ -74,18 +75,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     # Not before a start with so many is over, on a slow machine too.
     options = [f"--resync-seconds={max(RESYNC_SECONDS, size // 250)}"]
     with contestants.operator(bed, made.namespace, "users", options) as process:
-        idle, found = _settled_again(bed, process, size)
-        memory = process.memory("VmRSS")
-        values = {
-            "seconds to idle": idle.time - process.started,
-            "CPU s": idle.cpu,
-            "lldap calls": contestants.total(found, CALLS),
-            "API reads": contestants.total(found, "rest_client_requests_total", "PATCH", "POST"),
-            "API writes": contestants.total(found, "rest_client_requests_total", '"GET"'),
-            "RSS MiB": memory,
-            "peak MiB": process.memory(),
-        }
-        values |= _resync(bed, process)
+        values = measure_start(bed, process, size) | _resync(bed, process)
     yield Run("restart", "operator", size, values)
     job = str(bed.job("listing", made.namespace))
     with contestants.module(bed, "alone", "listing", job) as process:
@@ -94,7 +84,24 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     yield Run("restart", "listing and parsing alone", size, alone)
 
 
-def _settled_again(bed: Bed, process: Process, size: int) -> tuple[Sample, dict[str, float]]:
+def measure_start(bed: Bed, process: Process, size: int) -> dict[str, float]:
+    """Until the operator has looked at `size` users that need nothing."""
+    idle, found = wait_until_settled(bed, process, size)
+    seconds = idle.time - process.started
+    in_lldap = found[DIRECTORY_SECONDS]  # these calls come one after the other
+    return {
+        "seconds to idle": seconds,
+        "lldap s": in_lldap,
+        "other s": seconds - in_lldap,
+        "CPU s": idle.cpu,
+        "peak MiB": process.memory(),
+        "lldap calls": contestants.total(found, CALLS),
+        "API reads": contestants.total(found, "rest_client_requests_total", "PATCH", "POST"),
+        "API writes": contestants.total(found, "rest_client_requests_total", '"GET"'),
+    }
+
+
+def wait_until_settled(bed: Bed, process: Process, size: int) -> tuple[Sample, dict[str, float]]:
     """When it had looked at everything; while it waits for a server it only looks idle."""
     deadline = time.monotonic() + LISTING_SECONDS
     while True:
@@ -105,7 +112,8 @@ def _settled_again(bed: Bed, process: Process, size: int) -> tuple[Sample, dict[
             found = contestants.metrics(bed)
         except OSError:  # it does not serve yet
             continue
-        if contestants.total(found, RECONCILES) >= size and _directories(found):
+        succeeded = contestants.total(found, RECONCILES, '"error"', '"requeue')
+        if succeeded >= size and _directories(found):
             return idle, found
 
 

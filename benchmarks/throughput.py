@@ -8,12 +8,12 @@ from functools import partial
 
 from benchmarks import contestants, objects, watch
 from benchmarks.bed import Bed
-from benchmarks.contestants import Process, Start
+from benchmarks.contestants import CALLS, Process, Start
 from benchmarks.results import Run
+from benchmarks.seeding import seed_users
 
 SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
 PATIENCE = 60.0
-CALLS = "lldap_operator_lldap_calls_total"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
 
 Counts = dict[str, int]  # how many objects of each kind
@@ -65,15 +65,10 @@ def _mixed(bed: Bed, namespace: str, size: int) -> Counts:
 
 def _deletions(bed: Bed, namespace: str, size: int) -> Counts:
     """Users that are in lldap under the operator's mark, deleted while nobody was there."""
-    counts = _users(bed, namespace, size)
-    with (
-        watch.Watch(bed.api, namespace, "LldapUser", expected=size) as seen,
-        contestants.floor(bed, namespace, "users"),
-    ):
-        seen.wait(PATIENCE + size * SECONDS_PER_OBJECT)
+    seed_users(bed, namespace, bed.names(size))
     with bed.api() as api:
         api.call("DELETE", objects.collection(namespace, "LldapUser"))
-    return counts
+    return {"LldapUser": size}
 
 
 _ALL: dict[str, Start] = {

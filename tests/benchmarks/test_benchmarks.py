@@ -1,11 +1,16 @@
 """The benchmarks do the whole job, and count what is there. None of these measures time."""
 
+from contextlib import nullcontext
+from types import SimpleNamespace
+
 import pytest
 
-from benchmarks import results, throughput
+from benchmarks import __main__ as cli
+from benchmarks import growth, page, results, throughput
 from benchmarks.bed import bed
 from benchmarks.lldap_server import LLDAP_URL
-from benchmarks.results import Run
+from benchmarks.plan import Contest
+from benchmarks.results import Kept, Run
 
 
 def test_runs_of_one_contestant_become_the_median_of_each_value():
@@ -14,17 +19,55 @@ def test_runs_of_one_contestant_become_the_median_of_each_value():
     assert results.medians([*runs, other]) == [Run("s", "operator", 10, {"a": 2.0}), other]
 
 
-def test_the_page_gets_the_figures_and_keeps_its_words(tmp_path):
-    page = tmp_path / "page.md"
-    page.write_text(f"before\n{results.BEGIN}\nold\n{results.END}\nafter\n")
-    values = {"objects a second": 79.0, "CPU ms an object": 2.0}
-    about = {"plan": "quick", "for ratios": False}
-    results.write_page(page, [about], [Run("new users", "operator", 1000, values)])
-    text = page.read_text()
-    assert text.startswith(f"before\n{results.BEGIN}")
-    assert text.endswith(f"{results.END}\nafter\n")
+def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
+    file = tmp_path / "page.md"
+    file.write_text(f"before\n{page.BEGIN}\nold\n{page.END}\nafter\n")
+    runs = [
+        Run("new users", "operator", 1000, {"objects a second": 120, "CPU s": 4}),
+        Run("new users", "kopf", 1000, {"objects a second": 100, "CPU s": 5}),
+        Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
+        Run(growth.EXACT_MEMBERS, "operator", 100, {"CPU s": 2}),
+        Run(growth.RESTART, "operator", 10_000, {"seconds to idle": 5}),
+    ]
+    page.write_page(file, Kept({"cores": 2}, runs))
+    text = file.read_text()
+    assert text.startswith(f"before\n{page.BEGIN}")
+    assert text.endswith(f"{page.END}\nafter\n")
     assert "old" not in text
-    assert "| operator | 1,000 | 79 | 2 |" in text
+    assert "| operator | 1,000 | 1 | 120 | 4 |" in text
+    assert [line for line in text.splitlines() if "against" in line] == [
+        "| new users | rate against kopf | 1.2 | at least 1.15 | yes |",
+        "| new users | CPU against kopf | 0.8 | at most 0.75 | **no** |",
+        "| removals by exactMembers | CPU, 1,000 against 100 | 13 | at most 12 | **no** |",
+    ]
+
+
+def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
+    monkeypatch.setattr(cli, "bed", lambda: nullcontext(SimpleNamespace(versions=dict)))
+    monkeypatch.setattr(results, "machine", dict)
+    file = tmp_path / "kept.json"
+
+    def contest(name, size):
+        def step(_bed, size):
+            if not size:
+                raise TimeoutError
+            yield Run(name, "operator", size)
+
+        return Contest({name: step}, size)
+
+    assert cli.measure([contest(name, 1) for name in "abc"], file) == []
+    assert cli.measure([contest("a", 0), contest("b", 2)], file) == ["a with 0"]
+    kept = [(run.scenario, run.size) for run in Kept.read(file).runs]
+    assert kept == [("a", 1), ("b", 2), ("c", 1)]
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
+    monkeypatch.delenv(LLDAP_URL, raising=False)
+    with bed() as servers:
+        runs = list(growth.restart(servers, 20))
+    assert [(run.size, run.values["API writes"]) for run in runs] == [(4, 0), (20, 0)]
 
 
 @pytest.mark.slow

@@ -1,0 +1,173 @@
+"""Work whose cost could grow faster than the job."""
+
+import statistics
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+
+from benchmarks import contestants, objects, settled
+from benchmarks.bare import MERGE_PATCH
+from benchmarks.bed import Bed
+from benchmarks.contestants import Process, count_calls, cpu_seconds
+from benchmarks.floor import GROUPS
+from benchmarks.objects import Object, collection
+from benchmarks.results import Run
+from benchmarks.seeding import seed_users
+from benchmarks.watch import Watch, ready
+from controller.reconcilers.exactmembers import PATIENCE_SECONDS
+
+EXACT_MEMBERS = "removals by exactMembers"
+REUSED_NAME = "a group's name is used again"
+WAITING = "repairs while memberships wait"
+RESTART = "large restart"
+
+TIMEOUT_SECONDS = 300.0
+WAITERS = 25
+APART_SECONDS = 0.4  # less than the time for which urgent work holds back the rest
+RESYNC_SECONDS = 20
+SAMPLE_SECONDS = 0.1
+
+
+def restart(bed: Bed, size: int) -> Iterator[Run]:
+    """With a fifth of the users, then with all."""
+    bed.clean_lldap()
+    namespace, there = bed.namespace(), 0
+    with contestants.operator(bed, namespace, "users") as process:
+        settled.wait_until_settled(bed, process, 0)  # what only a first start does
+    for count in (size // 5, size):
+        seed_users(bed, namespace, bed.names(count - there))
+        there = count
+        with contestants.operator(bed, namespace, "users") as process:
+            yield Run(RESTART, "operator", count, settled.measure_start(bed, process, count))
+
+
+def exact_members(bed: Bed, size: int) -> Iterator[Run]:
+    """Users with three groups were put into a fourth by hand: a tenth of `size`, then all."""
+    for count in (max(1, size // 10), size):
+        yield Run(EXACT_MEMBERS, "operator", count, _remove_strangers(bed, count))
+
+
+def _remove_strangers(bed: Bed, size: int) -> dict[str, float]:
+    namespace, names, (exact, *others) = bed.namespace(), bed.names(size), bed.names(4, "g")
+    declared = objects.groups([exact, *others]) + objects.users_in_groups(names, others)
+    with _settle(bed, namespace, declared, memberships=3 * size) as process:
+        group = _group_id(bed, exact)
+        bed.change_each(f"addUserToGroup(userId: $it, groupId: {group}) {{ ok }}", "String!", names)
+        began, lldap_began = process.sample(), cpu_seconds(bed.server.pid)
+        _edit_group(bed, namespace, exact, exactMembers=True)
+        time.sleep(PATIENCE_SECONDS)  # asking meanwhile would cost CPU time on both sides
+        while True:
+            ended = process.wait_until_idle(TIMEOUT_SECONDS)
+            lldap_cpu = cpu_seconds(bed.server.pid) - lldap_began
+            if not _count_members(bed, group):
+                break
+            if ended.time - began.time > TIMEOUT_SECONDS:
+                raise TimeoutError(f"the group still has members: see {process.log}")
+    return {"CPU s": ended.cpu - began.cpu} | ({"lldap CPU s": lldap_cpu} if bed.server.pid else {})
+
+
+def reused_name(bed: Bed, size: int) -> Iterator[Run]:
+    """A group is renamed and a new one takes its name: the memberships move there."""
+    namespace, names, (name, other) = bed.namespace(), bed.names(size), bed.names(2, "g")
+    declared = objects.groups([name]) + objects.users(names) + objects.memberships(names, [name])
+    with _settle(bed, namespace, declared, memberships=size) as process:
+        old = _group_id(bed, name)
+
+        def moved(event: str, obj: Object) -> bool:
+            return ready(event, obj) and obj["status"]["groupId"] != old
+
+        with (
+            Watch(bed.api, namespace, "LldapGroup", expected=1) as renamed,
+            Watch(bed.api, namespace, "LldapMembership", done=moved, expected=size) as seen,
+        ):
+            before = _count_lists(bed) | {"CPU s": process.cpu()}
+            _edit_group(bed, namespace, name, displayName=other)
+            renamed.wait(TIMEOUT_SECONDS, check=process.check)
+            bed.create(namespace, [objects.groups([name])[0] | {"metadata": {"name": other}}])
+            seen.wait(TIMEOUT_SECONDS, check=process.check)
+        cpu = process.wait_until_idle(TIMEOUT_SECONDS).cpu
+        after = _count_lists(bed) | {"CPU s": cpu}
+    if (_count_members(bed, old), _count_members(bed, _group_id(bed, name))) != (0, size):
+        raise RuntimeError(f"the members have not moved: see {process.log}")
+    yield Run(REUSED_NAME, "operator", size, {key: after[key] - before[key] for key in after})
+
+
+def _count_lists(bed: Bed) -> dict[str, float]:
+    """Those of memberships as the API server counts them."""
+    with bed.api() as api:
+        served = contestants.read_metrics(api)
+    words = ("apiserver_request_total{", 'resource="lldapmemberships"', 'verb="LIST"')
+    lists = sum(count for series, count in served.items() if all(w in series for w in words))
+    if not lists:
+        raise RuntimeError("the API server's metrics lack even the lists of the start")
+    return {
+        "lists of memberships": lists,
+        "lists of lldap": count_calls(contestants.metrics(bed), "directory"),
+    }
+
+
+def waiting_memberships(bed: Bed, size: int) -> Iterator[Run]:
+    """A resync repairs every user: alone, then while memberships wait for a missing group."""
+    bed.clean_lldap()
+    namespace, names = bed.namespace(), bed.names(size)
+    seed_users(bed, namespace, names)
+    drift = [{"id": name, "displayName": "changed by hand"} for name in names]
+    options = [f"--resync-seconds={RESYNC_SECONDS}"]
+    for count in (0, WAITERS):
+        with contestants.operator(bed, namespace, "users", options) as process:
+            settled.wait_until_settled(bed, process, size)
+            for membership in objects.memberships(names[:count], ["missing"]):
+                bed.create(namespace, [membership])
+                time.sleep(APART_SECONDS)
+            bed.change_each("updateUser(user: $it) { ok }", "UpdateUserInput!", drift)
+            yield Run(WAITING, f"{count} wait", size, _measure_repairs(bed, size))
+
+
+def _measure_repairs(bed: Bed, size: int) -> dict[str, float]:
+    began, busy = time.monotonic(), list[int]()
+    deadline = began + TIMEOUT_SECONDS
+    if count_calls(contestants.metrics(bed), "updateUser") > WAITERS:
+        raise RuntimeError("the resync came before all accounts were changed")
+    while (repaired := count_calls(found := contestants.metrics(bed), "updateUser")) < size:
+        if repaired > WAITERS:  # a waiting membership may have its own user repaired earlier
+            busy.append(contestants.total(found, "controller_runtime_active_workers"))
+        else:
+            began = time.monotonic()
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"{repaired} of {size} accounts were repaired")
+        time.sleep(SAMPLE_SECONDS)
+    values = {"seconds": time.monotonic() - began}
+    return values | ({"busy workers": statistics.median(busy)} if busy else {})
+
+
+@contextmanager
+def _settle(
+    bed: Bed, namespace: str, declared: list[Object], *, memberships: int
+) -> Iterator[Process]:
+    """An operator that is idle after so many memberships became Ready."""
+    bed.clean_lldap()
+    bed.create(namespace, declared)
+    with ExitStack() as stack:
+        with Watch(bed.api, namespace, "LldapMembership", expected=memberships) as seen:
+            process = stack.enter_context(contestants.operator(bed, namespace, "mixed"))
+            seen.wait(TIMEOUT_SECONDS, check=process.check)
+        process.wait_until_idle(TIMEOUT_SECONDS)
+        yield process
+
+
+def _edit_group(bed: Bed, namespace: str, name: str, **spec: object) -> None:
+    path = f"{collection(namespace, 'LldapGroup')}/{name}"
+    with bed.api() as api:
+        api.call("PATCH", path, {"spec": spec}, MERGE_PATCH)
+
+
+def _group_id(bed: Bed, name: str) -> int:
+    with bed.directory() as lldap:
+        groups = lldap.graphql(GROUPS)["groups"]
+    return next(int(group["id"]) for group in groups if group["displayName"] == name)
+
+
+def _count_members(bed: Bed, group: int) -> int:
+    with bed.directory() as lldap:
+        found = lldap.graphql(f"{{ group(groupId: {group}) {{ users {{ id }} }} }}")
+    return len(found["group"]["users"])

@@ -1,0 +1,50 @@
+"""The tables of docs/performance.md."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from benchmarks import targets
+from benchmarks.results import Kept, Run, medians
+
+BEGIN = "<!-- results: begin (written by make bench) -->"
+END = "<!-- results: end -->"
+
+
+def write_page(path: Path, kept: Kept) -> None:
+    """Put the tables between the two markers of the page; the words around them stay."""
+    before, rest = path.read_text(encoding="utf-8").split(BEGIN)
+    _, after = rest.split(END)
+    lines = list(target_table(kept.runs))
+    for scenario in dict.fromkeys(run.scenario for run in kept.runs):
+        lines += _table(scenario, [run for run in kept.runs if run.scenario == scenario])
+    lines += ["\n### Machine and versions\n", "| | |", "|---|---|"]
+    lines += [f"| {name} | {value} |" for name, value in kept.about.items()]
+    tables = "\n".join(lines)
+    path.write_text(f"{before}{BEGIN}\n\n{tables}\n\n{END}{after}", encoding="utf-8")
+
+
+def target_table(runs: Sequence[Run]) -> Iterator[str]:
+    """The lines of the table of targets."""
+    yield "| work | figure | measured | target | met |"
+    yield "|---|---|---:|---|---|"
+    for target, text, value in targets.evaluate(medians(runs)):
+        bound = f"at {'least' if target.at_least else 'most'} {target.bound:g}"
+        met = "yes" if target.is_met(value) else "**no**"
+        yield f"| {target.scenario} | {text} | {_number(value)} | {bound} | {met} |"
+
+
+def _table(scenario: str, runs: Sequence[Run]) -> Iterator[str]:
+    names = list(dict.fromkeys(name for run in runs for name in run.values))
+    counts = Counter((run.contestant, run.size) for run in runs)
+    yield f"\n### {scenario[0].upper()}{scenario[1:]}\n"
+    yield f"| | size | runs | {' | '.join(names)} |"
+    yield f"|---|---:|---:|{'---:|' * len(names)}"
+    for row in medians(runs):
+        values = [_number(row.values[name]) if name in row.values else "" for name in names]
+        count = counts[row.contestant, row.size]
+        yield f"| {row.contestant} | {row.size:,} | {count} | {' | '.join(values)} |"
+
+
+def _number(value: float) -> str:
+    return f"{value:,.0f}" if abs(value) >= 100 or value == int(value) else f"{value:.3g}"
