@@ -5,6 +5,7 @@ measures nothing: it writes the page from kept results, by default those of the 
 """
 
 import argparse
+import compileall
 import sys
 import time
 from collections.abc import Iterator
@@ -37,7 +38,12 @@ def main() -> None:
     name = "targets" if arguments.plan == PAGE else arguments.plan
     suffix = f"-{arguments.count}" if arguments.count else ""
     file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
-    failed = [] if arguments.plan == PAGE else measure(_plan(arguments), file)
+    failed = []
+    if arguments.plan != PAGE:
+        for marker in ROOT.glob("*/__init__.py"):  # or the first contestant would pay for it
+            if marker.parent.name != "tests":
+                compileall.compile_dir(marker.parent, quiet=1)
+        failed = measure(_plan(arguments), file)
     kept = Kept.read(file) if file.exists() else Kept({}, [])
     for path in arguments.beside:
         kept = kept.updated(Kept.read(path))

@@ -75,10 +75,11 @@ def _everything(count: int, *, factors: tuple[int, ...], repetitions: int) -> li
 
 def only(plan: list[Contest], words: Sequence[str]) -> list[Contest]:
     """The plan with the steps whose names hold one of `words`. SystemExit if there are none."""
-    chosen = []
-    for each in plan:
-        if steps := {n: step for n, step in each.steps.items() if any(w in n for w in words)}:
-            chosen.append(replace(each, steps=steps))
+    chosen = [
+        replace(each, steps=steps)
+        for each in plan
+        if (steps := {n: step for n, step in each.steps.items() if any(w in n for w in words)})
+    ]
     if not chosen:
         names = "; ".join(dict.fromkeys(name for each in plan for name in each.steps))
         raise SystemExit(f"no step is called that; there are: {names}")
