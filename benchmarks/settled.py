@@ -97,7 +97,8 @@ def measure_start(bed: Bed, process: Process, size: int) -> dict[str, float]:
         "peak MiB": process.memory(),
         "lldap calls": contestants.total(found, CALLS),
         "API reads": contestants.total(found, "rest_client_requests_total", "PATCH", "POST"),
-        "API writes": contestants.total(found, "rest_client_requests_total", '"GET"'),
+        # Without POST, by which every start asks for its rights.
+        "API updates": contestants.total(found, "rest_client_requests_total", "GET", "POST"),
     }
 
 

@@ -67,7 +67,7 @@ def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     with bed() as servers:
         runs = list(growth.restart(servers, 20))
-    assert [(run.size, run.values["API writes"]) for run in runs] == [(4, 0), (20, 0)]
+    assert [(run.size, run.values["API updates"]) for run in runs] == [(4, 0), (20, 0)]
 
 
 @pytest.mark.slow
