@@ -4,12 +4,14 @@ import bisect
 import threading
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 
-from controller.api import Kind
+from controller.api import KINDS, Kind
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, fail
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Object, Resource
+from controller.process.sharedcall import SharedCall
 from informers import ApiFailure, StatusError, StatusKind
 
 
@@ -19,6 +21,7 @@ class UninstallGuard:
     def __init__(self, kube: Kube, namespace: str) -> None:
         self._kube = kube
         self._namespace = namespace
+        self._ask = {kind.kind: SharedCall(partial(self._read, kind)) for kind in KINDS}
 
     def seems_uninstalling(self, kind: Kind) -> bool:
         """The same, but False if the API server gives no clear answer.
@@ -36,6 +39,9 @@ class UninstallGuard:
         Asked before each deletion in lldap. Raises ReasonedError if the API server gives no clear
         answer; the deletion waits then.
         """
+        return self._ask[kind.kind]()
+
+    def _read(self, kind: Kind) -> bool:
         return self._definition_goes(kind) or self._namespace_goes()
 
     def _definition_goes(self, kind: Kind) -> bool:

@@ -87,7 +87,13 @@ class Queues:
         return self._queues[kind]
 
     def add(self, kind: str, key: str, priority: int, *, overtake: bool = True) -> None:
-        """Add `namespace/name`. Without `overtake` a key that is queued keeps its place."""
+        """Add `namespace/name`.
+
+        Without `overtake` a key that is queued keeps its place, and no other work is slowed down.
+        """
+        if overtake and priority >= PRIORITY_CHANGED:
+            with self._condition:
+                self._hurry_until = self._clock.monotonic() + HURRY_SECONDS
         self._queues[kind].add(key, priority, overtake=overtake)
 
     def set_timer(self, resource: Resource, seconds: float) -> None:
@@ -161,7 +167,6 @@ class Queues:
         kinds = [kind for kind, head in ready.items() if head == priority]
         if priority >= PRIORITY_CHANGED:
             self._turn += 1
-            self._hurry_until = self._clock.monotonic() + HURRY_SECONDS
             kind = kinds[self._turn % len(kinds)]
         elif self._background < self._most_background():
             kind = kinds[0]

@@ -7,13 +7,21 @@ from controller.api import (
     DRY_RUN_ANNOTATION,
     LLDAP_ATTRIBUTE_SCHEMA,
     LLDAP_GROUP,
+    LLDAP_MEMBERSHIP,
     LLDAP_USER,
     PAUSED_ANNOTATION,
     Kind,
 )
+from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
-from controller.kubernetes.cache import OUR_ANNOTATIONS, Cache, on_other_target, targets_of
-from controller.kubernetes.conditions import is_ready, ready_of
+from controller.harness.conditions import find, is_ready, ready_of
+from controller.kubernetes.cache import (
+    OUR_ANNOTATIONS,
+    Cache,
+    on_other_target,
+    targets_of,
+    user_owners,
+)
 from controller.kubernetes.resource import (
     Object,
     Resource,
@@ -64,10 +72,13 @@ class KindHandler:
         """See informers.Handler. At the start all come by themselves."""
         if self._is_foreign(obj):
             return
-        priority = PRIORITY_LISTED if initial else PRIORITY_CHANGED
-        self._queues.add(self._kind.kind, _key(obj), priority)
+        # The pass of a user grants the groups itself: its memberships have only that to report.
+        is_news = not initial and self._owning_user(obj) is None
+        self._queues.add(
+            self._kind.kind, _key(obj), PRIORITY_CHANGED if is_news else PRIORITY_LISTED
+        )
         self._set_timer(obj)
-        if not initial:
+        if is_news:
             self._tell_others(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
@@ -83,7 +94,7 @@ class KindHandler:
                 self._set_timer(new)
             elif _written(old) != _written(new) and not self._wrote(new):
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_LISTED)
-        if self._shown(old) != self._shown(new):
+        if self._shown(old) != self._shown(new) and (asks or not self._confirms_user(new)):
             self._tell_others(old, new, overtake=asks)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
@@ -94,6 +105,20 @@ class KindHandler:
             return
         self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
+
+    def _owning_user(self, obj: Object) -> Resource | None:
+        """The LldapUser for whose spec.groups a membership was made."""
+        for owner in user_owners(obj["metadata"]) if self._kind is LLDAP_MEMBERSHIP else ():
+            user = self._cache.get(LLDAP_USER, obj["metadata"]["namespace"], owner["name"])
+            if user is not None and user.uid == owner["uid"]:
+                return user
+        return None
+
+    def _confirms_user(self, obj: Object) -> bool:
+        """Whether such a membership only says what its user has said already."""
+        user = self._owning_user(obj)
+        groups = find(user.recorded, GROUPS_READY) if user else None
+        return groups is not None and groups["status"] == "True" and is_ready(obj)
 
     def _set_timer(self, obj: Object) -> None:
         """Access that ends does not queue behind other work, at a start least of all."""
