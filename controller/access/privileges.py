@@ -38,24 +38,32 @@ def privilege_gained(declared: Declarations, namespace: str, entry: Entry) -> st
 
 def may_write(declared: Declarations, namespace: str, entry: Entry) -> bool:
     """Whether an object there may change it: an account has no rights but from that namespace."""
+    return not protecting_groups(declared, namespace, entry)
+
+
+def protecting_groups(declared: Declarations, namespace: str, entry: Entry) -> list[str]:
+    """The built-in groups that keep objects of the namespace from changing the account."""
     if isinstance(entry, Group) or declared.rules.may_write_privileged(namespace):
-        return True
-    return all(
-        _is_open(declared, namespace, group) or _was_shared(declared, entry, group, namespace)
+        return []
+    return [
+        group.display_name
         for group in declared.groups(declared.mirror.groups_of(entry.id))
         if gives_rights(group)
-    )
+        and not _is_open(declared, namespace, group)
+        and not _was_shared(declared, entry, group, namespace)
+    ]
 
 
 def refuse_protected(declared: Declarations, namespace: str, entry: Entry) -> None:
     """Raise ProtectedAccount unless an object there may change it."""
-    if not may_write(declared, namespace, entry):
+    if groups := protecting_groups(declared, namespace, entry):
         raise fail(
             Reason.PROTECTED_ACCOUNT,
-            f"user {entry.id} is in a built-in group of lldap and is changed only from the "
-            f"namespace {declared.rules.virtual_group_namespace}: add {namespace} to "
-            "spec.allowedNamespaces of the group's object there, or take the account out of the "
-            "group",
+            f"user {entry.id} is in a built-in group of lldap ({', '.join(groups)}), so this "
+            "object cannot change or disable it, and its login stays as it is. Take it out of the "
+            f"group in lldap; or, if all of {namespace} may have those rights, add {namespace} to "
+            "spec.allowedNamespaces of the group's object in the namespace "
+            f"{declared.rules.virtual_group_namespace}",
         )
 
 

@@ -88,8 +88,8 @@ METADATA: Final = {
         "by the operator."
     ),
     PASSWORD_REVOKED_ANNOTATION: (
-        "Annotation of a generated Secret: its password is void and is never set again. Written "
-        "by the operator."
+        "Annotation of a generated Secret: its password is void, so `Generate` makes a new one. "
+        "Written by the operator."
     ),
     TEMPLATE_KEYS_ANNOTATION: (
         "Annotation of a generated Secret: the labels and annotations that came from "

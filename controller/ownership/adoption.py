@@ -18,6 +18,8 @@ from controller.ownership.transfer import Transfers, how_to_move
 
 NAME_FREED_SECONDS = 10.0  # for a name that its owner is about to leave: no event tells when it has
 
+_WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
+
 
 class Standing(enum.Enum):
     """How an object stands to its entry, when it may have it at all."""
@@ -80,10 +82,11 @@ class AdoptionRules:
         eligible = [r for r in living if entry is None or self._may_adopt(r, entry)]
         ranked = owners or rank_claimants(eligible, lambda r: _is_named(r, entry))
         if ranked and ranked[0] is not resource:
+            advice = _WAIT_FOR_DELETION if ranked[0].deleting else "Delete one of the two objects"
             raise fail(
                 Reason.CONFLICT,
                 f"{resource.kind} {ranked[0].key} holds {claim}: {resource.key} changes nothing. "
-                "Delete one of the two objects",
+                f"{advice}",
             )
 
     def retry_after(self, entry: Entry) -> float | None:
@@ -129,6 +132,8 @@ class AdoptionRules:
         if foreign:
             advice += "; if that cluster is gone, name it in LLDAP_DEAD_CLUSTERS"
         owner = self._ownership.owner(entry)
+        if owner is not None and owner.deleting:
+            advice = _WAIT_FOR_DELETION
         if owner is not None and not self._transfers.may_inherit(owner, resource):
             advice = f"To move it here, {how_to_move(resource)} on that object, then delete it"
             if self._ownership.deletion_policy(owner, entry) is DeletionPolicy.DELETE:

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
-from controller.access.privileges import may_write
+from controller.access.privileges import may_write, protecting_groups
 from controller.api import MARK_ATTRIBUTE, DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
@@ -105,8 +105,11 @@ class Deletions:
             return Deletion(
                 entry, Action.IGNORE, refusal=None if retain else refusal or _not_owned(entry)
             )
-        if not may_write(self.declarations(), resource.namespace, entry):
-            why = "it is in a built-in group of lldap, and this namespace may not change it"
+        if groups := protecting_groups(self.declarations(), resource.namespace, entry):
+            why = (
+                f"it is in a built-in group of lldap ({', '.join(groups)}), and this namespace "
+                "may not change it. To end its login, delete it in lldap"
+            )
             return Deletion(entry, Action.PROTECT, refusal=(Reason.PROTECTED_ACCOUNT, why))
         successor = self.transfers.successor(resource, entry)
         if successor is not None:
@@ -124,8 +127,9 @@ class Deletions:
             raise fail(
                 Reason.DELETING,
                 f"{words} is deleted in lldap {delay:g} s after {since}, by "
-                "LLDAP_DELETION_DELAY_SECONDS. To keep it, create another object for it, or set "
-                "deletionPolicy: Retain",
+                "LLDAP_DELETION_DELAY_SECONDS. To keep it, set deletionPolicy: Retain, or create "
+                "an object with another metadata.name for it. Applying this one again undoes "
+                "nothing",
                 after=left,
             )
         self.brake.pass_or_wait(resource, words)

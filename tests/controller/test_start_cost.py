@@ -39,6 +39,17 @@ def test_nothing_is_said_to_wait_for_what_was_applied_with_it(bed):
     assert {reason for _, reason in written(bed)} == {"Verified", "BuiltIn"}
 
 
+def test_a_user_and_each_membership_of_its_groups_take_one_pass(bed, caplog):
+    for name in ("red", "green", "blue"):
+        bed.group(name)
+    bed.settle()
+    with caplog.at_level("DEBUG", "controller.reconcile"):
+        bed.user("alice", groups=["red", "green", "blue"])
+        bed.settle()
+    passes = [each.fields["kind"] for each in caplog.records if each.name == "controller.reconcile"]
+    assert Counter(passes) == {"LldapUser": 1, "LldapMembership": 3}
+
+
 def test_nor_when_lldap_comes_later(bed):
     apply_all(bed)
     bed.lldap.hooks.append(refuse)
