@@ -42,6 +42,7 @@ class KindHandler:
     |---|---|
     | somebody changes its spec, instance or one of our annotations, or deletes it | itself |
     | somebody else writes its status or its finalizers | itself, at low priority |
+    | it is made for spec.groups | itself, at low priority |
     | our own write comes back; nothing that counts changed | nobody |
     | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
 

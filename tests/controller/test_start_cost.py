@@ -39,7 +39,7 @@ def test_nothing_is_said_to_wait_for_what_was_applied_with_it(bed):
     assert {reason for _, reason in written(bed)} == {"Verified", "BuiltIn"}
 
 
-def test_a_user_and_each_membership_of_its_groups_take_one_pass(bed, caplog):
+def test_the_memberships_of_its_groups_cause_no_second_pass_of_a_user(bed, caplog):
     for name in ("red", "green", "blue"):
         bed.group(name)
     bed.settle()
@@ -47,7 +47,8 @@ def test_a_user_and_each_membership_of_its_groups_take_one_pass(bed, caplog):
         bed.user("alice", groups=["red", "green", "blue"])
         bed.settle()
     passes = [each.fields["kind"] for each in caplog.records if each.name == "controller.reconcile"]
-    assert Counter(passes) == {"LldapUser": 1, "LldapMembership": 3}
+    assert passes.count("LldapUser") == 1
+    assert bed.condition("LldapUser", "alice", "GroupsReady")["status"] == "True"
 
 
 def test_nor_when_lldap_comes_later(bed):

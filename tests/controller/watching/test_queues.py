@@ -131,6 +131,15 @@ def test_after_a_change_the_others_have_few_workers_for_a_moment():
     assert sum(eight.queues.get(wait=False) is not None for _ in range(20)) == 6
 
 
+def test_what_follows_from_the_operators_own_work_slows_nobody_down():
+    queues = Pool(workers=8).queues
+    for number in range(20):
+        queues.add(USER, str(number), PRIORITY_LISTED)
+    queues.add(MEMBERSHIP, "follows", PRIORITY_CHANGED, overtake=False)
+    assert queues.get(wait=False).key == "follows"
+    assert sum(queues.get(wait=False) is not None for _ in range(20)) == 7
+
+
 def test_who_waited_for_lldap_comes_soon_after_the_others():
     bed = Bed()
     for number in range(5):
