@@ -18,14 +18,14 @@ from controller.reconcilers.exactmembers import PATIENCE_SECONDS
 
 EXACT_MEMBERS = "removals by exactMembers"
 REUSED_NAME = "a group's name is used again"
-WAITING = "repairs while memberships wait"
+WAITING = "background work while memberships wait"
 RESTART = "large restart"
 
 TIMEOUT_SECONDS = 300.0
 WAITERS = 25
 APART_SECONDS = 0.4  # less than the time for which urgent work holds back the rest
-RESYNC_SECONDS = 20
-SAMPLE_SECONDS = 0.1
+BACKLOG = 1_000  # users with passwords: enough to outlast the samples
+SAMPLES, SAMPLE_SECONDS = 20, 0.25
 
 
 def restart(bed: Bed, size: int) -> Iterator[Run]:
@@ -107,37 +107,37 @@ def _count_lists(bed: Bed) -> dict[str, float]:
 
 
 def waiting_memberships(bed: Bed, size: int) -> Iterator[Run]:
-    """A resync repairs every user: alone, then while memberships wait for a missing group."""
-    bed.clean_lldap()
-    namespace, names = bed.namespace(), bed.names(size)
-    seed_users(bed, namespace, names)
-    drift = [{"id": name, "displayName": "changed by hand"} for name in names]
-    options = [f"--resync-seconds={RESYNC_SECONDS}"]
+    """The backlog of a start: alone, then while memberships wait for a missing group.
+
+    A resync would not do as background work: it makes all retries fall on one moment.
+    """
     for count in (0, WAITERS):
-        with contestants.operator(bed, namespace, "users", options) as process:
-            settled.wait_until_settled(bed, process, size)
-            for membership in objects.memberships(names[:count], ["missing"]):
+        bed.clean_lldap()
+        namespace, names = bed.namespace(), bed.names(size)
+        bed.create(namespace, objects.secrets(names) + objects.users(names, passwords=True))
+        with (
+            Watch(bed.api, namespace, "LldapUser", expected=size) as seen,
+            contestants.operator(bed, namespace, "users") as process,
+        ):
+            seen.wait(TIMEOUT_SECONDS, count=WAITERS, check=process.check)
+            for membership in objects.memberships(list(seen.done)[:count], ["missing"]):
                 bed.create(namespace, [membership])
                 time.sleep(APART_SECONDS)
-            bed.change_each("updateUser(user: $it) { ok }", "UpdateUserInput!", drift)
-            yield Run(WAITING, f"{count} wait", size, _measure_repairs(bed, size))
+            time.sleep(1.0)  # their creation was urgent, and rightly so
+            values = _sample_workers(bed, seen)
+            if len(seen.done) == size:
+                raise RuntimeError("the backlog ended before the samples did")
+        yield Run(WAITING, f"{count} wait", size, values)
 
 
-def _measure_repairs(bed: Bed, size: int) -> dict[str, float]:
-    began, busy = time.monotonic(), list[int]()
-    deadline = began + TIMEOUT_SECONDS
-    if count_calls(contestants.metrics(bed), "updateUser") > WAITERS:
-        raise RuntimeError("the resync came before all accounts were changed")
-    while (repaired := count_calls(found := contestants.metrics(bed), "updateUser")) < size:
-        if repaired > WAITERS:  # a waiting membership may have its own user repaired earlier
-            busy.append(contestants.total(found, "controller_runtime_active_workers"))
-        else:
-            began = time.monotonic()
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"{repaired} of {size} accounts were repaired")
+def _sample_workers(bed: Bed, seen: Watch) -> dict[str, float]:
+    began, done, busy = time.monotonic(), len(seen.done), []
+    for _ in range(SAMPLES):
+        found = contestants.metrics(bed)
+        busy.append(contestants.total(found, "controller_runtime_active_workers"))
         time.sleep(SAMPLE_SECONDS)
-    values = {"seconds": time.monotonic() - began}
-    return values | ({"busy workers": statistics.median(busy)} if busy else {})
+    rate = (len(seen.done) - done) / (time.monotonic() - began)
+    return {"busy workers": statistics.median(busy), "objects a second": rate}
 
 
 @contextmanager

@@ -35,7 +35,7 @@ def _contest(work: Work, size: int, repetitions: int, *contestants: str) -> Cont
 def _growth(count: int, *, commands: bool) -> list[Contest]:
     return [
         Contest({growth.REUSED_NAME: growth.reused_name}, max(1, count // 5)),
-        Contest({growth.WAITING: growth.waiting_memberships}, count),
+        Contest({growth.WAITING: growth.waiting_memberships}, growth.BACKLOG),
         Contest({growth.EXACT_MEMBERS: growth.exact_members}, count),
         Contest({"photos": partial(photos.photos, commands=commands)}, max(2, count // 2)),
         Contest({growth.RESTART: growth.restart}, 50 * count),
