@@ -79,7 +79,8 @@ async def start(settings: kopf.OperatorSettings, memo: kopf.Memo, **_: Any) -> N
     settings.scanning.disabled = True
     settings.queueing.worker_limit = JOB.threads
     settings.queueing.idle_timeout = 0.001  # an idle worker counts against the limit
-    settings.persistence.consistency_timeout = 0  # or a worker waits 5 s after each deletion
+    if JOB.work == "deletions":  # a worker would wait 5 s after each; elsewhere that saves memory
+        settings.persistence.consistency_timeout = 0
     memo.lldap = Lldap()
     await memo.lldap.login()
 
