@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from types import MappingProxyType
 from typing import Self
+from urllib.parse import urlsplit
 
 from benchmarks.bare import Connection
 from benchmarks.bed import THREADS, Bed
@@ -134,10 +135,9 @@ def operator(bed: Bed, namespace: str, _work: str, options: Sequence[str] = ()) 
     command = [
         sys.executable,
         "-m",
-        "controller",
+        "benchmarks.operator_main",
         "run",
         f"--lldap-url={bed.lldap}",
-        f"--kubeconfig={bed.plane.write_kubeconfig(bed.plane.operator)}",
         f"--metrics-address=127.0.0.1:{bed.metrics_port}",
         "--health-address=0",
         "--pod-namespace=lldap-operator",
@@ -150,7 +150,21 @@ def operator(bed: Bed, namespace: str, _work: str, options: Sequence[str] = ()) 
         *options,
     ]
     environment = {"LLDAP_ADMIN_PASSWORD": bed.password, "PYTHONPATH": str(ROOT), **IMAGE}
-    return Process(command, bed.log("operator"), environment)
+    return Process(command, bed.log("operator"), environment | _mount_service_account(bed))
+
+
+def _mount_service_account(bed: Bed) -> dict[str, str]:
+    """Write the files that a Pod has; returns its variables."""
+    folder, server = bed.plane.folder / "serviceaccount", urlsplit(bed.plane.url)
+    folder.mkdir(mode=0o700, exist_ok=True)
+    (folder / "token").write_text(bed.plane.operator.token)
+    (folder / "ca.crt").write_bytes(bed.plane.ca_file.read_bytes())
+    return {
+        "BENCH_SERVICE_ACCOUNT": str(folder),
+        "KUBECONFIG": "",
+        "KUBERNETES_SERVICE_HOST": str(server.hostname),
+        "KUBERNETES_SERVICE_PORT": str(server.port),
+    }
 
 
 def module(

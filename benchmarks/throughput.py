@@ -138,6 +138,7 @@ def _calls(bed: Bed, size: int) -> dict[str, float]:
     writes = sum(count for series, count in found.items() if _WRITE.match(series))
     return {
         "lldap calls an object": contestants.total(found, CALLS) / size,
+        "passes an object": contestants.total(found, "controller_runtime_reconcile_total") / size,
         "lldap writes an object": writes / size,
         "API calls an object": contestants.total(found, "rest_client_requests_total") / size,
     }

@@ -75,8 +75,8 @@ class Watch:
         self.ended: Sample | None = None
         self.done: dict[str, float] = {}
         version = self._connection.call("GET", f"{self._path}?limit=1")["metadata"]
-        query = {"watch": "true", "resourceVersion": version["resourceVersion"]}
-        self._stream = self._connection.open("GET", f"{self._path}?{urlencode(query)}")
+        self._version = version["resourceVersion"]
+        self._stream = self._open()
         self._thread = threading.Thread(target=self._read, name=f"watch {kind}", daemon=True)
         self._thread.start()
 
@@ -128,11 +128,19 @@ class Watch:
                 raise TimeoutError(f"{name} was not done within {seconds:g} s")
             return self.done[name]
 
+    def _open(self) -> http.client.HTTPResponse:
+        query = {"watch": "true", "resourceVersion": self._version}
+        return self._connection.open("GET", f"{self._path}?{urlencode(query)}")
+
     def _read(self) -> None:
         try:
-            for line in self._stream:
-                event = orjson.loads(line)
-                self._take(event["type"], event["object"])
+            while not self._closed:
+                for line in self._stream:
+                    event = orjson.loads(line)
+                    self._version = event["object"]["metadata"]["resourceVersion"]
+                    self._take(event["type"], event["object"])
+                if not self._closed:  # the API server ends a watch that falls behind
+                    self._stream = self._open()
         except (OSError, ValueError, http.client.HTTPException):
             if not self._closed:
                 raise
