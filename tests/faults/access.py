@@ -88,7 +88,7 @@ class Access:
             yield "no LldapMembership has taken it away"
 
     def _asking(self, group, above=(), *, leaving=False):
-        """The objects that ask for the group. To keep a member, a name needs no admission."""
+        """The objects that ask for the group. A name keeps a member until it is denied."""
         owner, user = self._group_owner(group), self.user
         if owner is None or group in above:
             return
@@ -97,7 +97,8 @@ class Access:
                 if active(each) and not (deleting(each) or self._stores.has_ended(each)):
                     yield each
             name = self._name(group)
-            admitted = leaving or deleting(user) or self._is_admitted(name)
+            keeps = leaving and not self._stores.has_denied_a_membership()
+            admitted = keeps or deleting(user) or self._is_admitted(name)
             if active(user) and admitted and self._names(name, group):
                 yield user
         for name in owner["spec"].get("includeGroups", ()) if active(owner) else ():

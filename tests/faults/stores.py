@@ -26,6 +26,11 @@ class Stores:
 
     # --- the API server ----------------------------------------------------------------------
 
+    def has_denied_a_membership(self):
+        """An injected 403 looks like a policy's refusal."""
+        denied = (fault.at for fault in self._bed.injector.hit if fault.do == "status-403")
+        return any(at.startswith("api POST") and "/lldapmemberships#" in at for at in denied)
+
     def objects(self, kind):
         """All objects of a kind."""
         return self._bed.api.store.snapshot(_STORAGE[kind])[0]
