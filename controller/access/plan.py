@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from controller.access.decision import decide, is_stranger
 from controller.access.declarations import Account, Declarations
 from controller.access.grants import LOGOUT_DUE, Grant, Source, parse_grants, stored_values
+from controller.access.privileges import gives_rights
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.ownership.entries import claim_of, name_of
 from lldap import Group, User
@@ -100,6 +101,8 @@ def _is_left_over(account: Account, decision: Decision) -> bool:
         return False
     if recorded.source is Source.SESSION:
         return recorded.by == LOGOUT_DUE
+    if decision.grant is None and gives_rights(decision.group):
+        return True  # only a revocation erases it: its sessions may still be open
     # Memory and status may still have the last grant when the operator itself has erased it.
     return decision.verdict is not Verdict.JOIN and not stored_values(account.user)
 
