@@ -51,12 +51,12 @@ class Access:
         elif not (owner and active(owner) and not _allows(owner, grant.namespace)):
             yield from self._against_revoking(group, grant)
 
-    def against_recording(self, new):
-        """`new` are the grants that are about to be written."""
+    def against_recording(self, new, found):
+        """`new` are about to be written. What the pass `found` may stay, if erasing it failed."""
         granted = {group for group, each in self._grants.items() if each.source != "session"}
         for group in new.keys() - granted:
             is_note = new[group].source == "session" and self._name(group) in BUILT_IN_GROUPS
-            if not (is_note or any(self._asking(group))):
+            if not (is_note or found.get(group) == new[group] or any(self._asking(group))):
                 yield f"no object asks for group {group}"
         for group in self._grants.keys() - new.keys():
             if group in self._row.links and not self._grants[group].retained:

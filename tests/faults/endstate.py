@@ -102,8 +102,10 @@ class _Meaning:
     def _row(self, row):
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
-        if GRANTS_ATTRIBUTE in attributes:
-            attributes[GRANTS_ATTRIBUTE] = self._grants(attributes[GRANTS_ATTRIBUTE])
+        # The grant of a deleted group means nothing, and goes with the next write of the record.
+        recorded = attributes.pop(GRANTS_ATTRIBUTE, ())
+        if living := [each for each in recorded if each.split()[2] in self._words]:
+            attributes[GRANTS_ATTRIBUTE] = self._grants(living)
         if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[MARK_ATTRIBUTE][0].split(" ")
             attributes[MARK_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]

@@ -58,6 +58,7 @@ class Rights:
         self._stores = stores
         self.guarded = {}
         self.registered = set()
+        self.recorded = {}  # the grants that this pass found, by user
         self.registering = ""
         self._demoted = set()
         self.is_disturbed = False
@@ -110,7 +111,10 @@ class Rights:
         if GRANTS_ATTRIBUTE in changed:
             if len(changed) > 1:
                 yield "the record is not written alone"
-            yield from self._by_access(user["id"], lambda a: a.against_recording(grants(inserted)))
+            row = self._stores.user(user["id"])
+            found = self.recorded.setdefault(user["id"], grants(row.attributes) if row else {})
+            new = grants(inserted)
+            yield from self._by_access(user["id"], lambda a: a.against_recording(new, found))
             return
         yield from self._claims(obj, LLDAP_USER.kind, user["id"])
         row = self._stores.user(user["id"])

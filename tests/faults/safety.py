@@ -67,6 +67,7 @@ class Safety:
             self.current = self._known(kind, key, lister.get(*key.split("/")))
             self.current_key = (kind, key)
             self._rights.registered.clear()
+            self._rights.recorded.clear()
             try:
                 return reconcile(key)
             finally:

@@ -27,7 +27,11 @@ _UNSEEN = {
 _LANDED = {
     "createUser": (r"lldap user .*: \{.*'uid of nobody'.*\} instead of None",),
     "createGroupWithDetails": (r"lldap group .*: \{.*'uid of nobody'.*\} instead of None",),
-    "updateUser": (r"lldap user .*: attributes: (?!kubernetes-owner).* instead of None",),
+    "updateUser": (
+        r"lldap user .*: attributes: (?!kubernetes-owner).* instead of None",
+        # An older record replaced it: the grant is recorded anew, for an account that is a member.
+        r"(?:lldap user|LldapUser) .*grants: (\[.*) found (.*\]) instead of \1 given \2",
+    ),
     "updateGroup": (r"lldap group .*: attributes: (?!kubernetes-owner).* instead of None",),
     "deleteUser": (r"lldap user .*: attributes: .*: None instead of .*",),
     "addUserToGroup": (r"lldap (user|group) .*: links: .*",),

@@ -316,9 +316,11 @@ class Model:
 
     def _finalize_all(self, seen):
         going = [name for name, each in self.objects.items() if each.deleted and not each.resting]
+        named = {pair for pair, why in self.reasons.items() if SPEC in why}
         for name in going:
             self._finalize(name, seen)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
+        leavers |= {user for user, group in named if self.reasons[user, group] == {INCLUDED}}
         for user, group in self._members if len(going) > 1 else ():
             # An including group that stays follows the others only until its object is gone.
             why = self.reasons[user, group]

@@ -63,3 +63,14 @@ whom a group keeps for a retained group, it passes up:
     - [settle]
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
     - [settle]
+a cycle of retained groups need not keep an adopted user who is deleted with them:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [make_by_hand, green]
+    - [make_by_hand, ann]
+    - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [green]}]
+    - [settle]
+    - [delete_namespace, team-b]
+    - [settle]
