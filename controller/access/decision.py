@@ -152,10 +152,13 @@ def _find_included(
                 return first, last._replace(group=last.above, adds=True)
             if verdict is not None:
                 keeping = keeping or (first, last._replace(adds=False))
-            above = last.group if last.adds and last.group.id in account.group_ids else last.above
+            is_member = last.group.id in account.group_ids
+            above = last.group if last.adds and is_member else last.above
             below += [
                 (first, child._replace(adds=child.adds and last.adds, above=above))
                 for child in _children(declared, account, last.group)
+                # Nobody is kept through a group that it neither is in nor will join.
+                if is_member or (child.adds and not account.disabled)
             ]
         if not below:
             break
