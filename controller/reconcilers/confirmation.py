@@ -8,11 +8,14 @@ from controller.access.specs import group_name_of, user_id_of
 from controller.access.verdict import Cause, Decision
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.names import USER_LABEL
+from controller.api.reasons import Reason
+from controller.harness import ready_of
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Resource, in_dry_run, is_paused
 from controller.kubernetes.updates import ObjectGone, StaleObject, reread
 from controller.ownership.deletions import UninstallGuard
+from controller.ownership.entries import Entry, kind_of, name_of
 from controller.process.clock import Clock
 
 LIST_SECONDS = 30.0  # so long one list serves the revocations that follow from the same edits
@@ -49,6 +52,9 @@ class Confirmation:
         objects = list({each.uid: each for each in (source, account.owner, group) if each}.values())
         for each in objects:
             self.refuse_if_changed(each)
+        if decision.cause not in _WITHOUT_LIST:
+            for entry in (account.user, decision.group):
+                self._refuse_if_returning(declared, entry)
         if decision.cause is Cause.MEMBERSHIP_DELETED:
             if self._guard.uninstalling(LLDAP_MEMBERSHIP):
                 return False
@@ -71,6 +77,18 @@ class Confirmation:
         if (is_paused(now), in_dry_run(now)) != (is_paused(cached), in_dry_run(cached)):
             raise StaleObject
 
+    def _refuse_if_returning(self, declared: Declarations, entry: Entry) -> None:
+        """A restored object may ask for the membership. It gets one pass to take its entry back."""
+        if declared.owner(entry) is not None:
+            return
+        for each in self._cache.rivals(kind_of(entry), name_of(entry)):
+            if each.deleting or not declared.ownership.is_restored(each, entry):
+                continue
+            if not declared.is_active(each):
+                self.refuse_if_changed(each)
+            elif _awaits_first_pass(declared, each):
+                raise StaleObject
+
     def _refuse_if_unseen(self, namespace: str, claim: str, edited: list[Resource]) -> None:
         """A membership that was applied before the edit of a user or group may arrive after it."""
         with self._lock:
@@ -90,3 +108,10 @@ class Confirmation:
         unseen = [each for each in map(Resource, found) if each.uid not in known]
         claims = {pair(user_id_of(each), group_name_of(each)) for each in unseen}
         return _Listed(self._clock.monotonic(), generations, claims)
+
+
+def _awaits_first_pass(declared: Declarations, resource: Resource) -> bool:
+    if ready_of(resource.recorded).get("reason") in {Reason.PAUSED, Reason.DRY_RUN}:
+        return True
+    is_unserved = resource.recorded.get("observedGeneration") != resource.generation
+    return is_unserved and declared.restore_seconds_left(resource) > 0
