@@ -132,6 +132,11 @@ class Deletions:
                 "nothing",
                 after=left,
             )
+        if delay:
+            cached = resource.resource_version
+            reread(self.kube, resource)
+            if resource.resource_version != cached:
+                raise StaleObject  # the informer lags, and may lack a successor too
         self.brake.pass_or_wait(resource, words)
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
