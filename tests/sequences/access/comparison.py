@@ -31,7 +31,7 @@ class Comparison:
             return self._compare()
         self._round.append(step)
         if step[0] in INTERRUPTIONS:
-            self.models += [_settled(model) for model in self.models]
+            self.models += [each for model in self.models for each in _outcomes(model)]
         for model in self.models:
             tell(model, step)
             self._wanted.append(_settled(model).facts())
@@ -70,10 +70,20 @@ class Comparison:
         self.player.moments.clear()
 
 
-def _settled(model):
+def _settled(model, seen=frozenset()):
     copy = deepcopy(model)
-    copy.settle()
+    copy.settle(seen)
     return copy
+
+
+def _outcomes(model):
+    """Without the facts that the manual leaves open, and with them and those that follow."""
+    seen = set()
+    while True:
+        yield (settled := _settled(model, seen))
+        if settled.open <= seen:
+            return
+        seen |= settled.open
 
 
 def compare(history):

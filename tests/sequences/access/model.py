@@ -25,6 +25,7 @@ class Object:
     is_new: bool = True  # the operator has not worked on it yet
     has_finalizer: bool = False
     admitted: set = field(default_factory=set)  # names of spec.groups, at some time
+    outdated: set = field(default_factory=set)  # groups that were revoked while it rested
 
 
 @dataclass
@@ -143,16 +144,19 @@ class Model:
         self._members = {pair for pair, why in self.reasons.items() if why}
         for name in GROUPS + USERS:
             self._claim(name)
+        named = {pair for pair, why in self.reasons.items() if why & NAMED}
         for user, group in self.reasons:
+            self._follow_former_name(user, group, seen)
             self._follow_names(user, group, seen)
         for user in filter(self.entries.get, USERS):
             self._set_password(user)
             self._leave_if_disabled(user, seen)
             self._follow_includes(user)
-        self._finalize_all(seen)
+        self._join_through_going_groups(seen)
+        self._finalize_all(named, seen)
         self._just_added, self._outage = set(), False
         for user in filter(self.entries.get, USERS):
-            self._keep_exact_members(user)
+            self._keep_exact_members(user, seen)
         for each in self.objects.values():
             each.is_new &= bool(each.resting)
             each.has_finalizer |= not each.resting
@@ -193,6 +197,20 @@ class Model:
             return False
         return not target.resting or self.home(user) == self.home(group)
 
+    def _follow_former_name(self, user, group, seen):
+        """A member by hand may pass for one that spec.groups has put there."""
+        person, why = self._owner(user), self.reasons[user, group]
+        if not person:
+            return
+        is_open = group in person.outdated
+        if not person.resting:
+            person.outdated.discard(group)
+            # The group may be heard to open before the name is heard to go.
+            is_dropped = group in person.admitted - set(person.spec.get("groups") or ())
+            is_open |= is_dropped and self._may_join(user, group)
+        if why == {HAND} and is_open and not self._either(f"{user} is in {group}", seen):
+            why.clear()
+
     def _follow_names(self, user, group, seen):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
@@ -207,8 +225,12 @@ class Model:
             why |= asking  # one takes over from the other
         if self._acting(group) and not self._allows(group, user):
             why -= {*NAMED, RETAINED}
+            if was_named and (person := self._owner(user)) and person.resting:
+                person.outdated.add(group)
         if (was_named or why & NAMED) and not self._acting(group):
             why.discard(INCLUDED)
+        if SPEC in why and self._acting(user):
+            why.discard(LOST)
         if why & NAMED:
             why.discard(RETAINED)
         elif was_named:
@@ -281,8 +303,12 @@ class Model:
         spared = listed and self.home(user) == self.home(group)
         return why - {INCLUDED} and obj and obj.spec.get("exactMembers") and not (asked or spared)
 
-    def _keep_exact_members(self, user):
+    def _keep_exact_members(self, user, seen):
         pairs = [(user, group) for group in GROUPS + BUILT_IN if self._is_stranger(user, group)]
+        if self.entries[user].disabled:  # it joins nothing, but an included group may keep it
+            included = (group for _, group in pairs if INCLUDED in self.reasons[user, group])
+            kept = {group for group in included if self._either(f"{user} is in {group}", seen)}
+            pairs = [pair for pair in pairs if pair[1] not in kept]
         before = {pair: self.reasons[pair] for pair in pairs}
         self.reasons |= {pair: set() for pair in pairs}
         self._members -= set(pairs)
@@ -314,17 +340,30 @@ class Model:
         elif policy == "Manage" and not obj.deleted:
             account.password = self.secrets.get(name, account.password)
 
-    def _finalize_all(self, seen):
+    def _join_through_going_groups(self, seen):
+        """Such a grant, too, may or may not come before the deletion."""
+        if not any(obj.deleted for obj in filter(None, map(self._acting, GROUPS))):
+            return
+        for (user, group), why in self.reasons.items():
+            is_new = INCLUDED in why and (user, group) not in self._members
+            if is_new and self._either(f"{user} is in {group}", seen):
+                self._members.add((user, group))
+                person = self._owner(user)
+                if person and person.resting and group in person.admitted:
+                    why.add(SPEC)
+
+    def _finalize_all(self, named, seen):
         going = [name for name, each in self.objects.items() if each.deleted and not each.resting]
-        named = {pair for pair, why in self.reasons.items() if SPEC in why}
+        named |= {pair for pair, why in self.reasons.items() if SPEC in why}
         for name in going:
             self._finalize(name, seen)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
         leavers |= {user for user, group in named if self.reasons[user, group] == {INCLUDED}}
-        for user, group in self._members if len(going) > 1 else ():
+        for user, group in self._members if len(going) > 1 else named:
             # An including group that stays follows the others only until its object is gone.
             why = self.reasons[user, group]
-            if user in leavers and group in going and group in self.entries and why <= {INCLUDED}:
+            is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
+            if user in leavers and group in going and group in self.entries and is_open:
                 (why.add if self._either(f"{user} is in {group}", seen) else why.discard)(INCLUDED)
 
     def _finalize(self, name, seen):

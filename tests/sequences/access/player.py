@@ -54,7 +54,7 @@ class Player:
         self._denied = {}
         self._former, self._logins = {}, {}
         self._operator_down = self._lldap_down = self._needs_resync = False
-        self._has_exact_members = False
+        self._has_exact_members = self._has_retained = False
         self._crash_in = self._lose_in = 0  # writes
         pace = random.Random(settings["seed"]).choice([None, 1])
         self.bed.api.garbage_collector.writes_per_step = pace
@@ -67,7 +67,8 @@ class Player:
         getattr(self, verb)(*arguments)
         self._has_exact_members |= "exactMembers" in str(step)
         # Whom a deletion leaves behind in such a group is found by the next resync.
-        self._needs_resync |= self._has_exact_members and verb in RETAINING
+        self._has_retained = verb in RETAINING or (self._has_retained and verb != "settle")
+        self._needs_resync |= self._has_exact_members and self._has_retained
         if self._operator_down:
             self.bed.api.step()
         elif self._lldap_down:

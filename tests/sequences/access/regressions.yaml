@@ -74,3 +74,46 @@ a cycle of retained groups need not keep an adopted user who is deleted with the
     - [settle]
     - [delete_namespace, team-b]
     - [settle]
+nobody is kept through a group that exactMembers took it out of:
+  steps:
+    - [create, red, {exactMembers: true, includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [force_delete, blue]
+    - [add_by_hand, cyd, red]
+    - [settle]
+nobody is kept through a group that it never joined:
+  steps:
+    - [create, blue, {deletionPolicy: Retain}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, red, {exactMembers: true, includeGroups: [blue]}]
+    - [create, ann, {}]
+    - [settle]
+    - [edit, ann, {groups: [blue, red]}]
+    - [edit, blue, {allowedNamespaces: [lldap-system]}]
+    - [delete, blue, background]
+    - [edit, ann, {deletionPolicy: Retain}]
+    - [delete, ann, background]
+    - [settle]
+an expired membership lets a restored user take over:
+  steps:
+    - [create, bob, {groups: [lldap_strict_readonly]}]
+    - [create, bob-lldap_strict_readonly, {}]
+    - [settle]
+    - [edit, bob-lldap_strict_readonly, {expiresAt: '2030-01-01'}]
+    - [restore, []]
+    - [settle]
+a restored group that is no longer paused steps in:
+  steps:
+    - [create, red, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red, green, blue]}]
+    - [settle]
+    - [rest, green, paused]
+    - [restore, []]
+    - [settle]
+    - [rest, green, '']
+    - [edit, ann, {groups: [red]}]
+    - [settle]
