@@ -365,15 +365,12 @@ class Model:
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
             if user in leavers and group in going and group in self.entries and is_open:
                 (why.add if self._either(f"{user} is in {group}", seen) else why.discard)(INCLUDED)
-        for user, group in named if set(going) & set(GROUPS) else ():
-            # A user that goes first leaves a cycle, which a group that goes first would have cut.
-            why = self.reasons[user, group]
-            if (
-                user in going
-                and why == {INCLUDED}
-                and not self._either(f"{user} is in {group}", seen)
-            ):
-                why.clear()
+        for user, group in named:
+            # Without its object an included group keeps members, unless the user went first.
+            obj, why = self._acting(group), self.reasons[user, group]
+            below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
+            races = user in going and not why and any(self.reasons[user, each] for each in below)
+            if races and not self._either(f"{user} is in {group}", seen):
                 self._members.discard((user, group))
 
     def _finalize(self, name, seen):
