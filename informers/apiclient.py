@@ -139,12 +139,8 @@ class ApiClientTransport:
             self._renew_credentials(endpoint)
         raise failure  # outside of the handler, whose context may quote a header
 
-    def _headers(self, server: Server, own: Mapping[str, str]) -> HTTPHeaderDict:
-        headers = HTTPHeaderDict()
-        for name, values in server.headers.items():
-            for value in [values] if isinstance(values, str) else values:
-                headers.add(name, value)
-        headers.update({"Accept-Encoding": "identity", "User-Agent": self._user_agent, **own})
+    def _headers(self, server: Server, own: Mapping[str, str]) -> Mapping[str, str]:
+        headers = {"Accept-Encoding": "identity", "User-Agent": self._user_agent, **own}
         with self._loading:
             token = (_loaded(server.authorization) or "").strip()  # files end with a newline
         if len(token) > MAX_TOKEN_CHARACTERS:
@@ -153,7 +149,7 @@ class ApiClientTransport:
             raise ConnectionFailed("the token holds characters that no header can", sent=False)
         if token:
             headers["Authorization"] = token
-        return headers
+        return _with_defaults(headers, server) if server.headers else headers
 
     def _renew_credentials(self, old: Endpoint) -> None:
         """Load the credentials again, unless another thread has done so meanwhile."""
@@ -199,6 +195,15 @@ class HTTPStream:
         self._call.abort()  # a read that waits ends and releases the lock
         with self._lock:
             self._response.close()
+
+
+def _with_defaults(own: Mapping[str, str], server: Server) -> HTTPHeaderDict:
+    headers = HTTPHeaderDict()
+    for name, values in server.headers.items():
+        for value in [values] if isinstance(values, str) else values:
+            headers.add(name, value)
+    headers.update(own)
+    return headers
 
 
 def _target(path: str, query: Query) -> str:

@@ -22,6 +22,7 @@ CONNECT_SECONDS: Final = 10.0
 """Time to connect, and again for TLS, if the call has that much."""
 
 _TLS_RECORD_BYTES: Final = 2**14
+_NO_RETRIES: Final = urllib3.Retry(total=False)
 
 # Keep-alive finds a dead peer after a minute. macOS has TCP_KEEPALIVE for TCP_KEEPIDLE.
 _TCP: Final = {"NODELAY": 1, "KEEPIDLE": 30, "KEEPALIVE": 30, "KEEPINTVL": 10, "KEEPCNT": 3}
@@ -60,7 +61,8 @@ class Endpoint:
                 self._prefix + target,
                 body,
                 headers,
-                retries=False,
+                retries=_NO_RETRIES,
+                timeout=call.left(),
                 redirect=False,
                 assert_same_host=False,
                 preload_content=False,
@@ -133,7 +135,13 @@ class _TimedResponse(http.client.HTTPResponse):
         self.fp = io.BufferedReader(_TimedReader(raw, sock))
 
 
-class _TimedHandshake(ssl.SSLSocket):
+class _TimedTLSSocket(ssl.SSLSocket):
+    def settimeout(self, value: float | None) -> None:
+        """Round long ones down to tenths, so that few differ: setting one switches threads."""
+        rounded = int(value * 10) / 10 if value and value > 1 else value
+        if rounded != self.gettimeout():
+            super().settimeout(rounded)
+
     def do_handshake(self, *args: Any, **kwargs: Any) -> None:
         self.settimeout(min(_CALL.get().left(), CONNECT_SECONDS))
         super().do_handshake(*args, **kwargs)
@@ -147,6 +155,7 @@ class _Connection(HTTPConnection):
         self._name = host.strip("[]")  # self.host drops a last dot, which the resolver needs
         self._endpoint = endpoint
         self._epoch = endpoint.epoch
+        self._unsent: list[bytes] | None = None
 
     @property
     def is_connected(self) -> bool:
@@ -165,9 +174,17 @@ class _Connection(HTTPConnection):
         if self.is_closed:
             self.connect()
         _CALL.get().begin(self.sock.socket if isinstance(self.sock, SSLTransport) else self.sock)
-        super().request(*args, **kwargs)
+        pieces = self._unsent = []  # head and body in one write wake the server once
+        try:
+            super().request(*args, **kwargs)
+        finally:
+            self._unsent = None
+        self.send(b"".join(pieces))
 
     def send(self, data: Any) -> None:
+        if self._unsent is not None:
+            self._unsent.append(data)
+            return
         for start in range(0, len(data), _TLS_RECORD_BYTES):  # a timeout starts anew with each
             self.sock.settimeout(_CALL.get().left())
             super().send(data[start : start + _TLS_RECORD_BYTES])
@@ -176,7 +193,7 @@ class _Connection(HTTPConnection):
 class _TLSConnection(_Connection, HTTPSConnection):
     def connect(self) -> None:
         self.ssl_context = context = self._endpoint.load_tls()
-        context.sslsocket_class = _TimedHandshake
+        context.sslsocket_class = _TimedTLSSocket
         self.cert_reqs = context.verify_mode
         self.assert_hostname = None if context.check_hostname else False
         self.server_hostname = self._endpoint.server.server_name

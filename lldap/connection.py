@@ -76,6 +76,12 @@ class Adapter(HTTPAdapter):
 class _TimedSocket(socket.socket):
     """With the usual timeout, a server that sends a byte now and then holds a call for ever."""
 
+    def settimeout(self, value: float | None) -> None:
+        """Round long ones down to tenths, so that few differ: setting one switches threads."""
+        rounded = int(value * 10) / 10 if value and value > 1 else value
+        if rounded != self.gettimeout():
+            super().settimeout(rounded)
+
     def recv_into(
         self, buffer: "WriteableBuffer", nbytes: int | None = None, flags: int = 0
     ) -> int:
@@ -126,6 +132,7 @@ class _Connection(HTTPConnection):
         self._clock = clock
         self._trust = trust
         self._used = -math.inf
+        self._unsent: list[bytes] = []
 
     @property
     def is_connected(self) -> bool:
@@ -156,7 +163,14 @@ class _Connection(HTTPConnection):
             call.stopped = error
             raise OSError from error
         call.sent = True
-        super().request(*args, **kwargs)
+        try:
+            super().request(*args, **kwargs)
+            super().send(b"".join(self._unsent))  # head and body in one write wake lldap once
+        finally:
+            self._unsent.clear()
+
+    def send(self, data: Any) -> None:  # noqa: ANN401 - as in http.client
+        self._unsent.append(data)
 
     def getresponse(self) -> HTTPResponse:  # type: ignore[override]  # as in urllib3
         response = super().getresponse()

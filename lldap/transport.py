@@ -104,7 +104,7 @@ class HttpTransport:
         previous = CALL.set(call)
         try:
             request = self._prepare(method, path, headers, body)
-            with self._adapter.send(request, stream=True) as response:
+            with self._adapter.send(request, stream=True, timeout=call.left()) as response:
                 return _read_answer(response, max_bytes)
         except (OSError, ValueError, HTTPError) as error:  # those of requests are OSErrors
             failure = call.stopped or self._failure(call, _cause(error), timeout)
