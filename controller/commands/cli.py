@@ -11,19 +11,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NoReturn
 
-from controller.commands.doctor import run_doctor
-from controller.commands.migrate.commands import add_commands, run_migration
-from controller.commands.plan.command import add_plan, connect_sources, run_plan
-from controller.commands.release import add_release, run_release
 from controller.commands.run import Assembly
-from controller.commands.validate.command import add_validate, run_validate
 from controller.configuration.config import (
     ConfigError,
     add_flags,
     detect,
     ignored_variables,
     load,
-    require_own_namespace,
 )
 from controller.manager import Stop
 from controller.telemetry.log import configure
@@ -38,8 +32,9 @@ GC_THRESHOLDS = (50_000, 20, 100)
 
 def main(argv: Sequence[str] | None = None) -> int:
     """Run a command; the exit code."""
+    words = list(sys.argv[1:] if argv is None else argv)
     try:
-        return _command(_parser().parse_args(argv))
+        return _command(_parser(with_tools=words[:1] != ["run"]).parse_args(words))
     except ConfigError as error:
         _complain(str(error))
         return MISTAKE
@@ -52,19 +47,10 @@ def _command(arguments: argparse.Namespace) -> int:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
     detected = detect(os.environ, terminal=sys.stderr.isatty())
-    match arguments.command:
-        case "doctor":
-            return run_doctor(arguments, os.environ, detected, _say)
-        case "release":
-            return run_release(arguments, os.environ, detected, _say)
-        case "validate":
-            return run_validate(arguments, os.environ, sys.stdin.buffer, _say)
-        case "plan":
-            config = load(os.environ, vars(arguments), detected)
-            require_own_namespace(os.environ, vars(arguments))
-            return run_plan(arguments, connect_sources(config), sys.stdin.buffer, _say, _complain)
-        case "export" | "import-bootstrap":
-            return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
+    if arguments.command != "run":
+        from controller.commands.tools import run_tool  # noqa: PLC0415 - see there
+
+        return run_tool(arguments, detected, _say, _complain)
     return _run(arguments, detected)
 
 
@@ -93,7 +79,7 @@ class _Parser(argparse.ArgumentParser):
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
 
 
-def _parser() -> argparse.ArgumentParser:
+def _parser(*, with_tools: bool = True) -> argparse.ArgumentParser:
     parser: argparse.ArgumentParser = _Parser(
         "lldap-operator",
         description="Manages users, groups, memberships and attributes of lldap as "
@@ -112,46 +98,10 @@ def _parser() -> argparse.ArgumentParser:
         allow_abbrev=False,
     )
     add_flags(run)
-    doctor = commands.add_parser(
-        "doctor",
-        help="check lldap, the cluster and the configuration",
-        description="Checks everything that the operator needs, with the operator's own "
-        "configuration, and says what to do. Changes nothing.",
-        epilog="Exit codes: 0 when nothing is wrong, 1 when something is, 2 when the configuration "
-        "cannot be used.",
-        allow_abbrev=False,
-    )
-    add_flags(doctor)
-    release = commands.add_parser(
-        "release",
-        help="free objects and accounts from the operator; both stay",
-        description="Removes the operator's finalizers and status from the objects of its "
-        "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap answers. "
-        "Changes nothing else. An operator that still serves the objects takes them again.",
-        epilog="Exit codes: 0 when all was released or nothing was to be, 1 when something was "
-        "not, 2 when the configuration cannot be used or there is no such namespace.",
-        allow_abbrev=False,
-    )
-    add_release(release)
-    validate = commands.add_parser(
-        "validate",
-        help="find the mistakes in manifests",
-        description="Reports all mistakes in manifests. Needs no cluster, lldap or settings.",
-        epilog="Exit codes: 0 without mistakes, 1 with mistakes or without any object, 2 when the "
-        "command line cannot be used.",
-        allow_abbrev=False,
-    )
-    add_validate(validate)
-    plan = commands.add_parser(
-        "plan",
-        help="say what applying manifests would do",
-        description="Says what applying manifests would do to people and groups. Reads the cluster "
-        "and lldap, and writes to neither. It needs the operator's settings, as in its Pod.",
-        epilog="Exit codes: 0 nothing to do, 1 changes, 2 an error.",
-        allow_abbrev=False,
-    )
-    add_plan(plan)
-    add_commands(commands)
+    if with_tools:
+        from controller.commands.tools import add_tools  # noqa: PLC0415 - see there
+
+        add_tools(commands)
     return parser
 
 

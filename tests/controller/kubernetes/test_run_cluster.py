@@ -117,7 +117,7 @@ def test_a_pod_connects_without_importing_the_large_packages(service_account, tm
         "import pathlib, sys, controller.commands.cli, controller.commands.run\n"
         "controller.kubernetes.serviceaccount.SERVICE_ACCOUNT = pathlib.Path(sys.argv[1])\n"
         "controller.kubernetes.cluster.connect(None, user_agent='x')\n"
-        "print(*{'kubernetes', 'cryptography'} & set(sys.modules), end='')"
+        "print(*{'kubernetes', 'cryptography', 'yaml'} & set(sys.modules), end='')"
     )
     assert subprocess.check_output([sys.executable, "-c", program, tmp_path], timeout=60) == b""
 

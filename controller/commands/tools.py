@@ -1,0 +1,78 @@
+"""All commands but `run`, which starts sooner and stays smaller without importing them."""
+
+import argparse
+import os
+import sys
+from collections.abc import Callable, Mapping
+
+from controller.commands.doctor import run_doctor
+from controller.commands.migrate.commands import add_commands, run_migration
+from controller.commands.plan.command import add_plan, connect_sources, run_plan
+from controller.commands.release import add_release, run_release
+from controller.commands.validate.command import add_validate, run_validate
+from controller.configuration.config import add_flags, load, require_own_namespace
+
+
+def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+    """Add their parsers."""
+    doctor = commands.add_parser(
+        "doctor",
+        help="check lldap, the cluster and the configuration",
+        description="Checks everything that the operator needs, with the operator's own "
+        "configuration, and says what to do. Changes nothing.",
+        epilog="Exit codes: 0 when nothing is wrong, 1 when something is, 2 when the configuration "
+        "cannot be used.",
+        allow_abbrev=False,
+    )
+    add_flags(doctor)
+    release = commands.add_parser(
+        "release",
+        help="free objects and accounts from the operator; both stay",
+        description="Removes the operator's finalizers and status from the objects of its "
+        "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap answers. "
+        "Changes nothing else. An operator that still serves the objects takes them again.",
+        epilog="Exit codes: 0 when all was released or nothing was to be, 1 when something was "
+        "not, 2 when the configuration cannot be used or there is no such namespace.",
+        allow_abbrev=False,
+    )
+    add_release(release)
+    validate = commands.add_parser(
+        "validate",
+        help="find the mistakes in manifests",
+        description="Reports all mistakes in manifests. Needs no cluster, lldap or settings.",
+        epilog="Exit codes: 0 without mistakes, 1 with mistakes or without any object, 2 when the "
+        "command line cannot be used.",
+        allow_abbrev=False,
+    )
+    add_validate(validate)
+    plan = commands.add_parser(
+        "plan",
+        help="say what applying manifests would do",
+        description="Says what applying manifests would do to people and groups. Reads the cluster "
+        "and lldap, and writes to neither. It needs the operator's settings, as in its Pod.",
+        epilog="Exit codes: 0 nothing to do, 1 changes, 2 an error.",
+        allow_abbrev=False,
+    )
+    add_plan(plan)
+    add_commands(commands)
+
+
+def run_tool(
+    arguments: argparse.Namespace,
+    detected: Mapping[str, str],
+    say: Callable[[str], None],
+    complain: Callable[[str], None],
+) -> int:
+    """Run the one that `arguments` names; the exit code."""
+    match arguments.command:
+        case "doctor":
+            return run_doctor(arguments, os.environ, detected, say)
+        case "release":
+            return run_release(arguments, os.environ, detected, say)
+        case "validate":
+            return run_validate(arguments, os.environ, sys.stdin.buffer, say)
+        case "plan":
+            config = load(os.environ, vars(arguments), detected)
+            require_own_namespace(os.environ, vars(arguments))
+            return run_plan(arguments, connect_sources(config), sys.stdin.buffer, say, complain)
+    return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
