@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from controller.access.nesting import nesting_below
-from controller.access.specs import allows, included_groups, is_exact
+from controller.access.specs import allows, included_groups, is_exact, named_groups
 from controller.api import (
     KINDS,
     LLDAP_ATTRIBUTE_SCHEMA,
@@ -16,11 +16,13 @@ from controller.api import (
     AttributeSchemaSpec,
     InvalidSpec,
     Kind,
+    PasswordPolicy,
     Target,
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.commands.validate.findings import FileObject, Findings
+from controller.commands.validate.loading import mapping_in
 from controller.commands.words import quoted
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import Resource, instance_of
@@ -77,6 +79,7 @@ class References:
     def check(self) -> None:
         """Report all."""
         self._check_addresses()
+        self._check_generated_secrets()
         for user in self._objects[LLDAP_USER]:
             self._check_attributes(user, Target.USER)
             for path, name in _entries(user, "groups", str):
@@ -116,6 +119,17 @@ class References:
             ):
                 why = f"{first.where('spec.email')} has this address too: give each its own"
                 self._findings.mistake(user, "spec.email", why)
+
+    def _check_generated_secrets(self) -> None:
+        owners: dict[str, FileObject] = {}
+        path = "spec.passwordSecretRef"
+        for user in self._claims[LLDAP_USER].values():
+            name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
+            if name and user.resource.spec.get("passwordPolicy") == PasswordPolicy.GENERATE:
+                first = owners.setdefault(f"{user.resource.namespace}/{name}", user)
+                if first is not user:
+                    why = f"{first.where(path)} generates this Secret too: give each its own"
+                    self._findings.mistake(user, path, why)
 
     # --- names that nothing declares ---------------------------------------------------------
 
@@ -189,6 +203,13 @@ class References:
         if user and user.resource.namespace != namespace:
             why = f"{user.where('')} is in another namespace: move the membership there"
             self._findings.mistake(membership, path, why)
+        elif (
+            user
+            and spec.get("expiresAt")
+            and group_key(str(group_name)) in named_groups(user.resource)
+        ):
+            why = f"{user.where('spec.groups')} stays in the group: take it out of spec.groups"
+            self._findings.warning(membership, "spec.expiresAt", why)
 
     def _is_virtual(self, key: str, group: FileObject) -> bool:
         return key in BUILT_IN_GROUPS and group.resource.name == virtual_name(self._instance, key)

@@ -64,6 +64,9 @@ MISTAKES = {
     "would replace LldapUser default/a (<stdin>:4)": [user("a"), user("a", username="b")],
     "declares the same": [user("a"), user("b", "other", username="A")],
     "has this address too": [user("a"), user("b", email="A@example.org")],
+    "generates this Secret too": [
+        user(name, passwordPolicy="Generate", passwordSecretRef={"name": "s"}) for name in "ab"
+    ],
     'write "Crew"': [group("devs", displayName="Crew"), user("a", groups=["devs"])],
     "no LldapUser has": [group("g"), membership("a", "g")],
     "move the membership": [group("g"), user("a", "other"), membership("a", "g")],
@@ -92,6 +95,11 @@ WARNINGS = {
     "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
     "does not belong into labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
     "only keeps a member in": [group("g", exactMembers=True), membership("admin", "g")],
+    "take it out of spec.groups": [
+        group("g"),
+        user("a", groups=["G"]),
+        membership("a", "g", expiresAt="2999-01-01T00:00:00Z"),
+    ],
     "keep one": [user("a", None, {"annotations": {SUCCESSOR_ANNOTATION: "b/a"}}), user("a", "b")],
     "has no key password": [WITH_SECRET, secret("s", stringData={"pw": "S3cr3t"})],
     "holds a placeholder": [WITH_SECRET, secret("s", stringData={"password": "${S3cr3t}"})],
