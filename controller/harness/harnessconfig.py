@@ -87,6 +87,8 @@ class HarnessConfig(Generic[C]):
     instances: Instances | None = None
     paused_annotation: str = ""
     paused_reason: str = "Paused"
+    paused_note: Callable[[Resource], str] = lambda _resource: ""
+    """A sentence for the message of a paused object, on what the pause holds back."""
     dry_run_annotation: str = ""
     dry_run_reason: str = "DryRun"
 

@@ -69,6 +69,8 @@ class Reporter:
             f"{resource.key} is paused: nothing is done for it{waits} until the annotation "
             f"{self._config.paused_annotation} is removed"
         )
+        if note := self._config.paused_note(resource):
+            message += f". {note}"
         return self.hold(resource, self._config.paused_reason, message)
 
     def hold(self, resource: Resource, reason: str, message: str) -> Result:

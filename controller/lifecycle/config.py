@@ -29,6 +29,8 @@ from lldap import Mirror
 
 C = TypeVar("C")
 
+_REVOKING_FIELDS: Final = ("disabled", "expiresAt", "exactMembers")
+
 
 def _rule(reason: Reason) -> Rule:
     if reason.rule.seconds is None:
@@ -108,8 +110,15 @@ def harness_config(
         unwanted_finalizers=instances.unwanted_finalizers,
         paused_annotation=PAUSED_ANNOTATION,
         paused_reason=Reason.PAUSED,
+        paused_note=_unenforced_fields,
         breaker=_GateBreaker(gate, mirror, clock),
     )
+
+
+def _unenforced_fields(resource: Resource) -> str:
+    """Whoever disables a paused user must not take Ready for a lock-out."""
+    fields = " and ".join(f"spec.{name}" for name in _REVOKING_FIELDS if resource.spec.get(name))
+    return f"Meanwhile no access is taken away by {fields}" if fields else ""
 
 
 @dataclass(frozen=True)

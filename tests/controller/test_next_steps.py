@@ -48,6 +48,17 @@ def test_a_deletion_that_a_pause_or_a_dry_run_holds_says_so(bed):
     assert f"Remove the annotation {DRY_RUN_ANNOTATION}" in dry
 
 
+def test_a_lock_out_that_a_pause_holds_back_says_so(bed):
+    bed.user("alice")
+    bed.settle()
+    bed.annotate("LldapUser", "alice", PAUSED_ANNOTATION)
+    bed.settle()
+    assert bed.message("LldapUser", "alice").endswith("is removed")
+    bed.merge("LldapUser", "alice", {"spec": {"disabled": True}})
+    bed.settle()
+    assert bed.message("LldapUser", "alice").endswith("no access is taken away by spec.disabled")
+
+
 def test_two_values_that_are_swapped_need_a_temporary_one(bed):
     bed.user("alice")
     bed.user("bob")
