@@ -28,6 +28,7 @@ from controller.lifecycle.dispatch import Dispatcher
 from controller.lifecycle.errors import explain_probe
 from controller.lifecycle.gate import Connection, Gate, WorkKey
 from controller.lifecycle.instances import LabelledInstances
+from controller.lifecycle.uninstall import UninstallPoller
 from controller.ownership.deletions import Brake, UninstallGuard
 from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute, owner_uid
@@ -104,6 +105,7 @@ class Operator:
         self.rules = parts.rules
         self.cache = Cache(listers, self.secrets.lister)
         self.kube = Kube(parts.rest)
+        self._guard = UninstallGuard(self.kube, parts.own_namespace)
         self.directory = self._connect()
         self.gate, self.mirror = self.directory.gate, self.directory.mirror
         self.records = Records(self.kube, lambda: self.mirror.server_uuid)
@@ -111,7 +113,6 @@ class Operator:
         sealer = Sealer(parts.hash_key)
         self.ownership = Ownership(self.rules, self.cache, self.kube, sealer, self.mirror)
         self._status = StatusWriter(self.kube, self.records.note)
-        self._guard = UninstallGuard(self.kube, parts.own_namespace)
         self.reconcilers = Reconcilers(
             rules=self.rules,
             clock=parts.clock,
@@ -194,13 +195,23 @@ class Operator:
             period=parts.resync_seconds or math.inf,
             clock=parts.clock,
         )
+        enqueue = partial(self.queues.add, priority=PRIORITY_WAITED)
+        uninstall = UninstallPoller(self.cache, self._guard.is_in_progress, enqueue, parts.clock)
+
+        def probe() -> None:
+            try:
+                connection.probe()
+            except Exception:
+                uninstall.step()
+                raise
 
         def check() -> None:
             connection.check()
             self.reconcilers.recheck.step()
+            uninstall.step()
 
         gate = Gate(
-            connection.probe,
+            probe,
             check,
             explain=explain_probe,
             opened=self._gate_opened,

@@ -51,6 +51,7 @@ SECRET = "secret"  # noqa: S105 - users by the Secret that they name
 ATTRIBUTE = "attribute"  # users and groups by the attributes that they name
 INCLUDED = "included"  # groups by the groups that they include
 ENDS = "ends"  # users that are disabled or expire
+DELETING = "deleting"  # deleted objects that a finalizer still holds
 ACCOUNT = "account"  # generated Secrets by `namespace/instance/username`, or their owner's uid
 
 GENERATED_LABELS: Final = {"app.kubernetes.io/managed-by": FIELD_MANAGER}
@@ -115,6 +116,10 @@ class Cache:
     def users_that_end(self) -> list[Resource]:
         """Users with spec.disabled or spec.expiresAt."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]
+
+    def deleting(self, kind: Kind) -> list[Resource]:
+        """Deleted objects that wait for the operator's finalizer."""
+        return [Resource(o) for o in self._listers[kind.kind].by_index(DELETING, kind.finalizer)]
 
     def generations(self, kind: Kind) -> dict[str, int]:
         """The generation of every object of the kind, by uid."""
@@ -249,7 +254,8 @@ def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
 
         return indexed
 
-    return {name: ours(function) for name, function in _FUNCTIONS[kind.kind].items()}
+    functions = _FUNCTIONS[kind.kind] | {DELETING: _awaited_finalizers}
+    return {name: ours(function) for name, function in functions.items()}
 
 
 def targets_of(kind: Kind) -> IndexFunction:
@@ -291,6 +297,11 @@ def _included(obj: Object) -> Iterable[str]:
 
 def _ends(obj: Object) -> Iterable[str]:
     return (ENDS,) if _spec(obj).get("disabled") or _spec(obj).get("expiresAt") else ()
+
+
+def _awaited_finalizers(obj: Object) -> Iterable[str]:
+    metadata = obj["metadata"]
+    return (metadata.get("finalizers") or ()) if "deletionTimestamp" in metadata else ()
 
 
 def _schema(obj: Object) -> Iterable[str]:

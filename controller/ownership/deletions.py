@@ -41,16 +41,23 @@ class UninstallGuard:
         """
         return self._ask[kind.kind]()
 
-    def _read(self, kind: Kind) -> bool:
-        return self._definition_goes(kind) or self._namespace_goes()
+    def is_in_progress(self, kind: Kind) -> bool:
+        """Whether the CRD or the operator's namespace is clearly Terminating now."""
+        try:
+            return self._definition_goes(kind, if_gone=False) or self._namespace_goes()
+        except ReasonedError:
+            return False
 
-    def _definition_goes(self, kind: Kind) -> bool:
+    def _read(self, kind: Kind) -> bool:
+        return self._definition_goes(kind, if_gone=True) or self._namespace_goes()
+
+    def _definition_goes(self, kind: Kind, *, if_gone: bool) -> bool:
         what = f"the CustomResourceDefinition {kind.crd_name}"
         try:
             definition = self._kube.custom_resource_definition(kind)
         except ApiFailure as error:
             if isinstance(error, StatusError) and error.kind is StatusKind.NOT_FOUND:
-                return True
+                return if_gone
             raise self._unclear(what) from error
         return self._goes(definition, kind.crd_name, what)
 

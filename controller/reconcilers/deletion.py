@@ -14,7 +14,7 @@ from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.harness import ReasonedError, fail
 from controller.kubernetes.client import Kube
-from controller.kubernetes.conditions import seconds_since
+from controller.kubernetes.conditions import ready_of, seconds_since
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject, reread
 from controller.lifecycle.errors import closes_gate, explain_probe
@@ -76,6 +76,11 @@ class Deletions:
         """Without a word, what we created goes and the rest stays. In an uninstall all stays."""
         owned = self.ownership.entries(resource)
         policy = self.ownership.deletion_policy(resource, owned[0] if owned else None)
+        is_well = (
+            self.directory.gate.is_open and ready_of(resource.recorded).get("status") == "True"
+        )
+        if owned and is_well:
+            return policy  # `plan` asks about an uninstall; here that only saves waiting for lldap
         if policy is DeletionPolicy.DELETE and self.guard.seems_uninstalling(kind_of(resource)):
             return DeletionPolicy.RETAIN
         return policy

@@ -53,8 +53,9 @@ class UserDeletion:
 
     def delete(self, resource: Resource) -> None:
         """Delete the account and then its Secret, unless a rule lets them stay."""
-        self._finalize(resource, retain=False)
-        if self.declarations().mirror.user(claim_of(resource)) is None:
+        was_there = self._finalize(resource, retain=False)
+        is_gone = self.declarations().mirror.user(claim_of(resource)) is None
+        if is_gone and (was_there or not self.guard.seems_uninstalling(LLDAP_USER)):
             self.generated.delete(resource)
 
     def retain(self, resource: Resource) -> None:
@@ -75,7 +76,8 @@ class UserDeletion:
         task = self._disabling_task(declared, resource, user)
         return [*revocations(plan), *grants(plan), *(self.disabling.plan(task) if task else ())]
 
-    def _finalize(self, resource: Resource, *, retain: bool) -> None:
+    def _finalize(self, resource: Resource, *, retain: bool) -> bool:
+        """Whether there was an account."""
         with self.deletions.observing(resource) as entries:
             for user in entries:
                 assert isinstance(user, User)
@@ -89,6 +91,7 @@ class UserDeletion:
                 if deletion.action is not Action.IGNORE and not generates:
                     self.generated.release(resource)  # the policy may have changed just now
                 self.deletions.apply(resource, deletion)
+        return bool(entries)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:
         try:

@@ -1,6 +1,7 @@
 """Whatever happens, access ends up as the manual says; see tests/sequences/access."""
 
 import os
+import random
 from collections import Counter
 from pathlib import Path
 
@@ -9,6 +10,7 @@ import yaml
 
 from tests.sequences.access.comparison import compare, report
 from tests.sequences.access.histories import History, random_history
+from tests.sequences.access.player import Player
 from tests.sequences.objects import MANY
 
 pytestmark = pytest.mark.timeout(0 if MANY else 600)
@@ -40,6 +42,26 @@ def test_random_histories_end_as_the_model_says(first):
         counts += comparison.counts
     # A model that allows everything would pass too.
     assert counts["open"] <= max(counts["rounds"] / 6, 5)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", NUMBERS[::4])
+def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number):
+    history = random_history(number, WITHOUT)
+    steps = compare(history)[1].played
+    player, rng = Player(history.settings), random.Random(number)
+    last = [
+        ["stop_lldap"],
+        ["delete_all", "team-a", "background"],
+        ["reconcile", 50],
+        ["stop_operator"],
+    ]
+    steps = steps[: rng.randint(len(steps) // 3, len(steps))]
+    for step in steps + [each for each in last if rng.random() < 0.6]:
+        player.play(step)
+    existing = {fact for fact in player.facts() if fact.endswith(" exists")}
+    assert player.uninstall() == []
+    assert existing - player.facts() == set()
 
 
 @pytest.mark.parametrize("name", REGRESSIONS)

@@ -81,6 +81,28 @@ def test_an_uninstall_of_many_waits_for_no_brake():
     assert left(bed) == []
 
 
+@pytest.mark.parametrize("waits_for", ["lldap", "the delay", "the end of a dry run"])
+@pytest.mark.parametrize("goes", ["the CRDs", "the namespace"])
+def test_an_uninstall_ends_the_wait_of_an_earlier_deletion(bed, waits_for, goes):
+    bed.start(rules={"deletion_delay_seconds": 3600 * (waits_for == "the delay")})
+    bed.settle()
+    before = Directory(bed).kept()
+    bed.lldap.hooks[:] = [refuse] * (waits_for == "lldap")
+    name = "dan" if "dry" in waits_for else "bob"
+    bed.delete("LldapUser", name)
+    bed.run(40, step=5)
+    assert name in left(bed)
+    if goes == "the CRDs":
+        delete_crds(bed)
+    else:
+        held = {"metadata": {"finalizers": ["example.org/held"]}}  # as its Pods hold it
+        bed.admin.patch(NAMESPACE, held, content_type="application/merge-patch+json")
+        bed.admin.delete(NAMESPACE)
+    bed.run(20, step=5)
+    assert name not in left(bed)
+    assert Directory(bed).kept() == before
+
+
 def test_a_namespace_may_come_back_with_the_same_objects():
     """The operator watches two namespaces by name; one is deleted and made again."""
     bed = Bed(namespaces=frozenset({"team-a", "team-b", "lldap-system"}))

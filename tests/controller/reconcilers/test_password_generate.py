@@ -237,14 +237,17 @@ def test_an_account_with_rights_keeps_its_secret(bed):
     assert logs_in(bed)
 
 
-def test_an_uninstall_leaves_the_secrets(bed):
+@pytest.mark.parametrize("has_account", [True, False])
+def test_an_uninstall_leaves_the_secrets(bed, has_account):
     generated(bed)
     bed.run(3)
+    if not has_account:
+        bed.operator.directory.client.delete_user(next(iter(bed.operator.cache.usernames())))
     name = "lldapusers.lldap-operator.lukidoescode.com"
     bed.admin.delete(f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{name}")
     bed.run(30)
     assert "ownerReferences" not in secret(bed)["metadata"]
-    assert logs_in(bed)
+    assert logs_in(bed) == has_account
 
 
 # --- what may go wrong ---------------------------------------------------------------------------

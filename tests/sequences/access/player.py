@@ -7,6 +7,7 @@ from contextlib import suppress
 
 import orjson
 
+from controller.api import API_VERSION, KINDS, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError
 from tests.sequences.access.histories import with_defaults
@@ -17,6 +18,7 @@ from tests.support.directory import Directory
 from tests.support.installed import InstalledBed
 from tests.support.kubebed import status_answer
 
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 RESYNC_SECONDS = 20_000.0  # so rare that no resync makes up for an event that was missed
 WAITS = (5, 61, 61, 61)  # for retries, the deletion delay and the minutes of grace
 RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest")
@@ -161,6 +163,25 @@ class Player:
     def delete_secret(self, name):
         if self.bed.exists("Secret", name, self._home(name)):
             self.bed.delete("Secret", name, self._home(name))
+
+    def uninstall(self):
+        """Delete the CRDs, and let the operator work. An lldap that is down stays so.
+
+        Returns the objects that are left, but for paused ones.
+        """
+        bed = self.bed
+        self._start()
+        for kind in KINDS:
+            bed.admin.delete(f"{CRDS}/{kind.crd_name}")
+        bed.run(30, step=5)
+        there = {each["metadata"]["name"] for each in bed.admin.get(CRDS)["items"]}
+        return [
+            each["metadata"]["name"]
+            for kind in KINDS
+            if kind.crd_name in there
+            for each in bed.admin.get(f"/apis/{API_VERSION}/{kind.plural}")["items"]
+            if PAUSED_ANNOTATION not in each["metadata"].get("annotations", {})
+        ]
 
     def deny(self, group, code):
         """A webhook answers so to the operator's new memberships in the group; 0 admits them."""
