@@ -92,7 +92,8 @@ def _parser(*, with_tools: bool = True) -> argparse.ArgumentParser:
         "run",
         help="run the operator",
         description="Runs the operator for one lldap until it is stopped. Every flag is also "
-        "an environment variable: --lldap-url is LLDAP_URL.",
+        "an environment variable: --lldap-url is LLDAP_URL. It needs that URL, and the "
+        "password in LLDAP_ADMIN_PASSWORD or in a file.",
         epilog="Exit codes: 0 after SIGTERM or Ctrl-C, 1 when the Lease was lost or a thread "
         "died, 2 when the configuration cannot be used.",
         allow_abbrev=False,

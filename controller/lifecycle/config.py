@@ -29,7 +29,11 @@ from lldap import Mirror
 
 C = TypeVar("C")
 
-_REVOKING_FIELDS: Final = ("disabled", "expiresAt", "exactMembers")
+_HELD_BY_PAUSE: Final = {
+    "disabled": "A user who could log in before the pause still can, despite spec.disabled",
+    "expiresAt": "Access that had not expired before the pause outlasts spec.expiresAt",
+    "exactMembers": "Nobody is taken out by spec.exactMembers",
+}
 
 
 def _rule(reason: Reason) -> Rule:
@@ -117,8 +121,7 @@ def harness_config(
 
 def _unenforced_fields(resource: Resource) -> str:
     """Whoever disables a paused user must not take Ready for a lock-out."""
-    fields = " and ".join(f"spec.{name}" for name in _REVOKING_FIELDS if resource.spec.get(name))
-    return f"Meanwhile no access is taken away by {fields}" if fields else ""
+    return ". ".join(note for field, note in _HELD_BY_PAUSE.items() if resource.spec.get(field))
 
 
 @dataclass(frozen=True)

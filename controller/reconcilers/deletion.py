@@ -171,7 +171,12 @@ class Deletions:
             why = explain_probe(error)
             if closes_gate(error):
                 self.directory.gate.close(why)
-            _LOG.warning("%s %s: its mark stays: %s", resource.kind, resource.key, why.message)
+            _LOG.warning(
+                "%s %s: any owner attribute stays in lldap: %s",
+                resource.kind,
+                resource.key,
+                why.message,
+            )
 
     def _find(self, resource: Resource) -> Entry | None:
         """What the object names. One that is restored and deleted unseen takes it back first."""

@@ -274,7 +274,9 @@ def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
         named = declared.mirror.group_by_name(group_name_of(resource))
         if user and named and _resolves(declared, resource):
             decision = decide(declared, declared.account(user), named)
-            words += f", but the user stays: {decision.cause}" if decision.is_declared else ""
+            if decision.is_declared:
+                words += f", but the user stays: {decision.cause}"
+                return converged(Reason.EXPIRED, f"{words}. Change that to end the access")
         return converged(Reason.EXPIRED, f"{words}. Set a later spec.expiresAt to renew it")
     account = declared.account(user) if user else None
     if account and account.disabled and declared.may_name(resource.namespace, account):

@@ -56,7 +56,7 @@ def test_a_lock_out_that_a_pause_holds_back_says_so(bed):
     assert bed.message("LldapUser", "alice").endswith("is removed")
     bed.merge("LldapUser", "alice", {"spec": {"disabled": True}})
     bed.settle()
-    assert bed.message("LldapUser", "alice").endswith("no access is taken away by spec.disabled")
+    assert bed.message("LldapUser", "alice").endswith("still can, despite spec.disabled")
 
 
 def test_two_values_that_are_swapped_need_a_temporary_one(bed):

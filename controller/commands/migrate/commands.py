@@ -103,7 +103,7 @@ def _add_import_bootstrap(commands: "Subparsers") -> None:
         parser.add_argument(
             f"--{part}",
             metavar="DIR",
-            help=f"The folder that is called otherwise. Default: {variable}, as for bootstrap.sh.",
+            help=f"Read this in place of {part}. Default: {variable}, as for bootstrap.sh.",
         )
     _add_output(parser)
     parser.add_argument(

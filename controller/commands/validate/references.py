@@ -208,7 +208,10 @@ class References:
             and spec.get("expiresAt")
             and group_key(str(group_name)) in named_groups(user.resource)
         ):
-            why = f"{user.where('spec.groups')} stays in the group: take it out of spec.groups"
+            why = (
+                f"{user.where('spec.groups')} stays in the group afterwards: "
+                f"take {quoted(str(group_name))} out of its spec.groups"
+            )
             self._findings.warning(membership, "spec.expiresAt", why)
 
     def _is_virtual(self, key: str, group: FileObject) -> bool:

@@ -95,7 +95,7 @@ WARNINGS = {
     "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
     "does not belong into labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],
     "only keeps a member in": [group("g", exactMembers=True), membership("admin", "g")],
-    "take it out of spec.groups": [
+    'take "g" out of its spec.groups': [
         group("g"),
         user("a", groups=["G"]),
         membership("a", "g", expiresAt="2999-01-01T00:00:00Z"),
