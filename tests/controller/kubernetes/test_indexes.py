@@ -33,6 +33,7 @@ def test_a_user_is_found_by_its_id_its_secret_and_its_attributes():
         "target": ["alice.smith"],
         "secret": ["a/s"],
         "ends": ["ends"],
+        "deleting": [],
         "attribute": ["User/costcenter", "User/phone"],
     }
 
@@ -48,6 +49,7 @@ def test_a_membership_is_found_by_its_ends_and_its_pair():
         "target": [pair("alice", "team")],
         "user": ["alice"],
         "group": ["team"],
+        "deleting": [],
     }
 
 
