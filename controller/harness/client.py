@@ -1,12 +1,13 @@
 """Requests to the API server for the single objects of an operator's own kinds."""
 
 from collections import deque
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from urllib.parse import quote
 
 from controller.harness.resource import Object, Resource
 from informers import PatchType, RestClient, UnexpectedAnswer
 
+PAGE_SIZE = 500
 KEPT = 1000  # versions; an event follows its write within a second or so
 
 
@@ -60,12 +61,23 @@ class ObjectClient:
 
     def objects(self, kind: str, namespace: str, selector: str = "") -> list[Object]:
         """Read all objects of one of our kinds in a namespace from the API server."""
-        query = [("labelSelector", selector)] if selector else []
-        answer = self._rest.get(self.path(kind, namespace), query=query)
-        items = answer.get("items")
-        if not isinstance(items, list):
-            raise UnexpectedAnswer("the answer is no list of objects")
-        return [{**require_object(item), "kind": kind} for item in items]
+        return list(self.iter_objects(kind, namespace, selector))
+
+    def iter_objects(self, kind: str, namespace: str, selector: str = "") -> Iterator[Object]:
+        """The same, with one page in memory at a time."""
+        query = {"limit": str(PAGE_SIZE)} | ({"labelSelector": selector} if selector else {})
+        while True:
+            answer = self._rest.get(self.path(kind, namespace), query=list(query.items()))
+            items = answer.get("items")
+            if not isinstance(items, list):
+                raise UnexpectedAnswer("the answer is no list of objects")
+            yield from ({**require_object(item), "kind": kind} for item in items)
+            token = (answer.get("metadata") or {}).get("continue")
+            if not token:
+                return
+            if token == query.get("continue"):
+                raise UnexpectedAnswer("the list repeats a page")
+            query["continue"] = token
 
     def apply_status(self, resource: Resource, status: Object | None) -> Object:
         """Apply our status; None removes all of our fields.

@@ -20,6 +20,7 @@ from controller.ownership.mark import OperatorAttribute
 from controller.ownership.ownership import Ownership
 from controller.ownership.records import Records
 from controller.ownership.seal import Sealer
+from controller.ownership.successors import LiveSuccessors
 from controller.ownership.transfer import Transfers
 from controller.process.clock import Clock
 from controller.reconcilers.attributes import AttributeDependencies
@@ -115,6 +116,7 @@ class Reconcilers:
             entries=entries,
             ownership=ownership,
             transfers=transfers,
+            live_successors=LiveSuccessors(rules, kube, transfers, clock.monotonic),
             records=records,
             guard=guard,
             brake=brake,

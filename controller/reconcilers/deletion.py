@@ -24,6 +24,7 @@ from controller.ownership.entries import Entry, describe_entry, is_built_in, kin
 from controller.ownership.mark import Origin, mark_of
 from controller.ownership.ownership import Ownership
 from controller.ownership.records import MadeAccount, Records
+from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.ownership.transfer import Transfers
 from controller.reconcilers.changes import Update
 from controller.reconcilers.directory import LiveDirectory
@@ -66,6 +67,7 @@ class Deletions:
     entries: Entries
     ownership: Ownership
     transfers: Transfers
+    live_successors: LiveSuccessors
     records: Records
     guard: UninstallGuard
     brake: Brake
@@ -128,7 +130,8 @@ class Deletions:
         """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
         delay, words = self.rules.deletion_delay_seconds, describe_entry(entry)
         since = resource.metadata.get("deletionTimestamp")
-        if delay and (left := delay - seconds_since(since, lambda: self.declarations().now)) > 0:
+        left = delay and delay - seconds_since(since, lambda: self.declarations().now)
+        if left > 0:
             raise fail(
                 Reason.DELETING,
                 f"{words} is deleted in lldap {delay:g} s after {since}, by "
@@ -143,6 +146,13 @@ class Deletions:
             if resource.resource_version != cached:
                 raise StaleObject  # the informer lags, and may lack a successor too
         self.brake.pass_or_wait(resource, words)
+        if delay and (key := self.live_successors.find(resource, entry, overdue_seconds=-left)):
+            raise fail(
+                Reason.DELETING,
+                f"{words} is kept for {resource.kind} {key}, which the operator's watch has not "
+                "brought yet. If this lasts, check its connection to the API server",
+                after=LIST_SECONDS,
+            )
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
         """Carry it out. DELETE comes after `wait_for_turn`."""

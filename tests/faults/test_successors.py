@@ -1,0 +1,75 @@
+"""The end of the deletion delay while the watch has not brought the successor."""
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
+from tests.faults.bed import FaultBed
+from tests.faults.plan import Fault
+from tests.faults.workloads.common import USER
+
+DELAY = 120.0
+LAG = 400.0
+SPEC = {"username": "alice", "email": "alice@example.com", "passwordPolicy": "Ignore"}
+
+
+def _pruned_then_applied(namespace="team-a", successor="", **metadata):
+    bed = FaultBed(deletion_delay_seconds=DELAY)
+    bed.apply(USER, "alice", SPEC)
+    if successor:
+        bed.annotate(USER, "alice", "successor", successor)
+    bed.work(10)
+    bed.delete(USER, "alice")
+    bed.work(10)
+    bed.injector.arm([Fault(f"event lldapusers ADDED {namespace}/second#1", "hold", LAG)])
+    bed.apply(USER, "second", SPEC, namespace, **metadata)
+    bed.work(10)
+    assert not bed.injector.left
+    return bed
+
+
+@pytest.mark.parametrize(("namespace", "successor"), [("team-a", ""), ("team-b", "team-b/second")])
+def test_the_account_waits_for_its_successor(namespace, successor):
+    bed = _pruned_then_applied(namespace, successor)
+    uuid = bed.directory.uuid("alice")
+    bed.work(2 * LAG)
+    assert bed.directory.uuid("alice") == uuid
+    assert f"{namespace}/second" in bed.directory.mark("alice")
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"namespace": "team-b"},
+        {"successor": "third"},
+        {"successor": "team-a/lldapusers/second"},
+        {"annotations": {DRY_RUN_ANNOTATION: "true"}},
+        {"annotations": {PAUSED_ANNOTATION: "true"}},
+        {"labels": {INSTANCE_LABEL: "other"}},
+    ],
+)
+def test_an_object_that_may_not_inherit_holds_up_no_deletion(other):
+    bed = _pruned_then_applied(**other)
+    bed.work(DELAY)
+    assert not bed.directory.has_user("alice")
+
+
+def test_deletions_that_are_due_together_share_one_list():
+    bed = FaultBed(deletion_delay_seconds=DELAY)
+    names = [f"user{number}" for number in range(10)]
+    for name in names:
+        bed.user(name)
+    bed.work(10)
+    for name in names:
+        bed.delete(USER, name)
+    bed.injector.arm([])
+    bed.work(DELAY + 30)
+    assert not any(map(bed.directory.has_user, names))
+    calls = [point.label for point in bed.injector.points.passed]
+    assert calls.count("api LIST team-a/lldapusers") == 1
+
+
+def test_a_successor_on_a_later_page_is_found(monkeypatch):
+    monkeypatch.setattr("controller.harness.client.PAGE_SIZE", 1)
+    bed = _pruned_then_applied()
+    bed.work(DELAY + 30)
+    assert bed.directory.has_user("alice")
