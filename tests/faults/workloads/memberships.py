@@ -1,5 +1,6 @@
 """LldapMembership: create, delete, other ends, hand-over."""
 
+from tests.faults.bed import GONE_SECONDS
 from tests.faults.workload import workload
 from tests.faults.workloads.users import foreign
 
@@ -138,6 +139,8 @@ def membership_of_a_built_in_group(bed):
     yield
     bed.membership("alice", "lldap_password_manager", "lldap-system")
     yield
+    # Only a grant that was made leaves the record of an open session.
+    bed.work(GONE_SECONDS, until=lambda: bed.directory.members("lldap_password_manager"))
     bed.delete(KIND, "alice-lldap-password-manager", "lldap-system")
 
 
