@@ -1,6 +1,7 @@
 """Metrics in the names, labels and buckets that client-go and controller-runtime have."""
 
 from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 from typing import Final, NamedTuple
 
 from prometheus_client import (
@@ -124,6 +125,7 @@ class ReconcileMetrics:
             "Worker threads that have a key now.",
             ("controller",),
         )
+        self._total_of = cache(self._total.labels)  # finding a series costs more than counting
         counters = (self._errors, self._terminal, self._panics, timeouts)
         for controller in controllers:
             for metric in (*counters, self._time, self.max_concurrent, self._active):
@@ -133,16 +135,16 @@ class ReconcileMetrics:
 
     def measured(self, controller: str, reconcile: Reconcile) -> Reconcile:
         """`reconcile`, counted and timed. What it raises nobody foresaw: it passes through."""
+        active, time = self._active.labels(controller), self._time.labels(controller)
 
         def run(key: str) -> Result:
-            with (
-                self._active.labels(controller).track_inprogress(),
-                self._time.labels(controller).time(),
-                self._panics.labels(controller).count_exceptions(),
-                self._errors.labels(controller).count_exceptions(),
-                self._total.labels(controller, "error").count_exceptions(),
-            ):
-                result = reconcile(key)
+            try:
+                with active.track_inprogress(), time.time():
+                    result = reconcile(key)
+            except Exception as error:
+                self._panics.labels(controller).inc()
+                self._count(controller, Result(error=error))
+                raise
             self._count(controller, result)
             return result
 
@@ -156,7 +158,7 @@ class ReconcileMetrics:
             label = "requeue"
         else:
             label = "success" if result.requeue_after is None else "requeue_after"
-        self._total.labels(controller, label).inc()
+        self._total_of(controller, label).inc()
         if result.terminal:
             self._terminal.labels(controller).inc()
 
@@ -264,6 +266,17 @@ class RestMetrics:
             REQUEST_BYTES,
             ("verb", "host"),
         )
+        self._series = cache(self._find_series)
+
+    def _find_series(
+        self, code: str, method: str, host: str
+    ) -> tuple[Counter, Histogram, Histogram, Histogram]:
+        return (
+            self._requests.labels(code, method, host),
+            self._duration.labels(method, host),
+            self._sent.labels(method, host),
+            self._received.labels(method, host),
+        )
 
     def request(
         self,
@@ -276,10 +289,11 @@ class RestMetrics:
         response_bytes: int,
     ) -> None:
         """A request was sent, and answered or not."""
-        self._requests.labels(code, method, host).inc()
-        self._duration.labels(method, host).observe(seconds)
-        self._sent.labels(method, host).observe(request_bytes)
-        self._received.labels(method, host).observe(response_bytes)
+        requests, duration, sent, received = self._series(code, method, host)
+        requests.inc()
+        duration.observe(seconds)
+        sent.observe(request_bytes)
+        received.observe(response_bytes)
 
 
 class InformerMetrics:
@@ -297,9 +311,10 @@ class InformerMetrics:
             "How many objects the last list had.",
             ("informer",),
         )
-        self._events = families.counter(
+        events = families.counter(
             "lldap_operator_informer_events_total", "Events of watches.", ("informer", "type")
         )
+        self._events_of = cache(events.labels)
         self._failures = families.counter(
             "lldap_operator_informer_failures_total",
             "Lists and watches that failed.",
@@ -319,7 +334,7 @@ class InformerMetrics:
 
     def event(self, name: str, event_type: str) -> None:
         """A watch event came."""
-        self._events.labels(name, event_type).inc()
+        self._events_of(name, event_type).inc()
 
     def failed(self, name: str, error: str) -> None:
         """A list or a watch failed."""

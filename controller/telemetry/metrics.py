@@ -1,6 +1,7 @@
 """All metrics of one process: those who count are told here, and a scrape asks for the rest."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache
 from typing import Final
 
 from prometheus_client import ProcessCollector
@@ -68,17 +69,18 @@ class LldapMetrics:
     """The Metrics of the lldap package. Any thread."""
 
     def __init__(self, families: Families) -> None:
-        self._calls = families.counter(
+        calls = families.counter(
             "lldap_operator_lldap_calls_total",
             "Calls to lldap; outcome `ok` or the name of the error.",
             ("operation", "outcome"),
         )
-        self._duration = families.histogram(
+        duration = families.histogram(
             "lldap_operator_lldap_call_duration_seconds",
             "How long a call to lldap takes.",
             CALL_SECONDS,
             ("operation",),
         )
+        self._calls_of, self._duration_of = cache(calls.labels), cache(duration.labels)
         self._logins = families.counter(
             "lldap_operator_lldap_logins_total",
             "Logins of the operator's account; outcome `ok` or the name of the error.",
@@ -89,8 +91,8 @@ class LldapMetrics:
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         """A call ended."""
-        self._calls.labels(operation, outcome).inc()
-        self._duration.labels(operation).observe(seconds)
+        self._calls_of(operation, outcome).inc()
+        self._duration_of(operation).observe(seconds)
 
     def observe_login(self, outcome: str) -> None:
         """A login ended."""
