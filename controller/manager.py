@@ -22,6 +22,7 @@ GRACE_SECONDS = 3.2  # of these for the work in hand; then its connections are c
 JOIN_SECONDS = 0.5  # kept for the last threads
 FLUSH_SECONDS = 1.0  # for the last events
 PATIENCE_SECONDS = 5.0  # with a kind that is not served: a new CRD takes two seconds
+FIRST_POLL_SECONDS = 0.002  # it doubles from there: most phases are short
 POLL_SECONDS = 0.05  # between two looks whether the next phase may begin
 IDLE_SECONDS = 0.25  # between two looks whether the process is to end; part of the 5 seconds
 
@@ -217,12 +218,13 @@ class Manager:
 
     def _until(self, condition: Callable[[], bool], pause_seconds: float = POLL_SECONDS) -> bool:
         """Wait for a condition; False if the process is to end first, or a thread has died."""
-        pause = threading.Condition()
+        pause, seconds = threading.Condition(), FIRST_POLL_SECONDS
         while not self._stop.wanted and not self._failed:
             if condition():
                 return True
             with pause:
-                self._process.clock.wait(pause, pause_seconds)
+                self._process.clock.wait(pause, seconds)
+            seconds = min(2 * seconds, pause_seconds)
         return False
 
     # --- the end ---------------------------------------------------------------------------

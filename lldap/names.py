@@ -26,12 +26,12 @@ _ASCII_LOWER = {upper: upper + 32 for upper in range(ord("A"), ord("Z") + 1)}
 
 def user_key(user_id: str) -> str:
     """The user id as lldap stores it: only ASCII letters lose their case."""
-    return user_id.translate(_ASCII_LOWER)
+    return user_id.lower() if user_id.isascii() else user_id.translate(_ASCII_LOWER)
 
 
 def attribute_key(name: str) -> str:
     """The attribute name as lldap stores it: only ASCII letters lose their case."""
-    return name.translate(_ASCII_LOWER)
+    return user_key(name)
 
 
 def group_key(display_name: str) -> str:

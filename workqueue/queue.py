@@ -198,6 +198,8 @@ class Queue(Generic[K]):
 
     def try_get(self) -> Item[K] | None:
         """Take the next key without waiting; None if no key is ready."""
+        if not self._wanted:  # a pool asks many queues that are empty
+            return None
         with self._due_made_ready() as now:
             key = self._ready.first()
             if key is None:
@@ -280,6 +282,8 @@ class Queue(Generic[K]):
 
     def head(self) -> int | None:
         """The priority of the next key; None if no key is ready."""
+        if not self._wanted:
+            return None
         with self._due_made_ready():
             key = self._ready.first()
             return None if key is None else self._wanted[key][0]

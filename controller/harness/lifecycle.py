@@ -23,7 +23,6 @@ from controller.harness.interfaces import (
     DryRunDeletion,
     Handler,
     Instances,
-    MigrateHandler,
     PlanHandler,
     RetainHandler,
     Service,
@@ -80,7 +79,7 @@ class Harness(Generic[C]):
         unwanted = config.unwanted_finalizers(resource)
         for finalizer in unwanted:
             remove_finalizer(config.kube, resource, finalizer)
-        if isinstance(handler, MigrateHandler):
+        if hasattr(handler, "migrate"):  # a MigrateHandler; isinstance is slow for each pass
             handler.migrate(resource)
 
         if self._is_paused(resource):

@@ -107,7 +107,7 @@ class Resource:
     def recorded(self) -> Object:
         """The status as the server has it; none before an operator has written one."""
         status: Object = self.raw.get("status") or {}
-        return {} if _is_crd_default(status) else status
+        return {} if len(status) == 1 and _is_crd_default(status) else status
 
     @property
     def spec(self) -> Object:
@@ -131,7 +131,5 @@ def is_on(word: str | None) -> bool:
 
 
 def _is_crd_default(status: Object) -> bool:
-    """Whether it is the placeholder that a CRD can give: only a condition, dated 1970."""
-    if len(status) != 1:
-        return False
+    """Whether its conditions are the placeholder that a CRD can give: one, dated 1970."""
     return [each.get("lastTransitionTime") for each in status.get("conditions") or ()] == [_EPOCH]

@@ -55,6 +55,12 @@ def revocations(plan: AccessPlan) -> list[Leave]:
     ]
 
 
+def plan_revocations(declared: Declarations, user: User) -> list[Leave]:
+    """The same for all groups. A new account has nothing to lose, so nothing is decided for it."""
+    account = declared.account(user)
+    return revocations(plan_access(declared, user)) if account.group_ids or account.grants else []
+
+
 def grants(plan: AccessPlan) -> list[Change]:
     """The changes of a plan that give access, the record first."""
     user = plan.account.user.id

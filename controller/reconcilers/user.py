@@ -32,7 +32,7 @@ from controller.reconcilers.failures import Failures
 from controller.reconcilers.fields import Fields
 from controller.reconcilers.generated import GeneratedSecrets
 from controller.reconcilers.groupsready import set_groups_ready
-from controller.reconcilers.members import Members, grants, revocations
+from controller.reconcilers.members import Members, grants, plan_revocations
 from controller.reconcilers.passes import UserPass
 from controller.reconcilers.password import UserPasswords, keep_by_policy, read_again_if_changed
 from controller.reconcilers.reading import read_spec
@@ -152,7 +152,7 @@ class UserReconciler:
         return plan_access(task.declarations, self.members.latest(task.user))
 
     def _plan_revocations(self, task: UserPass) -> list[Leave]:
-        return revocations(self._plan_access(task))
+        return plan_revocations(task.declarations, self.members.latest(task.user))
 
     def _plan_logout(self, task: UserPass) -> list[Leave]:
         """Sessions that outlived their rights end as soon as lldap has the Secret's password."""
