@@ -8,7 +8,7 @@ from functools import partial
 
 from benchmarks import contestants, objects, watch
 from benchmarks.bed import Bed
-from benchmarks.contestants import CALLS, Process, Start
+from benchmarks.contestants import CALLS, Process, Start, cpu_seconds
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 
@@ -115,10 +115,18 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
             )
             for kind, count in counts.items()
         ]
+        servers_began = _servers_cpu(bed)
         process = stack.enter_context(work.contestants[contestant](bed, namespace, work.job))
         values = _measured(process, watches, size)
+        values |= {name: cpu - servers_began[name] for name, cpu in _servers_cpu(bed).items()}
         values |= _calls(bed, size) if contestant == "operator" else {}
     return Run(work.name, contestant, size, values)
+
+
+def _servers_cpu(bed: Bed) -> dict[str, float]:
+    """They share the cores with the contestant, so its calls cost it twice."""
+    found = {"API server and etcd CPU s": sum(map(cpu_seconds, bed.plane.pids))}
+    return found | ({"lldap CPU s": cpu_seconds(bed.server.pid)} if bed.server.pid else {})
 
 
 def _measured(process: Process, watches: list[watch.Watch], size: int) -> dict[str, float]:

@@ -136,6 +136,11 @@ class ControlPlane:
         return self.admin, self.operator, self.tenant, self.user_editor
 
     @property
+    def pids(self) -> list[int]:
+        """Of the programs that run."""
+        return [server.pid for server in self._servers.values()]
+
+    @property
     def ca_file(self) -> Path:
         """The certificate that the API server signs itself with."""
         return self.folder / "certificates" / "apiserver.crt"

@@ -78,6 +78,7 @@ def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
     with bed() as servers:
         run = throughput.run(servers, throughput.MIXED, contestant, 20)
         assert {"seconds", "CPU s", "peak MiB"} <= set(run.values)
+        assert run.values["API server and etcd CPU s"] > 0
     if contestant == "operator":
         # 10 users, 2 groups, the attribute of grants, and 8 grants, each recorded first.
         assert 20 <= round(run.values["lldap writes an object"] * 20) <= 10 + 2 + 1 + 8 * 2
