@@ -9,6 +9,8 @@ theme:
   highlightjs: false
   navigation_depth: 3
 extra_css: [style.css]
+hooks: [docs/hooks.py]
+exclude_docs: /hooks.py
 plugins:
   - search
 markdown_extensions:
@@ -75,6 +77,7 @@ nav:
   - Project:
       - Comparison: compare.md
       - Releases: releases.md
+      - Changelog: changelog.md
       - Architecture: architecture.md
       - Write your own operator: own-operator.md
       - Dependencies: dependencies.md

@@ -39,7 +39,8 @@ def test_every_page_is_in_the_navigation_once():
     assert sorted(listed) == sorted(set(listed))
     below = [str(page.relative_to(DOCS)) for page in pages()]
     runbooks = {name for name in below if name.startswith("run/runbooks/Lldap")}
-    assert set(below) - runbooks == set(listed), "put the page into nav of mkdocs.yml"
+    on_site = {*below, "changelog.md"} - runbooks
+    assert on_site == set(listed), "put the page into nav of mkdocs.yml"
 
 
 @pytest.mark.slow
