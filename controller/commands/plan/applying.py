@@ -17,6 +17,7 @@ from controller.commands.plan.clustercopy import merge_patch
 from controller.kubernetes.resource import Object, Resource, instance_of
 
 _CLIENT_SIDE_APPLY: Final = "kubectl-client-side-apply"
+_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def applied(kind: Kind, manifest: Object, live: Object | None) -> Object:
@@ -41,6 +42,23 @@ def applied(kind: Kind, manifest: Object, live: Object | None) -> Object:
     return {**manifest, **live, "metadata": metadata, "spec": spec}
 
 
+def uncertain_removals(manifest: Object, live: Object, new: Object) -> list[str]:
+    """The fields that `applied` has taken something out of, and a real tool may leave.
+
+    A tool removes only what it alone has applied before.
+    """
+    if sum(map(_has_applied_spec, _managers(live))) == 1:
+        return []
+
+    def loses(name: str, old: object) -> bool:
+        now = new["spec"].get(name)
+        if isinstance(old, list):
+            return not set(map(_entry_key, old)) <= set(map(_entry_key, now or ()))
+        return name not in manifest["spec"] and now != old
+
+    return [f"spec.{name}" for name, old in sorted(live["spec"].items()) if loses(name, old)]
+
+
 def refused_changes(kind: Kind, old: Object, new: Object) -> Iterator[tuple[str, str]]:
     """The fields that the API server does not let change, and what to do."""
     for field in kind.spec.fields:
@@ -61,6 +79,19 @@ def is_prunable(kind: Kind, live: Resource) -> bool:
 def _managers(live: Object) -> list[Object]:
     entries = live["metadata"].get("managedFields") or ()
     return [entry for entry in entries if not entry.get("subresource")]
+
+
+def _has_applied_spec(entry: Object) -> bool:
+    """Whether the manager remembers what it wrote, as `kubectl create` and `patch` do not."""
+    fields = entry.get("fieldsV1") or {}
+    annotations = fields.get("f:metadata", {}).get("f:annotations", {})
+    if entry["manager"] == FIELD_MANAGER or "f:spec" not in fields:
+        return False
+    return (
+        entry["operation"] == "Apply"
+        or entry["manager"] in {_CLIENT_SIDE_APPLY, "helm"}
+        or f"f:{_LAST_APPLIED}" in annotations
+    )
 
 
 def _applier(kind: Kind, live: Object) -> Object | None:

@@ -6,7 +6,12 @@ from typing import Final
 
 from controller.api import InvalidSpec, Kind, PasswordPolicy
 from controller.commands.connections import listed, pages
-from controller.commands.plan.applying import applied, is_prunable, refused_changes
+from controller.commands.plan.applying import (
+    applied,
+    is_prunable,
+    refused_changes,
+    uncertain_removals,
+)
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy, merge_patch
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.validate.loading import KINDS_BY_NAME, Loaded, mapping_in
@@ -78,6 +83,12 @@ class Staging:
             where = f"instance {instance_of(new)} in namespace {file.resource.namespace}"
             self.notes.add(f"what objects of {where} do: this operator does not serve them")
             return
+        if live and (fields := uncertain_removals(file.resource.raw, live, new)):
+            self.notes.add(
+                f"whether {file} loses what the file takes out of {', '.join(fields)}: it was "
+                "never applied, or by several tools. Look with kubectl diff, and remove what "
+                "stays with kubectl edit"
+            )
         if Resource(new).deleting:
             self.notes.add(f"whether {file}, which is being deleted, is applied again afterwards")
         self.declared[kind.kind, file.resource.key] = self.cluster.put(_slim(new))

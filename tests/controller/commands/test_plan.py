@@ -5,6 +5,7 @@ import json
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
+from informers import PatchType
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
@@ -131,6 +132,32 @@ def test_a_paused_object_is_not_deleted(bed):
     apply(bed, [CREW, user("ida")])
     bed.annotate("LldapUser", "ida", "paused", "true")
     assert lines(bed, [CREW], "--prune")[-1] == "0 to create, 0 to change, 0 to delete, 1 blocked"
+
+
+@pytest.mark.parametrize(
+    ("creator", "patcher", "is_certain"),
+    [
+        ("kubectl-create", "kubectl-patch", False),
+        ("kubectl-client-side-apply", "kubectl-patch", True),
+        ("helm", "kubectl-patch", True),
+        (None, "kubectl-patch", True),
+        (None, "kubectl-client-side-apply", False),
+    ],
+)
+def test_a_removal_that_applying_may_not_make_is_unknown(bed, creator, patcher, is_certain):
+    apply(bed, [CREW] if creator else [CREW, IDA])
+    path = bed.path("LldapUser", bed.home)
+    if creator:
+        bed.admin.post(path, IDA, query=[("fieldManager", creator)])
+    name = {"spec": {"firstName": "Ida"}}
+    bed.admin.patch(f"{path}/ida", name, content_type=PatchType.MERGE, field_manager=patcher)
+    bed.settle()
+    doubt = "unknown: whether LldapUser team-a/ida loses what the file takes out of spec.groups:"
+    for without in (user("ida"), user("ida", groups=[])):
+        found = lines(bed, [CREW, without])
+        assert found[0] == "~ ida leaves crew"
+        assert any(line.startswith(doubt) for line in found) is not is_certain
+    assert plan(bed, [CREW, IDA]) == (0, "nothing to do")
 
 
 def test_what_somebody_patched_in_stays_and_what_left_the_file_goes(bed):
