@@ -47,7 +47,7 @@ class Variable:
         if text:
             return self.parse(text)
         if self.required:
-            raise ValueError(f"is not set. Write this: {self.meaning}")
+            raise ValueError(f"is not set. It means: {self.meaning}")
         return None if self.default is None else self.parse(self.default.format_map(found))
 
 

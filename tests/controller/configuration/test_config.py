@@ -157,7 +157,7 @@ def test_the_message_says_what_to_write():
         load({}, {}, DETECTED)
 
     text = str(caught.value)
-    assert "LLDAP_URL: is not set. Write this: Base URL of lldap" in text
+    assert "LLDAP_URL: is not set. It means: Base URL of lldap" in text
     assert "LLDAP_ADMIN_PASSWORD_FILE: is not set, nor is LLDAP_ADMIN_PASSWORD." in text
 
 
