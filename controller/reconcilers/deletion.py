@@ -146,7 +146,7 @@ class Deletions:
             if resource.resource_version != cached:
                 raise StaleObject  # the informer lags, and may lack a successor too
         self.brake.pass_or_wait(resource, words)
-        if delay and (key := self.live_successors.find(resource, entry, overdue_seconds=-left)):
+        if key := self.live_successors.find(resource, entry, overdue_seconds=-left):
             raise fail(
                 Reason.DELETING,
                 f"{words} is kept for {resource.kind} {key}, which the operator's watch has not "

@@ -1,11 +1,11 @@
-"""The end of the deletion delay while the watch has not brought the successor."""
+"""A deletion that is due while the watch has not brought the successor."""
 
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from tests.faults.bed import FaultBed
 from tests.faults.plan import Fault
-from tests.faults.workloads.common import USER
+from tests.faults.workloads.common import GROUP, USER
 
 DELAY = 120.0
 LAG = 400.0
@@ -51,6 +51,44 @@ def test_an_object_that_may_not_inherit_holds_up_no_deletion(other):
     bed = _pruned_then_applied(**other)
     bed.work(DELAY)
     assert not bed.directory.has_user("alice")
+
+
+def _moved_unseen(kind, spec, successor="team-b/second", new_spec=None, **metadata):
+    """Without a delay. With a watch for each namespace, the deletion can come first."""
+    bed = FaultBed()
+    bed.apply(kind, "first", spec)
+    bed.annotate(kind, "first", "successor", successor)
+    bed.work(10)
+    bed.injector.arm([Fault(f"event {kind.lower()}s ADDED team-b/second#1", "drop")])
+    bed.apply(kind, "second", new_spec or spec, "team-b", **metadata)
+    bed.delete(kind, "first")
+    bed.work(10)
+    assert not bed.injector.left
+    return bed
+
+
+def test_a_group_waits_for_the_successor_that_it_names():
+    bed = _moved_unseen(GROUP, {"displayName": "staff"})
+    assert "is kept for LldapGroup team-b/second" in bed.message(GROUP, "first")
+    bed.work(2 * LAG)
+    assert not bed.exists(GROUP, "first")
+    assert bed.get(GROUP, "second", "team-b")["status"]["origin"] == "Created"
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"successor": "team-b/third"},
+        {"successor": "team-b/.."},
+        {"successor": "team-b/100%"},
+        {"new_spec": SPEC | {"username": "bob"}},
+        {"annotations": {DRY_RUN_ANNOTATION: "true"}},
+        {"annotations": {PAUSED_ANNOTATION: "true"}},
+        {"labels": {INSTANCE_LABEL: "other"}},
+    ],
+)
+def test_a_named_object_that_cannot_inherit_holds_up_no_deletion(other):
+    assert not _moved_unseen(USER, SPEC, **other).directory.has_user("alice")
 
 
 def test_deletions_that_are_due_together_share_one_list():
