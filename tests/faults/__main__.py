@@ -1,6 +1,7 @@
 """`make faults`: every enumerated plan, or one that is given; prints one table."""
 
 import argparse
+import logging
 import sys
 import time
 from pathlib import Path
@@ -28,6 +29,7 @@ def main():
         if given.save:
             failed.save(given.save)
     print(campaign.table(minutes=(time.monotonic() - begun) / 60))
+    logging.lastResort.setLevel(logging.ERROR)  # members of paused users warn that they wait
     rest = at_rest(given.objects) if given.objects else None
     if rest is not None:
         print(rest)

@@ -98,7 +98,7 @@ class Access:
                     yield each
             name = self._name(group)
             keeps = leaving and not self._stores.has_denied_a_membership()
-            admitted = keeps or deleting(user) or self._is_admitted(name)
+            admitted = keeps or deleting(user) or self._is_admitted(name, again=leaving)
             if active(user) and admitted and self._names(name, group):
                 yield user
         for name in owner["spec"].get("includeGroups", ()) if active(owner) else ():
@@ -121,8 +121,10 @@ class Access:
             return False
         return group_key(name) in map(group_key, spec.get("groups", ()))
 
-    def _is_admitted(self, name):
-        return any(self._is_for(each, name) for each in self._stores.ever(MEMBERSHIP))
+    def _is_admitted(self, name, *, again):
+        """When a written membership ends, the name has to be admitted `again`."""
+        found = (each for each in self._stores.ever(MEMBERSHIP) if self._is_for(each, name))
+        return any(made_for_groups(each) or not again for each in found)
 
     def _takes_out(self, membership):
         deleted = deleting(membership) and membership["spec"].get("deletionPolicy") != "Retain"
