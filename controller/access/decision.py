@@ -113,6 +113,8 @@ def _with_included_groups(
         ends = was_included and direct.verdict is not Verdict.KEEP
         return Decision(group, Verdict.LEAVE, Cause.NOT_INCLUDED, owner) if ends else direct
     first, last = found
+    if direct.cause is Cause.NOT_ALLOWED and not last.adds:
+        return direct  # else a namespace could stay in by deleting the object of its own group
     record = direct.grant  # a member that was there before stays when it leaves the included group
     if was_included or not is_member or direct.verdict is Verdict.LEAVE:
         record = Grant(

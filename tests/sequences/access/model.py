@@ -224,6 +224,8 @@ class Model:
         elif was_named:
             why |= asking  # one takes over from the other
         if self._acting(group) and not self._allows(group, user):
+            if was_named or RETAINED in why:  # a group that only keeps members does not step in
+                self._members.discard((user, group))
             why -= {*NAMED, RETAINED}
             if was_named and (person := self._owner(user)) and person.resting:
                 person.outdated.add(group)

@@ -117,3 +117,14 @@ a restored group that is no longer paused steps in:
     - [rest, green, '']
     - [edit, ann, {groups: [red]}]
     - [settle]
+a group without its object keeps nobody whose namespace is taken off:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {deletionPolicy: Retain}]
+    - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
+    - [create, cyd, {passwordPolicy: Ignore, passwordSecretRef: {name: cyd-1}, groups: [red, blue]}]
+    - [settle]
+    - [delete, blue, background]
+    - [settle]
+    - [edit, red, {allowedNamespaces: null}]
+    - [settle]
