@@ -166,7 +166,8 @@ class MembershipReconciler:
 
     def retain(self, resource: Resource) -> None:
         """See Handler. If lldap is down, the user's next pass erases the grant."""
-        if resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN and resource.deleting:
+        retains = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN and resource.deleting
+        if retains and not self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
             with suppress(LldapError, CredentialsError, ReasonedError):
                 self._apply(resource)
 

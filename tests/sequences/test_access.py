@@ -18,6 +18,7 @@ pytestmark = pytest.mark.timeout(0 if MANY else 600)
 FIRST = int(os.environ.get("SEED") or 0)
 NUMBERS = range(FIRST, FIRST + (MANY or 100))
 BATCH = 20
+RETAINED_MEMBERSHIP = 2308  # in this history it outlasts the CRD of its user
 WITHOUT = os.environ.get("WITHOUT", "").split()
 REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
 
@@ -45,7 +46,7 @@ def test_random_histories_end_as_the_model_says(first):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", NUMBERS[::4])
+@pytest.mark.parametrize("number", sorted({*NUMBERS[::4], RETAINED_MEMBERSHIP}))
 def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number):
     history = random_history(number, WITHOUT)
     steps = compare(history)[1].played

@@ -224,11 +224,7 @@ class Model:
         elif was_named:
             why |= asking  # one takes over from the other
         if self._acting(group) and not self._allows(group, user):
-            if was_named or RETAINED in why:  # a group that only keeps members does not step in
-                self._members.discard((user, group))
-            why -= {*NAMED, RETAINED}
-            if was_named and (person := self._owner(user)) and person.resting:
-                person.outdated.add(group)
+            self._take_namespace_off(user, group, was_named)
         if (was_named or why & NAMED) and not self._acting(group):
             why.discard(INCLUDED)
         if SPEC in why and self._acting(user):
@@ -237,6 +233,14 @@ class Model:
             why.discard(RETAINED)
         elif was_named:
             why.discard(HAND)
+
+    def _take_namespace_off(self, user, group, was_named):
+        why = self.reasons[user, group]
+        if was_named or RETAINED in why:  # a group that only keeps members does not step in
+            self._members.discard((user, group))
+        why -= {*NAMED, RETAINED}
+        if was_named and (person := self._owner(user)) and person.resting:
+            person.outdated.add(group)
 
     def _follow_spec(self, user, group, seen):
         """Take away what the LldapUser no longer asks for; return what it asks for."""
