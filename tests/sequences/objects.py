@@ -7,9 +7,10 @@ from typing import Any
 from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 
+from controller.access.grants import parse_grants
 from controller.api.names import GRANTS_ATTRIBUTE
 from tests.support.bed import Bed
-from tests.support.directory import Directory, without_ids
+from tests.support.directory import Directory
 
 MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
 
@@ -214,13 +215,20 @@ def standing(bed):
         for row in state.groups.rows.values()
     }
     shapes = {"user": dict(state.users.stored), "group": dict(state.groups.stored)}
+    shapes["user"].pop(GRANTS_ATTRIBUTE, None)  # it comes with the first grant, and stays
     return {"users": users, "groups": groups, "attributes": shapes}
 
 
 def _seen(values):
     hidden = ("uuid", "kubernetes-owner", "group_id")
     return {
-        name: without_ids(value) if name == GRANTS_ATTRIBUTE else value
+        name: _granted(value) if name == GRANTS_ATTRIBUTE else value
         for name, value in values.items()
         if name not in hidden and not name.endswith("_date")
     }
+
+
+def _granted(values):
+    """Of two memberships that say the same, either may stand in the record."""
+    grants = parse_grants(values).values()
+    return sorted((each.source, each.given, each.name.upper().lower()) for each in grants)
