@@ -142,7 +142,7 @@ class Walk:
     def hand_over(self):
         said = []
         for how in ("deleted", "killed"):
-            leader = self.operator.leader()
+            holder, leader = self.operator.holder(), self.operator.leader()
             if how == "deleted":
                 self.operator.kubectl("delete", "pod", leader, "--wait=false")
             elif isinstance(self.place, OwnCluster):
@@ -150,8 +150,11 @@ class Walk:
             else:
                 break
             started = time.monotonic()
-            self.operator.leader(but=leader)
-            said.append(f"{how}: {time.monotonic() - started:.1f} s")
+            self.operator.holder(but=holder)
+            taken = time.monotonic() - started
+            # A killed container starts again in its Pod, and may be first at the Lease.
+            who = "the same" if self.operator.leader() == leader else "another"
+            said.append(f"{how}: {who} Pod after {taken:.1f} s")
             self.people.exercise(how)
             self.operator.wait_rolled_out()
         return ", ".join(said)

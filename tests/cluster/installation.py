@@ -91,15 +91,21 @@ class Installation:
         assert not re.search(r"\b403\b", said), said
         return "doctor: nothing is wrong"
 
-    def leader(self, but=""):
-        """The Pod that holds the Lease, when it is another than `but`."""
+    def holder(self, but=""):
+        """The process that holds the Lease, when it is another than `but`."""
+        seen = []
 
-        def holder():
+        def has_changed():
             lease = self._place.get("-n", self.namespace, f"lease/{NAME}-default")
-            return str(lease["spec"].get("holderIdentity", "")).partition("_")[0]
+            seen.append(lease["spec"].get("holderIdentity", ""))
+            return seen[-1] not in {"", but}
 
-        wait(lambda: holder() not in {"", but}, "a leader")
-        return holder()
+        wait(has_changed, f"a leader other than {but!r}")
+        return seen[-1]
+
+    def leader(self):
+        """The Pod that holds the Lease."""
+        return self.holder().partition("_")[0]
 
     def usage(self):
         """Memory and CPU time of the leader since its start."""
