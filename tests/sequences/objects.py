@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from controller.access.grants import parse_grants
 from controller.api.names import GRANTS_ATTRIBUTE
+from lldap.names import group_key
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 
@@ -231,4 +232,7 @@ def _seen(values):
 def _granted(values):
     """Of two memberships that say the same, either may stand in the record."""
     grants = parse_grants(values).values()
-    return sorted((each.source, each.given, each.name.upper().lower()) for each in grants)
+    return sorted(
+        (each.source, each.given, each.shared, each.namespace, group_key(each.name))
+        for each in grants
+    )
