@@ -14,7 +14,7 @@ from benchmarks.objects import Object, collection
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
 from benchmarks.watch import Watch, ready
-from controller.reconcilers.exactmembers import PATIENCE_SECONDS
+from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS
 
 EXACT_MEMBERS = "removals by exactMembers"
 REUSED_NAME = "a group's name is used again"

@@ -37,10 +37,11 @@ from controller.ownership.records import Records
 from controller.ownership.seal import Sealer
 from controller.process.clock import Clock
 from controller.reconcilers.assembly import Reconcilers
-from controller.reconcilers.binding import strong_password
-from controller.reconcilers.directory import LiveDirectory
-from controller.reconcilers.objectclasses import add_object_classes
-from controller.reconcilers.reporting import Reporter
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.parts import SharedParts
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.entry.objectclasses import add_object_classes
+from controller.reconcilers.user.binding import strong_password
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import (
@@ -113,7 +114,7 @@ class Operator:
         sealer = Sealer(parts.hash_key)
         self.ownership = Ownership(self.rules, self.cache, self.kube, sealer, self.mirror)
         self._status = StatusWriter(self.kube, self.records.note)
-        self.reconcilers = Reconcilers(
+        shared = SharedParts(
             rules=self.rules,
             clock=parts.clock,
             cache=self.cache,
@@ -129,8 +130,9 @@ class Operator:
             records=self.records,
             guard=self._guard,
             brake=self.brake,
-            reporter=Reporter(parts.events, parts.metrics, instance, self.mirror),
+            publisher=Publisher(parts.events, parts.metrics, instance, self.mirror),
         )
+        self.reconcilers = Reconcilers(shared)
         self._add_handlers()
         self.pool = WorkerPool(self.queues, self._reconcile_functions())
 

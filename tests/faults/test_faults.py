@@ -41,11 +41,23 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
 @pytest.mark.parametrize(
     ("left_out", "workload", "said"),
     [
-        ("members.Members._send_record", "groups-of-a-user", "the grant is not recorded"),
-        ("members.Members._remove", "groups-exchanged", "forgotten before the account has left"),
-        ("sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
-        ("deletion.Deletions.wait_for_turn", "user-deleted-after-the-delay", "delay is not over"),
-        ("generated.GeneratedSecrets.delete", "created-user-deleted-orphan", "alice: secrets"),
+        ("membership.writer.Members._send_record", "groups-of-a-user", "the grant is not recorded"),
+        (
+            "membership.writer.Members._remove",
+            "groups-exchanged",
+            "forgotten before the account has left",
+        ),
+        ("user.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
+        (
+            "common.deletion.Deletions.wait_for_turn",
+            "user-deleted-after-the-delay",
+            "delay is not over",
+        ),
+        (
+            "user.generatedsecrets.GeneratedSecrets.delete",
+            "created-user-deleted-orphan",
+            "alice: secrets",
+        ),
     ],
 )
 def test_an_operator_that_leaves_a_step_out_is_noticed(monkeypatch, left_out, workload, said):

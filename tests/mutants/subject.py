@@ -7,7 +7,7 @@ _PATTERNS = (
     "controller/harness/statuswriter.py",
     "controller/lifecycle/instances.py",
     "controller/ownership/ownership.py",
-    "controller/reconcilers/*.py",
+    "controller/reconcilers/**/*.py",
     "controller/watching/*.py",
     "workqueue/*.py",
     "informers/*.py",

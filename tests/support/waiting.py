@@ -2,7 +2,7 @@
 
 from contextlib import contextmanager
 
-from controller.reconcilers.locks import Key, KeyedLocks
+from controller.reconcilers.common.locks import Key, KeyedLocks
 
 
 class Waits:

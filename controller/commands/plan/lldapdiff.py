@@ -9,7 +9,7 @@ from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
 from controller.ownership.entries import is_reserved
 from controller.ownership.mark import Mark, mark_of
-from controller.reconcilers.passes import USER_FIELDS
+from controller.reconcilers.entry.passes import USER_FIELDS
 from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
 from lldap.picture import Picture

@@ -13,7 +13,7 @@ from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import Loaded
 from controller.kubernetes.resource import Resource
 from controller.ownership.entries import claim_of
-from controller.reconcilers.reporting import list_names
+from controller.reconcilers.common.publisher import list_names
 
 
 def make_plan(sources: Sources, loaded: Loaded, findings: Findings, *, prune: bool) -> Plan | None:

@@ -15,7 +15,7 @@ from controller.harness import EventType
 from controller.kubernetes.cache import metadata_only, stub_foreign
 from controller.kubernetes.resource import Object, Resource
 from controller.operator import Operator, Parts
-from controller.reconcilers.exactmembers import PATIENCE_SECONDS
+from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from informers import RestClient

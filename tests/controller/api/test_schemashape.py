@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import AttributeSchemaSpec, AttributeType
 from controller.kubernetes.resource import Resource
-from controller.reconcilers.attributes import declares, shape_of
+from controller.reconcilers.entry.attributes import declares, shape_of
 from lldap import AttributeSchema
 from lldap import AttributeType as LldapAttributeType
 

@@ -1,0 +1,306 @@
+"""LldapAttributeSchema: a custom attribute of lldap's users or groups."""
+
+import contextlib
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from controller.api import (
+    LLDAP_ATTRIBUTE_SCHEMA,
+    AttributeSchemaSpec,
+    DeletionPolicy,
+    Target,
+)
+from controller.api.reasons import Reason
+from controller.harness import Outcome, ReasonedError, converged, fail
+from controller.kubernetes.cache import Cache
+from controller.kubernetes.resource import Resource, can_inherit
+from controller.ownership.claims import rank_claimants
+from controller.ownership.deletions import Brake, UninstallGuard
+from controller.ownership.records import MadeAttribute, Records
+from controller.reconcilers.common.changes import Change, Create
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.locks import attribute_lock
+from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.common.reading import full_pass_asked, read_spec
+from controller.reconcilers.entry.attributes import declares, lldap_target, shape_of, type_word
+from controller.telemetry.events import EventReason
+from lldap import AttributeSchema, LldapError, NotFound
+from lldap import Target as LldapTarget
+
+SHOWN_HOLDERS = 3
+
+
+@dataclass(frozen=True, kw_only=True)
+class AttributeSchemaReconciler:
+    """Creates the attributes that lldap lacks. Any thread, one thread an object.
+
+    It never changes one: lldap cannot.
+    """
+
+    kind = LLDAP_ATTRIBUTE_SCHEMA
+    finalizer = LLDAP_ATTRIBUTE_SCHEMA.finalizer
+
+    cache: Cache
+    directory: LiveDirectory
+    records: Records
+    guard: UninstallGuard
+    brake: Brake
+    publisher: Publisher
+
+    # --- converge --------------------------------------------------------------------------
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler. An attribute that is there in that shape makes no call."""
+        spec = self._claimed(resource)
+        live = self._live(spec)
+        if _plan(spec, live) or full_pass_asked(resource):
+            locks = [attribute_lock(target, spec.attribute_name) for target in Target]
+            with self.directory.writing(resource, locks):
+                self._refuse_other_type(spec)
+                live = live and self._read_again(spec)
+                if _plan(spec, live):
+                    live = self._add(resource, spec)
+        assert live is not None
+        return self._verify(resource, spec, live)
+
+    def _live(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
+        return self.directory.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
+
+    def _claimed(self, resource: Resource) -> AttributeSchemaSpec:
+        """The spec, if the object may have its attribute; raises ReasonedError."""
+        spec = read_spec(AttributeSchemaSpec, resource)
+        holder = self._winner([r for r in self._rivals(resource, spec) if not r.deleting], spec)
+        if holder is not None and self._winner([holder, resource], spec) is holder:
+            raise fail(
+                Reason.CONFLICT,
+                f"LldapAttributeSchema {holder.key} already declares the attribute "
+                f"{spec.attribute_name} of {spec.target}s: delete one of the two objects",
+            )
+        self._refuse_other_type(spec)
+        return spec
+
+    def _rivals(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
+        """The other objects that declare it, whatever their shape."""
+        schemas = self.cache.schemas(spec.target, spec.attribute_name)
+        return [r for r in schemas if r.uid != resource.uid]
+
+    def _winner(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
+        """The object that owns the attribute: one that declares what lldap has, then the oldest."""
+        live = self._live(spec)
+        ranked = rank_claimants(contenders, lambda r: live is not None and declares(r, live))
+        return next(iter(ranked), None)
+
+    def _refuse_other_type(self, spec: AttributeSchemaSpec) -> None:
+        """Users and groups cannot have attributes of one name and two types in lldap's LDAP."""
+        other = Target.GROUP if spec.target is Target.USER else Target.USER
+        twin = self.directory.mirror.attribute(lldap_target(other), spec.attribute_name)
+        if twin is not None and twin.attribute_type != shape_of(spec).attribute_type:
+            raise fail(
+                Reason.SCHEMA_MISMATCH,
+                f"attribute {spec.attribute_name} of {other}s has another type in lldap "
+                f"({type_word(twin.attribute_type)}, not {spec.attribute_type}): choose another "
+                "attributeName or the same type",
+            )
+
+    def _verify(
+        self, resource: Resource, spec: AttributeSchemaSpec, live: AttributeSchema
+    ) -> Outcome:
+        wanted = shape_of(spec)
+        if live != wanted:
+            raise fail(
+                Reason.SCHEMA_MISMATCH,
+                f"attribute {wanted.name} of {spec.target}s is in lldap with "
+                f"{', '.join(_differences(wanted, live))}: declare what is there or choose another "
+                "attributeName; lldap cannot change an attribute",
+            )
+        self.publisher.record_pass(resource)
+        return converged(
+            Reason.VERIFIED, f"lldap has the attribute {wanted.name} of {spec.target}s as declared"
+        )
+
+    def _read_again(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
+        """Read the attribute from lldap, and the one of the same name for the other target."""
+        schema, mirror = self.directory.client.schema(), self.directory.mirror
+        for target in LldapTarget:
+            live = schema.of(target).get(spec.attribute_name)
+            if live is None:
+                mirror.drop_attribute(target, spec.attribute_name)
+            else:
+                mirror.put_attribute(target, live)
+        return self._live(spec)
+
+    def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
+        """Create it. After an error read whether lldap has it all the same."""
+        target, wanted = lldap_target(spec.target), shape_of(spec)
+        drift = Drift(resource, self.publisher.metrics)
+        drift.differs()
+        try:
+            self.directory.client.add_attribute(target, wanted)
+        except LldapError:
+            found = self._read_again(spec)
+            if found is None:
+                self._refuse_other_type(spec)
+                raise
+            return found
+        self.directory.mirror.put_attribute(target, wanted)
+        self.records.made(resource, MadeAttribute(self.directory.mirror.server_uuid))
+        drift.repaired()
+        reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
+        self.publisher.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
+        return wanted
+
+    # --- dry run and deletion ----------------------------------------------------------------
+
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        return [change.words for change in self.changes(resource)]
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        spec = self._claimed(resource)
+        live = self._live(spec)
+        if live is not None:
+            self._verify(resource, spec, live)
+        return _plan(spec, live)
+
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
+        """See Handler: Retain, unless the spec says Delete: values go with it."""
+        delete = resource.spec.get("deletionPolicy") == DeletionPolicy.DELETE
+        if delete and not self.guard.seems_uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
+            return DeletionPolicy.DELETE
+        return DeletionPolicy.RETAIN
+
+    def owns(self, resource: Resource) -> bool:
+        """See Handler."""
+        spec = self._valid_spec(resource)
+        if spec is None or self._successor(resource, spec) is not None:
+            return False
+        return self._is_owner(resource, spec) and self._live(spec) == shape_of(spec)
+
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler: only an attribute that is this object's, and that nobody uses or claims."""
+        spec = self._valid_spec(resource)
+        if spec is None:
+            return
+        successor = self._successor(resource, spec)
+        if successor is not None:
+            note = f"{_words(spec)} was handed over from {resource.key} to {successor.key}"
+            self.publisher.events.normal(resource, EventReason.HANDED_OVER, note)
+        elif self._is_owner(resource, spec):
+            self._delete(resource, spec)
+        elif self._live(spec) is not None:
+            self._report_left_alone(resource, spec, Reason.CONFLICT, "it never was this object's")
+
+    def _valid_spec(self, resource: Resource) -> AttributeSchemaSpec | None:
+        try:
+            return read_spec(AttributeSchemaSpec, resource)
+        except ReasonedError:
+            return None
+
+    def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
+        """The object that takes over: the oldest that declares exactly the same."""
+        shape = shape_of(spec)
+        rivals = self._rivals(resource, spec)
+        return self._winner([r for r in rivals if can_inherit(r) and declares(r, shape)], spec)
+
+    def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
+        """Whether the attribute belongs to this object.
+
+        Its status says that it was Ready with this lldap, and no other object comes before it. The
+        status alone could be forged.
+        """
+        made = MadeAttribute(self.directory.mirror.server_uuid)
+        was_made = self.records.unrecorded(resource) == made
+        if not was_made and not made.is_recorded(resource.recorded):
+            return False
+        return self._winner([*self._rivals(resource, spec), resource], spec) is resource
+
+    def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
+        if self._live(spec) == shape_of(spec):
+            self._refuse_while_used(spec)  # as far as is known: what waits makes no calls
+        lock = attribute_lock(spec.target, spec.attribute_name)
+        with self.directory.writing(resource, [lock]):
+            live = self._read_again(spec)
+            if live == shape_of(spec):
+                self._remove_unused(resource, spec)
+            elif live is not None:
+                self._report_left_alone(
+                    resource, spec, Reason.SCHEMA_MISMATCH, "it is not as declared"
+                )
+
+    def _report_left_alone(
+        self, resource: Resource, spec: AttributeSchemaSpec, reason: Reason, why: str
+    ) -> None:
+        self.publisher.report_left_alone(resource, reason, _words(spec), why)
+
+    def _remove_unused(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
+        if self.guard.uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
+            return
+        self.brake.pass_or_wait(resource, _words(spec))
+        self.directory.refresh()  # somebody may have set a value since the last bulk read
+        self._refuse_while_used(spec)
+        self._remove(resource, spec)
+
+    def _refuse_while_used(self, spec: AttributeSchemaSpec) -> None:
+        holders = self._holders(spec)
+        if holders:
+            raise fail(
+                Reason.ATTRIBUTE_IN_USE,
+                f"{_words(spec)} stays in lldap while {_shown(holders)} it: remove it there, or "
+                "set deletionPolicy Retain",
+            )
+
+    def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
+        name = spec.attribute_name
+        named = self.cache.naming_attribute(spec.target, name)
+        live = self.directory.mirror.holders(lldap_target(spec.target), name)
+        words = spec.target.lower()
+        return [f"{r.kind} {r.key}" for r in named if not r.deleting] + [
+            f"{words} {each} of lldap" for each in live
+        ]
+
+    def _remove(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
+        target, name = lldap_target(spec.target), spec.attribute_name
+        with contextlib.suppress(NotFound):  # somebody was faster: success
+            self.directory.client.delete_attribute(target, name)
+        self.directory.mirror.drop_attribute(target, name)
+        self.publisher.events.normal(
+            resource,
+            EventReason.DELETED,
+            f"{_words(spec)} was deleted in lldap",
+        )
+
+
+def _plan(spec: AttributeSchemaSpec, live: AttributeSchema | None) -> list[Change]:
+    return [Create(f"add the {_words(spec)}")] if live is None else []
+
+
+def _words(spec: AttributeSchemaSpec) -> str:
+    return f"attribute {spec.attribute_name} of {spec.target}s"
+
+
+def _differences(wanted: AttributeSchema, live: AttributeSchema) -> list[str]:
+    """What lldap has and what is declared, for each property that differs."""
+    words = {
+        "attributeType": (type_word(live.attribute_type), type_word(wanted.attribute_type)),
+        "isList": (_word(live.is_list), _word(wanted.is_list)),
+        "isVisible": (_word(live.is_visible), _word(wanted.is_visible)),
+        "isEditable": (_word(live.is_editable), _word(wanted.is_editable)),
+        "built-in flags": (_word(live.is_hardcoded or live.is_readonly), "false"),
+    }
+    return [f"{name} {has}, not {asked}" for name, (has, asked) in words.items() if has != asked]
+
+
+def _word(flag: bool) -> str:
+    return "true" if flag else "false"
+
+
+def _shown(holders: Iterable[str]) -> str:
+    """The first of those who use it, for a sentence."""
+    names = list(holders)
+    if len(names) == 1:
+        return f"{names[0]} has or names"
+    more = len(names) - SHOWN_HOLDERS
+    if more > 0:
+        names = [*names[:SHOWN_HOLDERS], f"{more} more"]
+    return f"{', '.join(names[:-1])} and {names[-1]} have or name"

@@ -1,0 +1,16 @@
+"""Builds the LldapAttributeSchema reconciler."""
+
+from controller.reconcilers.attributeschema.reconciler import AttributeSchemaReconciler
+from controller.reconcilers.common.parts import SharedParts
+
+
+def build_attribute_schema_reconciler(parts: SharedParts) -> AttributeSchemaReconciler:
+    """Build the reconciler of LldapAttributeSchema objects."""
+    return AttributeSchemaReconciler(
+        cache=parts.cache,
+        directory=parts.directory,
+        records=parts.records,
+        guard=parts.guard,
+        brake=parts.brake,
+        publisher=parts.publisher,
+    )

@@ -1,0 +1,1 @@
+"""Holds what the reconcilers of all four kinds use."""

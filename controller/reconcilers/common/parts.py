@@ -1,0 +1,44 @@
+"""What the operator gives to the `wiring` module of each kind."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from controller.configuration.rules import Rules
+from controller.kubernetes.cache import Cache
+from controller.kubernetes.client import Kube
+from controller.kubernetes.secrets import Secrets
+from controller.kubernetes.updates import StatusWriter
+from controller.ownership.deletions import Brake, UninstallGuard
+from controller.ownership.ownership import Ownership
+from controller.ownership.records import Records
+from controller.ownership.seal import Sealer
+from controller.process.clock import Clock
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.publisher import Publisher
+from controller.watching.queues import Queues
+from lldap.passwords import Passwords
+
+
+@dataclass(frozen=True, kw_only=True)
+class SharedParts:
+    """Holds the clients, caches and settings that all reconcilers share.
+
+    Only wiring code sees this value. A reconciler gets just the parts that it uses.
+    """
+
+    rules: Rules
+    clock: Clock
+    cache: Cache
+    kube: Kube
+    secrets: Secrets
+    status: StatusWriter
+    queues: Queues
+    directory: LiveDirectory
+    passwords: Passwords
+    new_password: Callable[[], str]
+    ownership: Ownership
+    sealer: Sealer
+    records: Records
+    guard: UninstallGuard
+    brake: Brake
+    publisher: Publisher

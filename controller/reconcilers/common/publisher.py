@@ -1,0 +1,80 @@
+"""What reconcilers tell people: in events, in metrics and in the status."""
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from controller.api import RECONCILE_AT_ANNOTATION
+from controller.api.reasons import Reason
+from controller.kubernetes.conditions import is_ready, ready_of
+from controller.kubernetes.resource import Resource
+from controller.telemetry.events import EventReason, EventRecorder
+from controller.telemetry.metrics import Metrics
+from lldap import Mirror
+
+_AS_DECLARED = frozenset({Reason.VERIFIED, Reason.PAUSED})
+
+
+@dataclass(slots=True)
+class Drift:
+    """Whether somebody has changed lldap after it was made as declared. One thread."""
+
+    resource: Resource
+    metrics: Metrics
+    is_found: bool = False
+
+    def differs(self) -> None:
+        """Lldap differs from the spec. That is drift if it was as declared before."""
+        if not self.is_found and self._was_verified():
+            self.is_found = True
+            self.metrics.drift_found.labels(self.resource.kind).inc()
+
+    def repaired(self) -> None:
+        """Lldap is as declared again: count the repair."""
+        if self.is_found:
+            self.metrics.drift_repaired.labels(self.resource.kind).inc()
+
+    def _was_verified(self) -> bool:
+        """Whether lldap was as this spec declares before.
+
+        A paused object keeps the status from before the pause.
+        """
+        seen = ready_of(self.resource.recorded).get("reason") in _AS_DECLARED
+        return seen and is_ready(self.resource.raw)
+
+
+@dataclass(frozen=True)
+class Publisher:
+    """Writes events, metrics and the status fields that all kinds share. It is thread-safe."""
+
+    events: EventRecorder
+    metrics: Metrics
+    instance: str
+    mirror: Mirror
+
+    def record_server(self, resource: Resource) -> None:
+        """Write into the status who serves the object, and with which lldap."""
+        resource.status["instance"] = self.instance
+        resource.status["server"] = self.mirror.server_uuid
+
+    def record_pass(self, resource: Resource) -> None:
+        """The same, and that the value of reconcile-at is done."""
+        self.record_server(resource)
+        asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)
+        if asked is not None:
+            resource.status["reconcileAt"] = asked
+
+    def report_left_alone(self, resource: Resource, reason: Reason, what: str, why: str) -> None:
+        """Report and count that `what` stays in lldap although the object is deleted.
+
+        No rule keeps an object from being deleted, so people have to learn what it leaves behind.
+        """
+        self.metrics.left_in_lldap.labels(resource.kind, reason.value).inc()
+        self.events.warning(
+            resource, EventReason.LEFT_ALONE, f"{what} stays in lldap as it is: {why}"
+        )
+
+
+def list_names(names: Collection[str], most: int = 5) -> str:
+    """The first names, for a message."""
+    first, more = sorted(names)[:most], len(names) - most
+    return ", ".join([*first, f"{more} others"] if more > 0 else first)

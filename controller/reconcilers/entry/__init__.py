@@ -1,0 +1,1 @@
+"""Holds what users and groups share. LDAP calls both an entry."""

@@ -1,0 +1,267 @@
+"""The pass that users and groups share: observe, create or adopt, then plan and apply each step."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, Protocol, TypeVar
+
+from controller.access.privileges import refuse_protected
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
+from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.reasons import Reason
+from controller.harness import Outcome, ReasonedError, converged
+from controller.kubernetes.resource import Resource
+from controller.kubernetes.updates import StaleObject
+from controller.ownership.adoption import AdoptionRules, Standing
+from controller.ownership.entries import Entry, describe_entry, kind_of
+from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownership import Ownership
+from controller.ownership.records import MadeAccount, Records
+from controller.ownership.transfer import Transfers
+from controller.reconcilers.common.changes import Adopt, Change, Create, Update
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.locks import entry_locks
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.entry.passes import EntryPass
+from controller.reconcilers.user.password import forget_password
+from controller.telemetry.events import EventReason
+from lldap import LldapError, UnknownAttribute, User
+
+RECORD_LOST = (
+    "the status is not as the operator left it, or the hash key is another: what was recorded "
+    "there does not count; only what lldap says now does"
+)
+
+P = TypeVar("P", bound=EntryPass[Any])
+P_contra = TypeVar("P_contra", bound=EntryPass[Any], contravariant=True)
+Task = EntryPass[Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Step(Generic[P_contra]):
+    """One concern of a pass.
+
+    `plan` does no I/O. `apply` gets what it returned, under the entry's lock, and returns None or
+    what to wait for. An `independent` step runs whatever has failed, and holds up no other.
+    """
+
+    plan: Callable[[P_contra], Sequence[Change]]
+    apply: Callable[[P_contra, Any], Outcome | None]
+    independent: bool = False
+
+
+class EntryKind(Protocol[P_contra]):
+    """What differs between users and groups."""
+
+    @property
+    def steps(self) -> Sequence[Step[P_contra]]:
+        """What follows the creation or adoption, in order."""
+
+    def as_created(self, task: P_contra) -> Entry:
+        """The entry that `create` makes, as far as that is known before."""
+
+    def create(self, task: P_contra, attributes: Mapping[str, tuple[str, ...]]) -> Entry:
+        """Send it to lldap, and put the answer into the mirror."""
+
+    def explain_refusal(self, task: P_contra, error: LldapError) -> None:
+        """Raise ReasonedError if more can be said of lldap's refusal than `error` does."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Entries:
+    """Any thread, one thread an object."""
+
+    directory: LiveDirectory
+    ownership: Ownership
+    adoption: AdoptionRules
+    transfers: Transfers
+    dependencies: AttributeDependencies
+    records: Records
+    publisher: Publisher
+
+    def converge(self, task: P, kind: EntryKind[P]) -> Outcome:
+        """Make lldap what the spec says. What needs no call makes none, and takes no lock."""
+        task.live = self._look_up(task.resource)
+        if self._is_settled(task, kind):
+            self._record_entry(task)
+            return self._verify(task)
+        locks = entry_locks(task.resource, [task.live] if task.live else [])
+        with self.directory.writing(task.resource, locks):
+            if self.dependencies.may_have_appeared(task.wanted):
+                self._reread_schema(task)
+            try:
+                return self._apply(task, kind)
+            except UnknownAttribute:  # deleted since the last read: again without it
+                self._reread_schema(task)
+                return self._apply(task, kind)
+
+    def changes(self, task: P, kind: EntryKind[P]) -> list[Change]:
+        """What `converge` would apply, by the mirror."""
+        task.live = self._look_up(task.resource)
+        changes = _plan_ownership(task, self.adoption.standing(task.resource, task.live))
+        if task.live is None:
+            task.live, task.created = kind.as_created(task), True
+        elif changes and not self.ownership.is_ours(task.resource, task.live):
+            task.resource.status.pop("managed", None)
+        self._load_record(task)
+        changes += [change for step in kind.steps for change in step.plan(task)]
+        if task.wanted.missing:
+            changes.append(Change(f"wait for a schema of {', '.join(task.wanted.missing)}"))
+        return changes
+
+    def _apply(self, task: P, kind: EntryKind[P]) -> Outcome:
+        self._create_or_adopt(task, kind)
+        self._load_record(task)
+        self._record_entry(task)
+        independent, dependent, waiting = Failures(), Failures(), None
+        for step in kind.steps:
+            if step.independent or dependent.first is None:
+                with (independent if step.independent else dependent).deferred():
+                    if changes := step.plan(task):
+                        waiting = step.apply(task, changes) or waiting
+        if dependent.first is None:
+            task.resource.status["managed"] = sorted(task.owned)
+        independent.raise_first()
+        dependent.raise_first()
+        return waiting or self._verify(task)
+
+    # --- observing -------------------------------------------------------------------------
+
+    def _look_up(self, resource: Resource) -> Entry | None:
+        """What belongs to the object, whatever its name, else what has the name in its spec."""
+        named, owned = self.directory.named_by(resource), self.ownership.entries(resource)
+        return named if not owned or named in owned else owned[0]
+
+    def _is_settled(self, task: P, kind: EntryKind[P]) -> bool:
+        """Whether the mirror shows nothing to do."""
+        if task.live is None:
+            task.wanted.refuse_invalid()
+        if task.live is None or not self.ownership.marked_ours(task.resource, task.live):
+            return False
+        self._load_record(task)
+        if any(step.plan(task) for step in kind.steps if step.independent):
+            return False
+        task.wanted.refuse_invalid()
+        if full_pass_asked(task.resource) or self.dependencies.may_have_appeared(task.wanted):
+            return False
+        try:
+            planned = any(step.plan(task) for step in kind.steps if not step.independent)
+        except ReasonedError:
+            return False  # a refusal counts only by what lldap has now
+        return task.before == task.owned and not planned
+
+    def _reread_schema(self, task: Task) -> None:
+        target = Target.USER if kind_of(task.resource) is LLDAP_USER else Target.GROUP
+        self.dependencies.learn(target, self.directory.client.schema())
+        self.directory.owner_attribute.ensure()
+        task.wanted = self.dependencies.wanted(target, task.spec.attributes)
+
+    # --- creating and adopting -------------------------------------------------------------
+
+    def _create_or_adopt(self, task: P, kind: EntryKind[P]) -> None:
+        task.live = task.live and self.directory.reread(task.live)
+        meant = self._look_up(task.resource)
+        if (meant and meant.id) != (task.live and task.live.id):
+            raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
+        for change in _plan_ownership(task, self.adoption.standing(task.resource, task.live)):
+            if isinstance(change, Adopt):
+                task.observe(self.adopt(task.resource, task.entry, change.standing))
+            else:
+                self._create(task, kind)
+
+    def adopt(self, resource: Resource, entry: Entry, standing: Standing) -> Entry | None:
+        """Mark it as the object's. What was ours before keeps saying "created" or "adopted"."""
+        mark, origin = mark_of(entry.attributes), self.ownership.origin(resource, entry)
+        if standing is Standing.TAKE_BACK and isinstance(mark, Mark):
+            origin = mark.origin
+        self.set_owner_attribute(entry, resource, origin or Origin.ADOPTED)
+        events, words = self.publisher.events, describe_entry(entry)
+        if standing is Standing.UNMARKED:
+            note = f"somebody removed the attribute {MARK_ATTRIBUTE} from {words} in lldap"
+            events.warning(resource, EventReason.MARK_RESTORED, f"{note}; it was put back")
+        elif standing is Standing.TAKE_BACK:
+            events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
+        else:
+            events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")
+        if standing is not Standing.UNMARKED:
+            resource.status.pop("managed", None)  # it was about another entry
+        return self.directory.reread(entry)
+
+    def set_owner_attribute(self, entry: Entry, owner: Resource, origin: Origin) -> None:
+        """Say in lldap that the entry belongs to `owner`."""
+        self.directory.update(entry, Update(insert=self._owner_attribute(owner, origin)))
+
+    def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
+        return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}
+
+    def _create(self, task: P, kind: EntryKind[P]) -> None:
+        task.drift.differs()
+        mark = self._owner_attribute(task.resource, Origin.CREATED)
+        try:
+            task.live = kind.create(task, {**task.wanted.values, **mark})
+        except LldapError as error:
+            task.live = self._recover_lost_create(task, kind, error)
+        task.created = True
+        self.records.made(task.resource, MadeAccount(task.live.uuid, task.declared))
+        note = f"{task.words} was created in lldap"
+        self.publisher.events.normal(task.resource, EventReason.CREATED, note)
+
+    def _recover_lost_create(self, task: P, kind: EntryKind[P], error: LldapError) -> Entry:
+        """The entry, if only the answer was lost."""
+        found = self.directory.read_named_by(task.resource)
+        if found is None:
+            kind.explain_refusal(task, error)
+            raise error
+        if not self.ownership.marked_ours(task.resource, found):
+            raise StaleObject  # somebody was faster; the mirror knows it now
+        return found
+
+    # --- the status ------------------------------------------------------------------------
+
+    def _load_record(self, task: Task) -> None:
+        """Read the status, which counts for this very entry of this very lldap alone."""
+        recorded, status = task.resource.recorded, task.resource.status
+        other = recorded.get("uuid") not in {None, task.entry.uuid}
+        if other or recorded.get("server") not in {None, self.directory.mirror.server_uuid}:
+            forget_password(status)
+            status.pop("managed", None)
+        managed = None if task.created else status.get("managed")
+        task.before = None if managed is None else frozenset(managed)
+        task.declarations = task.declarations.of(task.resource, task.entry)
+
+    def _record_entry(self, task: Task) -> None:
+        """Write into the status which entry the object has, and seal it."""
+        resource, entry, status = task.resource, task.entry, task.resource.status
+        if self.ownership.sealed(resource) is False:
+            self.publisher.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
+        self.publisher.record_server(resource)
+        status["userId" if isinstance(entry, User) else "groupId"] = entry.id
+        status["uuid"] = entry.uuid
+        origin = self.ownership.origin(resource, entry)
+        if origin is not None:
+            status["origin"] = origin.recorded
+        # None, without a key, is left out when it is written.
+        status["seal"] = self.ownership.seal(resource, entry.uuid, origin)
+
+    def _verify(self, task: Task) -> Outcome:
+        task.drift.repaired()
+        task.wanted.refuse_missing(task.words)
+        self.publisher.record_pass(task.resource)
+        policy = self.ownership.deletion_policy(task.resource, task.entry)
+        warning = self.transfers.warning(task.resource, task.entry, policy)
+        return converged(Reason.VERIFIED, f"{task.words} is in lldap as declared{warning}")
+
+
+def _plan_ownership(task: Task, standing: Standing) -> list[Change]:
+    if standing is Standing.OURS:
+        return []
+    if standing is Standing.FREE:
+        task.wanted.refuse_invalid()
+        task.wanted.refuse_missing(task.words)
+        return [Create(f"create {task.words}")]
+    if GRANTS_ATTRIBUTE not in task.entry.attributes and standing is Standing.ADOPT:
+        task.wanted.refuse_invalid()  # otherwise there may be something to revoke
+    refuse_protected(task.declarations, task.resource.namespace, task.entry)
+    return [Adopt(f"take over {task.words}", standing)]

@@ -1,0 +1,78 @@
+"""The step that sets the fields and attributes of a user or group."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from controller.kubernetes.updates import StatusWriter
+from controller.ownership.entries import describe_entry
+from controller.ownership.mark import Origin
+from controller.ownership.ownership import Ownership
+from controller.ownership.records import MadeAccount, Records
+from controller.reconcilers.common.changes import Change, SetFields
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.entry.converge import P, Step, Task
+from controller.reconcilers.entry.passes import is_as_created
+from controller.telemetry.events import EventReason, EventRecorder
+from lldap import Group, LldapError
+
+
+@dataclass(frozen=True, kw_only=True)
+class Fields:
+    """Any thread, one thread an object."""
+
+    directory: LiveDirectory
+    ownership: Ownership
+    records: Records
+    status: StatusWriter
+    events: EventRecorder
+
+    def step(
+        self, refuse: Callable[[P], None], explain: Callable[[P, LldapError], None]
+    ) -> Step[P]:
+        """`refuse` raises if the object may not make the change; `explain` as in EntryKind."""
+
+        def plan(task: P) -> list[Change]:
+            task.wanted.refuse_invalid()
+            update = task.difference(task.entry, self._managed_before(task))
+            if not update:  # status.managed may still have to follow the spec
+                return [] if task.before == task.owned else [Change("")]
+            refuse(task)
+            return [SetFields(update.describe(is_group=isinstance(task.entry, Group)), update)]
+
+        def apply(task: P, changes: Sequence[Change]) -> None:
+            for change in changes:
+                if isinstance(change, SetFields):
+                    self._set(task, change, explain)
+            task.resource.status["managed"] = sorted(task.begun)
+
+        return Step(plan, apply)
+
+    def _managed_before(self, task: Task) -> frozenset[str]:
+        """What this object has set.
+
+        Without a record: what this process knows to have set, or all of an entry that we created
+        and nobody has changed since.
+        """
+        if task.before is not None:
+            return task.before
+        entry, fact = task.entry, self.records.unrecorded(task.resource)
+        if isinstance(fact, MadeAccount) and fact.uuid == entry.uuid:
+            return fact.names
+        created = self.ownership.origin(task.resource, entry) is Origin.CREATED
+        return task.all_of(entry) if created and is_as_created(entry) else frozenset()
+
+    def _set(self, task: P, change: SetFields, explain: Callable[[P, LldapError], None]) -> None:
+        resource, names = task.resource, self._managed_before(task) | task.begun
+        task.drift.differs()
+        # New names go into the status first: a crash must not leave values that nobody removes.
+        if not names <= frozenset(resource.recorded.get("managed") or ()):
+            resource.status["managed"] = sorted(names)
+            self.status.persist(resource)
+        try:
+            self.directory.update(task.entry, change.update)
+        except LldapError as error:
+            explain(task, error)
+            raise
+        reason = EventReason.DRIFT if task.drift.is_found else EventReason.UPDATED
+        self.events.normal(resource, reason, f"{describe_entry(task.entry)}: {change.words}")
+        task.observe(self.directory.reread(task.entry))

@@ -1,0 +1,193 @@
+"""One pass over a user or group: its spec, what was observed, and which fields differ."""
+
+import datetime
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+from typing import ClassVar, Generic, TypeVar
+
+from controller.access.declarations import Declarations
+from controller.access.specs import disabled_reason
+from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
+from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.api.reasons import Reason
+from controller.harness import fail
+from controller.kubernetes.resource import Resource
+from controller.ownership.entries import Entry
+from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.publisher import Drift
+from controller.reconcilers.entry.attributes import Wanted
+from lldap import Group, Target, User
+from lldap.names import BUILT_IN_ATTRIBUTES
+
+PASS_SECONDS = 30.0
+PASSWORD = "passwordSecretRef"  # noqa: S105 - in `managed`: the password is the object's business
+
+# Fields of a spec, and of lldap's users and groups in Python.
+GROUP_FIELDS = {"displayName": "display_name"}
+USER_FIELDS = {
+    "email": "email",
+    **GROUP_FIELDS,
+    "firstName": "first_name",
+    "lastName": "last_name",
+}
+_ATTRIBUTE = "attributes."  # tells an attribute from a field of its name; no name has a dot
+
+S = TypeVar("S", UserSpec, GroupSpec)
+
+
+@dataclass(slots=True, kw_only=True)
+class EntryPass(Generic[S]):
+    """One reconcile of a user or group. One thread.
+
+    `claim` is its name as lldap compares it, `words` as people read it. `live` is what was
+    observed last. `before` is what the object owned before this pass, None without a
+    record. `created`: this pass made it.
+    """
+
+    fields: ClassVar[Mapping[str, str]]
+    built_in: ClassVar[frozenset[str]]
+
+    resource: Resource
+    spec: S
+    claim: str
+    words: str
+    wanted: Wanted
+    drift: Drift
+    declarations: Declarations
+    live: Entry | None = None
+    before: frozenset[str] | None = None
+    created: bool = False
+
+    @property
+    def entry(self) -> Entry:
+        """`live`, in the steps that follow its creation or adoption."""
+        assert self.live is not None
+        return self.live
+
+    def observe(self, entry: Entry | None) -> None:
+        """Take what was read after a change; raises ReasonedError if it is gone."""
+        if entry is None:
+            words = f"{self.words} went away while it was changed in lldap: it comes back"
+            raise fail(Reason.DEPENDENCY_NOT_READY, words)
+        self.live = entry
+
+    @property
+    def declared(self) -> frozenset[str]:
+        """Fields and attributes that the object owns; what waits for its schema stays ours."""
+        declared = [name for name in self.fields if self._declared(name) is not None]
+        waiting = self._managed(self.wanted.missing) & (self.before or frozenset())
+        return waiting.union(declared, self._managed(self.wanted.names))
+
+    @property
+    def owned(self) -> frozenset[str]:
+        """All that the object owns when the pass has ended."""
+        return self.declared
+
+    @property
+    def begun(self) -> frozenset[str]:
+        """What is recorded as the object's before anything is set."""
+        return self.declared
+
+    def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
+        """Empty when lldap has what the spec asks for.
+
+        What the spec no longer declares is cleared if this object had set it (`managed`).
+        """
+        fields = {}
+        for name, python in self.fields.items():
+            declared = self._declared(name)
+            if declared is None and name in managed:
+                declared = ""
+            if declared is not None and declared != getattr(live, python):
+                fields[python] = declared
+        others = managed.difference(self.fields)
+        attributes = frozenset(name.removeprefix(_ATTRIBUTE) for name in others)
+        # `managed` is read from a status: what no spec can set was never this object's.
+        return Update(fields, *self.wanted.changes(live.attributes, attributes - self.built_in))
+
+    def all_of(self, live: User | Group) -> frozenset[str]:
+        """What an object owns that has set all that the user or group has."""
+        fields = [name for name, python in self.fields.items() if getattr(live, python)]
+        return self._managed(live.attributes.keys() - self.built_in).union(fields)
+
+    def _declared(self, name: str) -> str | None:
+        value: str | None = getattr(self.spec, self.fields[name])
+        return value
+
+    def _managed(self, attributes: Iterable[str]) -> frozenset[str]:
+        """The names of attributes in status.managed."""
+        return frozenset(_ATTRIBUTE + name if name in self.fields else name for name in attributes)
+
+
+class GroupPass(EntryPass[GroupSpec]):
+    """One reconcile of a group."""
+
+    fields = GROUP_FIELDS
+    built_in = BUILT_IN_ATTRIBUTES[Target.GROUP] | {*OPERATOR_ATTRIBUTES}
+
+
+class UserPass(EntryPass[UserSpec]):
+    """One reconcile of a user."""
+
+    fields = USER_FIELDS
+    built_in = (BUILT_IN_ATTRIBUTES[Target.USER] | {*OPERATOR_ATTRIBUTES}) - {"avatar"}
+
+    @property
+    def user(self) -> User:
+        """See `entry`."""
+        assert isinstance(self.live, User)
+        return self.live
+
+    @property
+    def disabled(self) -> Reason | None:
+        """Disabled or Expired, if the account is to have no access."""
+        return disabled_reason(self.resource, self.declarations.now)
+
+    def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
+        """The address of a disabled account is not that of the spec."""
+        update = super().difference(live, managed)
+        if "email" in update.fields and self.disabled:
+            return replace(update, fields={k: v for k, v in update.fields.items() if k != "email"})
+        return update
+
+    @property
+    def owned(self) -> frozenset[str]:
+        """With the password, unless it is nobody's business."""
+        ignored = self.spec.password_policy is PasswordPolicy.IGNORE
+        return self.declared if ignored else self.declared | {PASSWORD}
+
+    @property
+    def begun(self) -> frozenset[str]:
+        """A crash must not make an ignored password a begun one."""
+        return self.declared if self.password_was_ignored else self.owned
+
+    @property
+    def secret(self) -> SecretKey:
+        """Where the password is; only Ignore has none."""
+        assert self.spec.password_secret is not None, (
+            "the spec was read with a rule that asks for it"
+        )
+        return self.spec.password_secret
+
+    @property
+    def password_was_ignored(self) -> bool:
+        """Whether the policy has been Ignore for this account up to now."""
+        return self.before is not None and PASSWORD not in self.before
+
+
+def is_as_created(live: User | Group) -> bool:
+    """Whether nobody can have changed it since we made it, but for the password of a user.
+
+    Our own registration follows the creation within one pass. Somebody who changes the account
+    and then its password leaves no more of a trace, but is not that quick.
+    """
+    modified = live.modified_date
+    if modified is None or modified == live.creation_date:
+        return modified is not None  # some lldaps do not tell
+    ours = isinstance(live, User) and modified == live.password_modified_date
+    return ours and _seconds(live.creation_date, modified) <= PASS_SECONDS
+
+
+def _seconds(start: str, end: str) -> float:
+    between = datetime.datetime.fromisoformat(end) - datetime.datetime.fromisoformat(start)
+    return between.total_seconds()

@@ -1,0 +1,1 @@
+"""Reconciles LldapGroup objects, those of lldap's built-in groups among them."""

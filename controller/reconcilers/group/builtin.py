@@ -1,0 +1,116 @@
+"""The objects that stand for lldap's three built-in groups. The operator keeps them."""
+
+from dataclasses import dataclass
+
+from controller.access.specs import ALLOWED_NAMESPACES, EXACT_MEMBERS
+from controller.api import (
+    API_VERSION,
+    BUILT_IN_ANNOTATION,
+    INSTANCE_LABEL,
+    LLDAP_GROUP,
+)
+from controller.api.reasons import Reason
+from controller.configuration.rules import Rules
+from controller.harness import Outcome, converged, fail
+from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import Object, Resource, instance_of
+from controller.ownership.entries import virtual_groups
+from controller.reconcilers.common.changes import Change, describe_changes
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.group.access import GroupMembers
+from controller.telemetry.events import EventReason
+
+
+@dataclass(frozen=True, kw_only=True)
+class VirtualGroupReconciler:
+    """Keeps the objects of the built-in groups. In lldap it changes only members. Any thread."""
+
+    kind = LLDAP_GROUP
+    finalizer = ""  # one would hang an uninstall
+
+    rules: Rules
+    kube: Kube
+    directory: LiveDirectory
+    members: GroupMembers
+    publisher: Publisher
+
+    def ensure(self, key: str) -> None:
+        """Create the object if it is one of the three; raises what the REST client raises."""
+        if key in virtual_groups(self.rules):
+            self._apply(key)
+
+    def _apply(self, key: str) -> Object:
+        """Create the object, or undo changes of its spec, label and annotation."""
+        rules, (namespace, name) = self.rules, key.split("/")
+        body: Object = {
+            "apiVersion": API_VERSION,
+            "kind": LLDAP_GROUP.kind,
+            "metadata": {
+                "name": name,
+                "namespace": namespace,
+                "labels": {INSTANCE_LABEL: rules.instance},
+                "annotations": {BUILT_IN_ANNOTATION: "true"},
+            },
+            "spec": {"displayName": virtual_groups(rules)[key]},
+        }
+        return self.kube.apply(LLDAP_GROUP.kind, namespace, name, body)
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler."""
+        group = virtual_groups(self.rules)[resource.key]
+        self._restore(resource, group)
+        if full_pass_asked(resource):
+            with self.directory.writing(resource, ()):
+                self.directory.refresh()
+        live = self.directory.mirror.group_by_name(group)
+        if live is None:
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"lldap has no group {group}: somebody deleted or renamed it. Create it in lldap "
+                "again; the operator does not",
+            )
+        resource.status["groupId"], resource.status["uuid"] = live.id, live.uuid
+        note = self.members.converge(resource, live)
+        self.publisher.record_pass(resource)
+        return converged(Reason.BUILT_IN, f"{group} is a built-in group of lldap{note}")
+
+    def _restore(self, resource: Resource, group: str) -> None:
+        """Undo somebody's change and send an event."""
+        spec = {name: value for name, value in resource.spec.items() if value is not None}
+        wanted = {
+            name: value
+            for name, value in spec.items()
+            if name in {EXACT_MEMBERS, ALLOWED_NAMESPACES}
+        }
+        wanted["displayName"] = group
+        foreign = spec != wanted
+        unmarked = resource.annotations.get(BUILT_IN_ANNOTATION) != "true"
+        moved = instance_of(resource.raw) != self.rules.instance
+        if not (foreign or unmarked or moved):
+            return
+        if foreign:  # an apply leaves the fields that others have added
+            operations: list[Object] = [
+                {"op": "test", "path": "/metadata/uid", "value": resource.uid},
+                {"op": "replace", "path": "/spec", "value": wanted},
+            ]
+            resource.refreshed(self.kube.json_patch(resource, operations))
+        resource.refreshed(self._apply(resource.key))
+        self.publisher.events.warning(
+            resource,
+            EventReason.SPEC_RESTORED,
+            f"the built-in group {group} belongs to the operator here; a change was undone",
+        )
+
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        return describe_changes(self.changes(resource))
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        group = self.directory.mirror.group_by_name(virtual_groups(self.rules)[resource.key])
+        return [] if group is None else self.members.changes(resource, group)
+
+    def delete(self, _resource: Resource, _client: object) -> None:
+        """See Handler. Never called: there is no finalizer."""

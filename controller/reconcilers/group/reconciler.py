@@ -1,0 +1,190 @@
+"""LldapGroup: a group of lldap, its name, its attributes, and what it says of its members."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from controller.access.declarations import Declarations
+from controller.api import LLDAP_GROUP, DeletionPolicy, GroupSpec, Target
+from controller.api.reasons import Reason
+from controller.harness import Outcome, fail
+from controller.kubernetes.resource import Resource
+from controller.ownership.adoption import AdoptionRules
+from controller.ownership.deletions import UninstallGuard
+from controller.ownership.entries import claim_of, is_built_in, name_of
+from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownership import Ownership
+from controller.reconcilers.common.changes import Change, Leave, describe_changes
+from controller.reconcilers.common.deletion import Action, Deletions
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.common.reading import read_spec
+from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.entry.converge import Entries, Step
+from controller.reconcilers.entry.fields import Fields
+from controller.reconcilers.entry.passes import GroupPass
+from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers
+from controller.telemetry.events import EventReason
+from lldap import Group, LldapError, UniqueViolation
+from lldap.names import member_of_problem
+
+
+@dataclass(frozen=True, kw_only=True)
+class GroupReconciler:
+    """Makes groups what their objects say. Any thread, one thread an object."""
+
+    kind = LLDAP_GROUP
+    finalizer = LLDAP_GROUP.finalizer
+
+    declarations: Callable[[], Declarations]
+    directory: LiveDirectory
+    dependencies: AttributeDependencies
+    ownership: Ownership
+    adoption: AdoptionRules
+    entries: Entries
+    fields: Fields
+    members: GroupMembers
+    deletions: Deletions
+    guard: UninstallGuard
+    publisher: Publisher
+
+    @cached_property
+    def steps(self) -> list[Step[GroupPass]]:
+        """See EntryKind. Members come after these, under their accounts' locks."""
+        return [self.fields.step(self._refuse_rename, self.explain_refusal)]
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler. Members leave whatever else fails."""
+        self._warn_of_name(resource)
+        failures, note = Failures(), ""
+        with failures.deferred():
+            outcome = self.entries.converge(self._begin(resource), self)
+        owned = self.ownership.entries(resource)
+        group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
+        if isinstance(group, Group) and not is_built_in(group.display_name):
+            note = self.members.converge(resource, group)
+        failures.raise_first()
+        return replace(outcome, message=outcome.message + note)
+
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        return describe_changes(self.changes(resource))
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        task = self._begin(resource)
+        changes = self.entries.changes(task, self)
+        assert isinstance(task.live, Group)
+        return [*changes, *self.members.changes(resource, task.live)]
+
+    def _begin(self, resource: Resource) -> GroupPass:
+        spec, declared = read_spec(GroupSpec, resource), self.declarations()
+        if is_built_in(spec.display_name):
+            raise fail(
+                Reason.BUILT_IN_CONFLICT,
+                f"{spec.display_name} is a built-in group of lldap: choose another displayName; "
+                "for memberships there is its object in the namespace "
+                f"{declared.rules.virtual_group_namespace}",
+            )
+        return GroupPass(
+            resource=resource,
+            spec=spec,
+            claim=claim_of(resource),
+            words=f"group {spec.display_name}",
+            wanted=self.dependencies.wanted(Target.GROUP, spec.attributes),
+            drift=Drift(resource, self.publisher.metrics),
+            declarations=declared,
+        )
+
+    # --- the group -------------------------------------------------------------------------
+
+    def as_created(self, task: GroupPass) -> Group:
+        """See EntryKind."""
+        return Group(0, task.spec.display_name, "", "", task.wanted.values)
+
+    def create(self, task: GroupPass, attributes: Mapping[str, tuple[str, ...]]) -> Group:
+        """See EntryKind."""
+        group = self.directory.client.create_group_with_details(task.spec.display_name, attributes)
+        self.directory.mirror.put_group(group.with_members(()))
+        return group
+
+    def explain_refusal(self, task: GroupPass, error: LldapError) -> None:
+        """See EntryKind."""
+        if isinstance(error, UniqueViolation):
+            raise fail(
+                Reason.CONFLICT,
+                f"lldap's database takes the name {task.spec.display_name} for another group's: "
+                "choose another displayName",
+            ) from error
+
+    def _warn_of_name(self, resource: Resource) -> None:
+        is_new = resource.recorded.get("observedGeneration") != resource.generation
+        if is_new and (problem := member_of_problem(claim_of(resource))):
+            note = f"group {resource.spec['displayName']}: {problem}"
+            self.publisher.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
+
+    def _refuse_rename(self, task: GroupPass) -> None:
+        """A rename onto a claimed or existing name is a conflict, never an adoption."""
+        name = task.entry.display_name
+        if task.claim == name_of(task.entry):
+            return
+        if is_built_in(name):
+            raise fail(
+                Reason.BUILT_IN_CONFLICT, f"group {name} is built into lldap and keeps its name"
+            )
+        other = self.directory.mirror.group_by_name(task.claim)
+        self.adoption.refuse_if_claimed(task.resource, other)
+        if other is not None:
+            mark = mark_of(other.attributes)
+            whose = f" of {mark.key}" if isinstance(mark, Mark) else ""
+            raise fail(
+                Reason.CONFLICT,
+                f"group {name} keeps its name: lldap has another group {other.display_name}"
+                f"{whose}. Choose another displayName, or remove that group; to swap two names, "
+                "give one of the groups a temporary one first",
+                after=self.adoption.retry_after(other),
+            )
+
+    # --- deletion --------------------------------------------------------------------------
+
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
+        """See Handler."""
+        return self.deletions.policy(resource)
+
+    def owns(self, resource: Resource) -> bool:
+        """See Handler."""
+        return bool(self.ownership.entries(resource))
+
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler."""
+        self._finalize(resource, retain=False)
+
+    def retain(self, resource: Resource) -> None:
+        """See Handler."""
+        with self.deletions.tolerating_outage(resource, lambda: self._has_to_revoke(resource)):
+            self._finalize(resource, retain=True)
+
+    def _finalize(self, resource: Resource, *, retain: bool) -> None:
+        """What its last spec takes away goes first: the group may stay, or wait for its turn."""
+        group = self.deletions.entry_of(resource) if resource.deleting else None
+        if (
+            isinstance(group, Group)
+            and self._has_to_revoke(resource)
+            and not self.guard.uninstalling(LLDAP_GROUP)
+        ):
+            self.members.apply(resource, group)
+        with self.deletions.observing(resource) as entries:
+            for entry in entries:
+                deletion = self.deletions.plan(resource, entry, retain=retain)
+                if deletion.action is Action.DELETE:
+                    self.deletions.wait_for_turn(resource, entry)
+                self.deletions.apply(resource, deletion)
+
+    def _has_to_revoke(self, resource: Resource) -> bool:
+        if not self.directory.mirror.loaded:
+            return GRANTS_ACCESS in resource.recorded or "uuid" not in resource.recorded
+        group = self.deletions.entry_of(resource)
+        if not isinstance(group, Group) or is_built_in(group.display_name):
+            return False
+        return any(isinstance(each, Leave) for each in self.members.changes(resource, group))

@@ -1,0 +1,1 @@
+"""Reconciles LldapMembership objects, and writes every membership to lldap."""

@@ -1,0 +1,178 @@
+"""Keeps an LldapMembership for each name in spec.groups. Creating it asks admission."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from controller.access.declarations import Declarations
+from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
+from controller.access.views import is_owned_by, is_view, new_view, user_label, view_name
+from controller.api import LLDAP_MEMBERSHIP
+from controller.api.names import USER_LABEL
+from controller.api.reasons import Reason
+from controller.harness import ReasonedError, fail
+from controller.kubernetes.cache import pair
+from controller.kubernetes.client import Kube
+from controller.kubernetes.conditions import quoted
+from controller.kubernetes.resource import Object, Resource, instance_of
+from controller.kubernetes.updates import StaleObject
+from controller.ownership.deletions import UninstallGuard
+from controller.ownership.entries import claim_of
+from controller.reconcilers.common.changes import CreateView, DeleteView, OwnView
+from controller.reconcilers.common.failures import DENIED, Failures
+from informers import StatusError, StatusKind
+from lldap.names import group_key
+
+_NAME_TAKEN_SECONDS = 10.0  # no event tells when it is free
+
+
+def _survey(declared: Declarations, user: Resource) -> tuple[dict[str, str], list[Resource]]:
+    """The group of each view that the user needs, by the view's name; and the views that exist.
+
+    A membership that a person wrote for the same user and group takes the place of a view.
+    """
+    groups, views = named_groups(user), []
+    for each in declared.cache.memberships_of_user(claim_of(user)):
+        if each.namespace != user.namespace:
+            continue
+        if is_view(each):
+            views.append(each)
+        elif declared.is_active(each) and not (each.deleting or has_expired(each, declared.now)):
+            groups.pop(group_key(group_name_of(each)), None)
+    return {view_name(user, group): group for group in groups.values()}, views
+
+
+def plan_missing_views(declared: Declarations, user: Resource) -> list[CreateView]:
+    """The views to create."""
+    needed, views = _survey(declared, user)
+    there = {view.name for view in views}
+    return [
+        CreateView(f"create an LldapMembership for {group}", group)
+        for name, group in needed.items()
+        if name not in there
+    ]
+
+
+def plan_existing_views(declared: Declarations, user: Resource) -> list[OwnView | DeleteView]:
+    """The views to own again or to delete."""
+    needed, views = _survey(declared, user)
+    changes: list[OwnView | DeleteView] = []
+    for view in (each for each in views if not each.deleting):
+        if view.name not in needed:
+            changes.append(DeleteView(f"delete LldapMembership {view.name}", view))
+        elif not is_owned_by(view, user) or view.labels.get(USER_LABEL) != user_label(user):
+            changes.append(OwnView("", view))
+    return changes
+
+
+def assume_admitted(declared: Declarations, user: Resource) -> Declarations:
+    """For a preview, which cannot know what admission will say."""
+    views = {pair(claim_of(user), each.group): user for each in plan_missing_views(declared, user)}
+    return replace(declared, admissions=views)
+
+
+@dataclass(frozen=True)
+class Views:
+    """Any thread."""
+
+    kube: Kube
+    guard: UninstallGuard
+
+    def create(
+        self,
+        declared: Declarations,
+        user: Resource,
+        changes: Sequence[CreateView],
+        failures: Failures,
+    ) -> Declarations:
+        """Create each that is admitted; returns the declarations with admission's answers."""
+        admissions = dict(declared.admissions)
+        for change in changes:
+            claim = pair(claim_of(user), change.group)
+            with failures.deferred():
+                try:
+                    if (view := self._create(user, change.group)) is not None:
+                        admissions[claim] = view
+                except ReasonedError:
+                    admissions[claim] = None
+                    raise
+        return replace(declared, admissions=admissions)
+
+    def update(self, user: Resource, changes: Sequence[OwnView | DeleteView]) -> None:
+        """Own or delete each."""
+        failures = Failures()
+        for change in changes:
+            with failures.deferred():
+                if isinstance(change, OwnView):
+                    self._own(user, change.view)
+                else:
+                    self.delete(change.view)
+        failures.raise_first()
+
+    def delete(self, view: Resource) -> None:
+        """Delete this very view."""
+        try:
+            self.kube.delete(view)
+        except StatusError as error:
+            if error.kind not in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:  # gone, or another
+                raise
+
+    def _create(self, user: Resource, group: str) -> Resource | None:
+        """What stands for the admitted name; None if nothing can be created here any more."""
+        kind, body = LLDAP_MEMBERSHIP.kind, new_view(user, group)
+        try:
+            if not user.deleting:
+                return Resource(self.kube.create(kind, user.namespace, body))
+            self.kube.admit(kind, user.namespace, body)  # the garbage collector would take it
+        except StatusError as error:
+            if error.kind is StatusKind.ALREADY_EXISTS:
+                return self._existing(user, group)
+            if error.kind is StatusKind.NAMESPACE_TERMINATING or self.guard.seems_uninstalling(
+                LLDAP_MEMBERSHIP
+            ):
+                return None
+            if error.kind not in DENIED:
+                raise
+            raise fail(
+                Reason.FORBIDDEN,
+                f"the API server refuses the operator an LldapMembership for {group}: "
+                f"{quoted(error.message)}. Take the group out of spec.groups, or look at the "
+                "operator's Roles and at your policies",
+            ) from error
+        return user
+
+    def _existing(self, user: Resource, group: str) -> Resource:
+        """Mostly the view that was made a moment ago, which the informer does not have yet."""
+        there = Resource(
+            self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, view_name(user, group))
+        )
+        if pair(user_id_of(there), group_name_of(there)) != pair(claim_of(user), group):
+            raise fail(
+                Reason.CONFLICT,
+                f"LldapMembership {there.key} has the name of the one that spec.groups needs "
+                f"for {group}: delete it",
+                after=_NAME_TAKEN_SECONDS,
+            )
+        if instance_of(there.raw) != instance_of(user.raw):
+            self.delete(there)
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"LldapMembership {there.key} is from when {user.key} was of instance "
+                f"{instance_of(there.raw)}: it is deleted there, then there is a new one",
+                after=_NAME_TAKEN_SECONDS,
+            )
+        return there
+
+    def _own(self, user: Resource, view: Resource) -> None:
+        owners = [*(each for each in view.owners if not each.get("controller")), user.as_owner]
+        labels = {**view.labels, USER_LABEL: user_label(user)}
+        operations: list[Object] = [
+            {"op": "replace", "path": "/metadata/resourceVersion", "value": view.resource_version},
+            {"op": "add", "path": "/metadata/ownerReferences", "value": owners},
+            {"op": "add", "path": "/metadata/labels", "value": labels},
+        ]
+        try:
+            self.kube.json_patch(view, operations)
+        except StatusError as error:
+            if error.kind in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:
+                raise StaleObject from None
+            raise

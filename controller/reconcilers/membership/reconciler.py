@@ -1,0 +1,299 @@
+"""LldapMembership: one user in one group."""
+
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+
+from controller.access.decision import decide
+from controller.access.declarations import Declarations
+from controller.access.direct import DirectRules
+from controller.access.edge import EDGE_FIELDS, Edge
+from controller.access.plan import AccessPlan, plan_access
+from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
+from controller.access.verdict import Cause, Decision
+from controller.access.views import is_view
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy, MembershipSpec
+from controller.api.names import PENDING
+from controller.api.reasons import Reason
+from controller.configuration.config import CredentialsError
+from controller.harness import Outcome, ReasonedError, converged, fail
+from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
+from controller.kubernetes.resource import Resource, in_dry_run
+from controller.kubernetes.updates import ObjectGone, StaleObject
+from controller.ownership.claims import rank_claimants
+from controller.ownership.deletions import UninstallGuard
+from controller.reconcilers.common.changes import Change, describe_changes
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.reading import full_pass_asked, read_spec
+from controller.reconcilers.matcher import MembershipValidationError
+from controller.reconcilers.membership.generated import Views, plan_missing_views
+from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.telemetry.events import EventReason
+from controller.watching.queues import Queues
+from lldap import Group, LldapError, User
+from lldap.names import group_key
+
+
+@dataclass(frozen=True, kw_only=True)
+class MembershipReconciler:
+    """Applies what is decided for the user and group, and reports it. One thread an object."""
+
+    kind = LLDAP_MEMBERSHIP
+    finalizer = LLDAP_MEMBERSHIP.finalizer
+
+    declarations: Callable[[], Declarations]
+    members: Members
+    views: Views
+    guard: UninstallGuard
+    queues: Queues
+    publisher: Publisher
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler."""
+        read_spec(MembershipSpec, resource)
+        self.queues.set_expiry_timer(resource)
+        remove_condition(resource, PENDING)
+        declared = self._apply(resource, reread=full_pass_asked(resource))
+        if is_view(resource) and not _shows_a_spec(declared, resource):
+            self.views.delete(resource)
+            raise ObjectGone
+        self._check_recorded_edge(declared, resource)
+        outcome = _resting(declared, resource) or self._verify(declared, resource)
+        self.publisher.record_pass(resource)
+        return outcome
+
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        return describe_changes(self.changes(resource))
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        read_spec(MembershipSpec, resource)
+        declared = self.declarations().of(resource)
+        remove_condition(resource, PENDING)
+        if not (resource.deleting or _resting(declared, resource)):
+            _claim(declared, resource)
+        plan = _plan(declared, resource)
+        return [] if plan is None else [*revocations(plan), *grants(plan)]
+
+    def _apply(self, resource: Resource, *, reread: bool = False) -> Declarations:
+        declared, failures = self.declarations().of(resource), Failures()
+        ends = not is_view(resource) and (resource.deleting or has_expired(resource, declared.now))
+        for decision in _decisions(declared, resource) if ends else ():
+            if decision.cause is Cause.UNADMITTED and (user := decision.source) is not None:
+                # spec.groups takes over if admission agrees. A refusal is the user's to report.
+                missing = plan_missing_views(declared, user)
+                declared = self.views.create(declared, user, missing, failures)
+        groups = _groups(declared, resource)
+        self.members.converge(declared, user_id_of(resource), groups, reread=reread)
+        if not isinstance(failures.first, ReasonedError):
+            failures.raise_first()
+        return declared
+
+    # --- the status ------------------------------------------------------------------------
+
+    def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
+        user, group = _claim(declared, resource)
+        if not declared.mirror.member(user.id, group.id):
+            if _plan(declared, resource):
+                raise StaleObject  # lldap changed meanwhile
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"{_words(resource)} is not granted yet: see whether its LldapUser is paused, in "
+                "dry-run or being deleted",
+            )
+        edge = Edge.between(user, group)
+        edge.record(resource.status)
+        seal = declared.sealer.seal(resource.uid, declared.rules.instance, edge.sealed_values)
+        resource.status["seal"] = seal  # None, without a key, is left out when it is written
+        words = f"{_words(resource)}: lldap has the membership"
+        if resource.spec.get("expiresAt") and is_view(resource):
+            words += ". expiresAt has no effect here: write your own in place of spec.groups"
+        return converged(Reason.VERIFIED, words)
+
+    def _check_recorded_edge(self, declared: Declarations, resource: Resource) -> None:
+        """Drop one that has ended, and warn of one that only an unsigned status knows."""
+        edge = Edge.recorded(resource.recorded)
+        if edge is None:
+            return
+        if not declared.mirror.member(edge.user_id, edge.group_id):
+            for name in (*EDGE_FIELDS, "seal"):
+                resource.status.pop(name, None)
+        elif resource.recorded.get("server") == declared.mirror.server_uuid and (
+            edge.user_id != user_id_of(resource)
+            or edge.group_id not in {each.id for each in _groups(declared, resource)}
+        ):
+            self.publisher.events.warning(
+                resource,
+                EventReason.RECORD_LOST,
+                f"{_words(resource)}: the status names another membership of lldap, but not under "
+                "this operator's seal: that one is left as it is",
+            )
+
+    # --- deletion --------------------------------------------------------------------------
+
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
+        """See Handler. Delete means that the pass waits for lldap; `decide` says what it does."""
+        declared = self.declarations()
+        retain = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
+        if is_view(resource):
+            retain = retain or not _users_beside(declared, resource)
+            if not retain and declared.mirror.loaded and not _plan(declared, resource):
+                return DeletionPolicy.DELETE  # nothing is to do, whatever is uninstalled
+        elif has_expired(resource, declared.now):
+            retain = retain and ready_of(resource.recorded).get("reason") == Reason.EXPIRED
+        if retain or self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
+            return DeletionPolicy.RETAIN
+        return DeletionPolicy.DELETE
+
+    def owns(self, resource: Resource) -> bool:
+        """See Handler."""
+        return not is_view(resource) and bool(_held_groups(self.declarations(), resource))
+
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler: the user leaves, unless something else asks for the group."""
+        held = [] if is_view(resource) else _held_groups(self.declarations(), resource)
+        # What the mirror does not show, such as an addition that landed late, goes too.
+        declared = self._apply(
+            resource, reread=_resolves(self.declarations(), resource) and not is_view(resource)
+        )
+        self._check_recorded_edge(declared, resource)
+        for decision in _decisions(declared, resource):
+            if decision.group.id in held:
+                self._report_staying(resource, decision)
+
+    def retain(self, resource: Resource) -> None:
+        """See Handler. If lldap is down, the user's next pass erases the grant."""
+        retains = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN and resource.deleting
+        if retains and not self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
+            with suppress(LldapError, CredentialsError, ReasonedError):
+                self._apply(resource)
+
+    def _report_staying(self, resource: Resource, decision: Decision) -> None:
+        if decision.cause is Cause.PROTECTED:
+            reason = Reason.PROTECTED_ACCOUNT
+            self.publisher.report_left_alone(resource, reason, _words(resource), decision.cause)
+        elif decision.is_declared and decision.source is not None:
+            note = (
+                f"{_words(resource)} was handed over from {resource.key} to {decision.source.key}"
+            )
+            self.publisher.events.normal(resource, EventReason.HANDED_OVER, note)
+
+
+def _words(resource: Resource) -> str:
+    return f"{resource.spec.get('userName')} in {group_name_of(resource)}"
+
+
+def _groups(declared: Declarations, resource: Resource) -> list[Group]:
+    """The group that it names, and those that its name has meant before."""
+    user, name = declared.mirror.user(user_id_of(resource)), group_key(group_name_of(resource))
+    recorded = declared.account(user).grants.values() if user else ()
+    ids = {grant.group_id for grant in recorded if group_key(grant.name) == name}
+    if named := declared.mirror.group_by_name(name):
+        ids.add(named.id)
+    if resource.recorded.get("groupId") not in ids and (edge := declared.sealed_edge(resource)):
+        ids.add(edge.group_id)
+    return declared.groups(ids)
+
+
+def _plan(declared: Declarations, resource: Resource) -> AccessPlan | None:
+    user = declared.mirror.user(user_id_of(resource))
+    return None if user is None else plan_access(declared, user, _groups(declared, resource))
+
+
+def _decisions(declared: Declarations, resource: Resource) -> list[Decision]:
+    plan = _plan(declared, resource)
+    return [] if plan is None else plan.decisions
+
+
+def _held_groups(declared: Declarations, resource: Resource) -> list[int]:
+    """The ids of the groups that the membership has put its user into."""
+    user = declared.mirror.user(user_id_of(resource))
+    if user is None:
+        return []
+    account = declared.account(user)
+    return [
+        group.id
+        for group in _groups(declared, resource)
+        if group.id in account.group_ids
+        and DirectRules(declared, account, group).stands_for(resource)
+    ]
+
+
+def _resolves(declared: Declarations, resource: Resource) -> bool:
+    try:
+        resolve(declared, resource, user_id_of(resource), group_name_of(resource))
+    except ReasonedError:
+        return False
+    return True
+
+
+def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
+    """The user and group that it means, if no other object comes first. Sets Pending."""
+    try:
+        user, group = resolve(
+            declared, resource, resource.spec["userName"], group_name_of(resource)
+        )
+    except ReasonedError as error:
+        if isinstance(error.__cause__, MembershipValidationError):
+            _set_pending(declared, resource, type(error.__cause__).__name__, error.message)
+        raise
+    # One that means nothing claims nothing: else anybody could keep others from theirs.
+    rivals = [
+        each
+        for each in declared.memberships(user.id, group.display_name)
+        if each is not resource
+        and not (each.deleting or in_dry_run(each) or is_view(each))
+        and not has_expired(each, declared.now)
+        and _resolves(declared, each)
+    ]
+    if rivals and not is_view(resource):
+        stands = DirectRules(declared, declared.account(user), group).stands_for
+        first = rank_claimants([resource, *rivals], stands)[0]
+        if first is not resource:
+            raise fail(
+                Reason.CONFLICT,
+                f"LldapMembership {first.key} already stands for {_words(resource)}: delete one of "
+                "the two objects",
+            )
+    return user, group
+
+
+def _set_pending(declared: Declarations, resource: Resource, reason: str, message: str) -> None:
+    if find(resource.recorded, PENDING):  # it keeps its place and its time
+        resource.status["conditions"] = resource.recorded["conditions"]
+    set_condition(resource, PENDING, "True", reason, message, now=lambda: declared.now)
+
+
+def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
+    """Why it asks for nothing now, if so."""
+    user = declared.mirror.user(user_id_of(resource))
+    if has_expired(resource, declared.now) and not is_view(resource):
+        words = f"{_words(resource)} expired at {resource.spec['expiresAt']}"
+        named = declared.mirror.group_by_name(group_name_of(resource))
+        if user and named and _resolves(declared, resource):
+            decision = decide(declared, declared.account(user), named)
+            if decision.is_declared:
+                words += f", but the user stays: {decision.cause}"
+                return converged(Reason.EXPIRED, f"{words}. Change that to end the access")
+        return converged(Reason.EXPIRED, f"{words}. Set a later spec.expiresAt to renew it")
+    account = declared.account(user) if user else None
+    if account and account.disabled and declared.may_name(resource.namespace, account):
+        words = f"{_words(resource)} rests while the user is disabled or expired"
+        return converged(Reason.DISABLED, words)
+    return None
+
+
+def _users_beside(declared: Declarations, view: Resource) -> list[Resource]:
+    users = declared.cache.rivals(LLDAP_USER, user_id_of(view))
+    return [user for user in users if user.namespace == view.namespace]
+
+
+def _shows_a_spec(declared: Declarations, view: Resource) -> bool:
+    """Whether a user names the group, or may have before it was paused or put into dry-run."""
+    return any(
+        not declared.is_active(user) or group_key(group_name_of(view)) in named_groups(user)
+        for user in _users_beside(declared, view)
+    )

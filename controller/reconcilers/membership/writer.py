@@ -1,0 +1,319 @@
+"""Adds accounts to groups and takes them out, as `controller.access` decides.
+
+A grant is recorded before the account joins, and erased after it has left. So whatever ends a pass,
+the next one knows what is left to take back.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from controller.access.decision import decide
+from controller.access.declarations import Account, Declarations
+from controller.access.edge import Edge
+from controller.access.grants import (
+    LOGOUT_DUE,
+    Grant,
+    GrantRecords,
+    Source,
+    format_grants,
+    stored_values,
+)
+from controller.access.plan import AccessPlan, plan_access
+from controller.access.privileges import gives_rights
+from controller.access.verdict import Cause, Decision, Verdict
+from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.reasons import Reason
+from controller.harness import fail
+from controller.kubernetes.resource import Resource
+from controller.kubernetes.updates import StaleObject
+from controller.ownership.mark import OperatorAttribute
+from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.locks import group_lock, user_lock
+from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.membership.confirmation import Confirmation
+from controller.reconcilers.user.sessions import Sessions
+from controller.telemetry.events import EventReason
+from controller.watching.queues import PRIORITY_CHANGED, Queues
+from lldap import Group, LldapError, NotFound, Target, UnknownAttribute, User
+
+_NAMES_IN_AN_EVENT = 15
+
+
+def revocations(plan: AccessPlan) -> list[Leave]:
+    """The changes of a plan that take access away."""
+    user, groups = plan.account.user.id, plan.account.group_ids
+    return [
+        Leave(
+            f"take {user} out of {each.group.display_name}" if each.group.id in groups else "",
+            user,
+            each,
+        )
+        for each in plan.leave
+    ]
+
+
+def plan_revocations(declared: Declarations, user: User) -> list[Leave]:
+    """The same for all groups. A new account has nothing to lose, so nothing is decided for it."""
+    account = declared.account(user)
+    return revocations(plan_access(declared, user)) if account.group_ids or account.grants else []
+
+
+def grants(plan: AccessPlan) -> list[Change]:
+    """The changes of a plan that give access, the record first."""
+    user = plan.account.user.id
+    record = [RecordGrants("", plan.grants)] if plan.changes_record else []
+    joins = [Join(f"add {user} to {each.group.display_name}", user, each) for each in plan.join]
+    return [*record, *joins]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Members:
+    """Any thread. Methods that take a User want it read under its lock, which the caller holds."""
+
+    directory: LiveDirectory
+    attribute: OperatorAttribute
+    records: GrantRecords
+    confirmation: Confirmation
+    sessions: Sessions
+    queues: Queues
+    publisher: Publisher
+
+    def converge(
+        self,
+        declared: Declarations,
+        user_id: str,
+        groups: Collection[Group] | None,
+        *,
+        exact: Group | None = None,
+        reread: bool = False,
+    ) -> None:
+        """Observe, plan and apply for one account; see `plan_access`. No call if all is so."""
+
+        def differs() -> bool:
+            user = self.directory.mirror.user(user_id)
+            if user is None:
+                return False
+            plan = plan_access(declared, user, groups, exact=exact)
+            self.set_timer(declared, plan)
+            return reread or bool(plan)
+
+        if not differs():
+            return
+        with self.directory.writing(_subject(declared), [user_lock(user_id)]):
+            # Whoever had the lock may have done it.
+            if differs() and (user := self.directory.read_user(user_id)) is not None:
+                current = groups and declared.groups(each.id for each in groups)
+                self.revoke_and_grant(declared, user, current, exact=exact)
+
+    def revoke_and_grant(
+        self,
+        declared: Declarations,
+        user: User,
+        groups: Collection[Group] | None = None,
+        *,
+        exact: Group | None = None,
+    ) -> None:
+        """Apply all that is planned. Neither kind of change waits for the other."""
+        failures = Failures()
+        with failures.deferred():
+            self.revoke(
+                declared, user, revocations(plan_access(declared, user, groups, exact=exact))
+            )
+            if exact is not None:  # until now it kept the account in the groups that include it
+                user = self.latest(user)
+                self.revoke(declared, user, revocations(plan_access(declared, user, groups)))
+        with failures.deferred():
+            user = self.latest(user)
+            self.grant(declared, user, grants(plan_access(declared, user, groups)))
+        failures.raise_first()
+
+    def latest(self, user: User) -> User:
+        """The account with the record as it was written last."""
+        now = self.directory.mirror.user(user.id)
+        return now if now is not None and now.uuid == user.uuid else user
+
+    def set_timer(self, declared: Declarations, plan: AccessPlan) -> None:
+        """Have the object reconciled when a verdict of the plan changes by itself."""
+        for decision in plan.decisions:
+            if decision.valid_seconds is not None:
+                self.queues.set_timer(_subject(declared), decision.valid_seconds)
+
+    # --- revoking --------------------------------------------------------------------------
+
+    def revoke(self, declared: Declarations, user: User, changes: Sequence[Leave]) -> None:
+        """Take the account out, end what its sessions may still do, then erase the grants."""
+        account, failures = declared.account(user), Failures()
+        self._report_lost_groups(declared, account, changes)
+        left: list[Group] = []
+        for decision in (change.decision for change in changes):
+            with failures.deferred():
+                if decision.group.id in account.group_ids:
+                    if not self.confirmation.confirm(declared, account, decision):
+                        continue
+                    with failures.deferred():
+                        self._record_due_logout(declared, account, decision.group)
+                    self._remove(declared, account, decision)
+                left.append(decision.group)
+        if left:
+            gone = {group.id for group in left}
+            recorded = self.records.read(self.latest(user), account.owner)
+            record = {key: each for key, each in recorded.items() if key not in gone}
+            rights = list(filter(gives_rights, left))
+            if rights and not self.sessions.end_after_leaving(declared, account, rights):
+                record |= _open_sessions(account, rights)
+            self._write_record(declared, self.latest(user), record)
+        failures.raise_first()
+
+    def _record_due_logout(self, declared: Declarations, account: Account, group: Group) -> None:
+        """Rights that were given in lldap leave no grant from which a later pass could tell."""
+        grant, user = account.grant(group), self.latest(account.user)
+        if gives_rights(group) and account.owner and (not grant or grant.source is Source.SESSION):
+            due = _open_sessions(account, [group], by=LOGOUT_DUE)
+            self._write_record(declared, user, self.records.read(user, account.owner) | due)
+
+    def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
+        user, group = account.user.id, decision.group
+        with self.directory.locks.hold([group_lock(group.id)]):
+            with suppress(NotFound):  # somebody was faster: success
+                self.directory.client.remove_user_from_group(user, group.id)
+            self.directory.mirror.remove_edge(user, group.id)
+        self._enqueue_others(declared, account, group)
+        source, events = decision.source or _subject(declared), self.publisher.events
+        if decision.cause is Cause.NOT_EXACT:
+            note = (
+                f"{user} was in {group.display_name} without an LldapMembership and was taken out"
+            )
+            events.warning(source, EventReason.TAKEN_OUT, note)
+        else:
+            note = f"{user} in {group.display_name}: removed in lldap, since {decision.cause}"
+            events.normal(source, EventReason.REMOVED, note)
+
+    def _report_lost_groups(
+        self, declared: Declarations, account: Account, changes: Sequence[Leave]
+    ) -> None:
+        """Before the account leaves them: afterwards nothing knows of them any more."""
+        enabled = replace(account, disabled=False)
+        lost = [
+            each.group.display_name
+            for each in (change.decision for change in changes)
+            if each.cause is Cause.DISABLED and not _comes_back(declared, enabled, each.group)
+        ]
+        for first in range(0, len(lost), _NAMES_IN_AN_EVENT):
+            self.publisher.events.warning(
+                account.owner or _subject(declared),
+                EventReason.GROUPS_LOST,
+                f"user {account.user.id} is disabled and leaves groups that no manifest will bring "
+                f"back: {', '.join(lost[first : first + _NAMES_IN_AN_EVENT])}",
+            )
+
+    # --- granting --------------------------------------------------------------------------
+
+    def grant(self, declared: Declarations, user: User, changes: Sequence[Change]) -> None:
+        """Write the record, then add the account to the groups."""
+        account, failures = declared.account(user), Failures()
+        for change in changes:
+            if isinstance(change, RecordGrants):
+                self._write_record(declared, user, change.grants)
+            elif isinstance(change, Join):
+                with failures.deferred():
+                    self._add(declared, account, change.decision)
+        failures.raise_first()
+
+    def _add(self, declared: Declarations, account: Account, decision: Decision) -> None:
+        user, group, mirror = account.user, decision.group, self.directory.mirror
+        if decision.through is not None and not mirror.member(user.id, decision.through.id):
+            return  # joining the included group has just failed
+        source = decision.source or _subject(declared)
+        drift = Drift(source, self.publisher.metrics)
+        if Edge.recorded(source.recorded) == Edge.between(user, group):
+            drift.differs()
+        with self.directory.locks.hold([group_lock(group.id)]):
+            now = mirror.group(group.id)
+            if now is None or (now.uuid, now.display_name) != (group.uuid, group.display_name):
+                raise StaleObject  # renamed or deleted while we waited for its lock
+            try:
+                self.directory.client.add_user_to_group(user.id, group.id)
+            except LldapError as error:
+                self._recover_lost_add(user, group, error)
+            mirror.add_edge(user.id, group.id)
+        drift.repaired()
+        self._enqueue_others(declared, account, group)
+        through = f", through {decision.through.display_name}" if decision.through else ""
+        self.publisher.events.normal(
+            source,
+            EventReason.DRIFT if drift.is_found else EventReason.ADDED,
+            f"{user.id} in {group.display_name}: added in lldap{through}",
+        )
+
+    def _recover_lost_add(self, user: User, group: Group, error: LldapError) -> None:
+        """Return if the account is in the group all the same; else say which one is missing."""
+        account = self.directory.read_user(user.id)
+        if account is None or account.uuid != user.uuid:
+            missing = f"account {user.id}"
+        elif self.directory.mirror.member(user.id, group.id):
+            return
+        elif (now := self.directory.read_group(group.id)) is None or now.uuid != group.uuid:
+            missing = f"group {group.display_name}"
+        else:
+            raise error
+        raise fail(
+            Reason.DEPENDENCY_NOT_READY,
+            f"{user.id} in {group.display_name}: the {missing} is not in lldap any more; the "
+            "membership comes back with it",
+        ) from error
+
+    # --- the record ------------------------------------------------------------------------
+
+    def _write_record(
+        self, declared: Declarations, user: User, record: Mapping[int, Grant]
+    ) -> None:
+        living = {each.id: record[each.id] for each in declared.groups(record)}
+        values = format_grants(user, living)
+        if values != stored_values(user):
+            try:
+                self._send_record(user, values)
+            except UnknownAttribute:  # somebody has deleted it from the schema
+                self.directory.mirror.drop_attribute(Target.USER, GRANTS_ATTRIBUTE)
+                self._send_record(user, values)
+            others = {k: v for k, v in user.attributes.items() if k != GRANTS_ATTRIBUTE}
+            user = replace(user, attributes=others | ({GRANTS_ATTRIBUTE: values} if values else {}))
+            self.directory.mirror.put_user(user)
+        self.records.remember(user)
+
+    def _send_record(self, user: User, values: tuple[str, ...]) -> None:
+        self.attribute.ensure()
+        update = (
+            Update(insert={GRANTS_ATTRIBUTE: values})
+            if values
+            else Update(remove=(GRANTS_ATTRIBUTE,))
+        )
+        self.directory.update(user, update)
+
+    def _enqueue_others(self, declared: Declarations, account: Account, group: Group) -> None:
+        """Their statuses tell of the membership too."""
+        for each in (account.owner, *declared.memberships(account.user.id, group.display_name)):
+            if each is not None and not declared.is_subject(each):
+                self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+
+
+def _subject(declared: Declarations) -> Resource:
+    assert declared.subject is not None
+    return declared.subject
+
+
+def _comes_back(declared: Declarations, account: Account, group: Group) -> bool:
+    """Whether objects would ask for the group if the account were in none."""
+    verdict = decide(declared, replace(account, group_ids=frozenset()), group).verdict
+    return verdict in {Verdict.JOIN, Verdict.KEEP}
+
+
+def _open_sessions(account: Account, groups: list[Group], by: str = "") -> dict[int, Grant]:
+    """Notes to end them by when the password is known, or the account is deleted."""
+    return {
+        group.id: Grant(source=Source.SESSION, group_id=group.id, group_uuid=group.uuid, by=by)
+        for group in groups
+        if account.owner is not None
+    }

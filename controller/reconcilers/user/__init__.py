@@ -1,0 +1,1 @@
+"""Reconciles LldapUser objects: the account, its password and its groups."""

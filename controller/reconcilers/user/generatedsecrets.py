@@ -1,0 +1,306 @@
+"""The Secrets of passwordPolicy Generate. Each lives as long as its account."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from controller.access.privileges import refuse_protected
+from controller.api import PasswordPolicy
+from controller.api.names import (
+    ACCOUNT_ANNOTATION,
+    PASSWORD_REVOKED_ANNOTATION,
+    TEMPLATE_KEYS_ANNOTATION,
+)
+from controller.api.reasons import Reason
+from controller.configuration.rules import Rules
+from controller.harness import ReasonedError, fail
+from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
+from controller.kubernetes.resource import Object, Resource
+from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
+from controller.ownership.claims import rank_claimants
+from controller.ownership.entries import claim_of
+from controller.reconcilers.common.failures import DENIED
+from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.user.binding import binding_entries, encode_value
+from controller.telemetry.events import EventReason, EventRecorder
+from informers import StatusError, StatusKind
+
+PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the object's own key is
+TYPE = "servicebinding.io/ldap"
+COMPONENT = "deploy/components/generated-passwords"
+
+_VOID = {ACCOUNT_ANNOTATION: None, PASSWORD_REVOKED_ANNOTATION: "true"}
+
+
+@dataclass(frozen=True, kw_only=True)
+class GeneratedSecrets:
+    """Any thread, one thread an object. Methods raise ReasonedError and the API server's errors.
+
+    A password is in its Secret before lldap gets it: whatever ends the process in between, the
+    next pass finds it there. The Secret has no owner reference, since the garbage collector cannot
+    know whether the account stays. An annotation names the account instead.
+    """
+
+    rules: Rules
+    secrets: Secrets
+    cache: Cache
+    events: EventRecorder
+    new_password: Callable[[], str]
+    _checked: set[str] = field(default_factory=set)  # uids whose Secrets fit this configuration
+
+    def settled(self, task: UserPass) -> bool:
+        """Whether this process has seen the Secret right; another version is looked at anyway."""
+        return not _generates(task.resource) or task.resource.uid in self._checked
+
+    def forget(self, uid: str) -> None:
+        """The object is gone."""
+        self._checked.discard(uid)
+
+    # --- writing ---------------------------------------------------------------------------
+
+    def ensure(self, task: UserPass) -> None:
+        """Write what the Secret lacks. Under a new name it gets the password of the old one."""
+        user, name, key = task.resource, task.secret.name, task.secret.key
+        found = self._read(user, name)
+        if found is not None and found.deleting:  # its password may be that of a deleted account
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"Secret {found.key} is being deleted: wait, or see which finalizer holds it; then "
+                "there is a new one",
+            )
+        if found is None or not self._is_own(user, found):
+            self._refuse_foreign(user, name, found)
+        former = self._former(user)
+        sources = [found] if found and self._is_current(user, found) else [*former, found]
+        old = _password(sources[0], key)
+        password = old or encode_value(self.new_password())
+        entries = {**binding_entries(self.rules, task.claim), PASSWORD: password, key: password}
+        data = _differences(entries, _data(found))
+        metadata = self._metadata(task, found)
+        if data or metadata:
+            if data.keys() & {PASSWORD, key}:
+                refuse_protected(task.declarations, user.namespace, task.user)
+            self._write(user, name, found, metadata, data)
+            self.events.normal(
+                user,
+                EventReason.SECRET_WRITTEN,
+                f"Secret {user.namespace}/{name} was written; the password of {task.claim} is "
+                f"{'as it was' if old else 'made anew'}",
+            )
+        for secret in former:
+            self._delete(user, secret)
+        user.status["binding"] = {"name": name}
+        self._checked.add(user.uid)
+
+    def _metadata(self, task: UserPass, found: Resource | None) -> Object:
+        """The labels and annotations that differ. What has left the template is taken off."""
+        wanted: dict[str, Object] = {"labels": {}, "annotations": {}}
+        before = found.annotations.get(TEMPLATE_KEYS_ANNOTATION, "") if found else ""
+        for part, _, key in (word.partition(":") for word in before.split()):
+            wanted.get(part, {})[key] = None
+        keys: list[str] = []
+        for part, values in task.spec.secret_template.items():
+            wanted[part] |= values
+            keys += [f"{part}:{key}" for key in values]
+        wanted["labels"] |= GENERATED_LABELS
+        wanted["annotations"] |= {
+            ACCOUNT_ANNOTATION: self._account(task.resource),
+            PASSWORD_REVOKED_ANNOTATION: None,
+            TEMPLATE_KEYS_ANNOTATION: " ".join(sorted(keys)) or None,
+        }
+        there = found.metadata if found else {}
+        parts = {part: _differences(wanted[part], there.get(part) or {}) for part in wanted}
+        return {part: values for part, values in parts.items() if values}
+
+    def _write(
+        self, user: Resource, name: str, found: Resource | None, metadata: Object, data: Object
+    ) -> None:
+        try:
+            if found is None:
+                metadata = {**metadata, "name": name, "namespace": user.namespace}
+                head = {"apiVersion": "v1", "kind": "Secret", "type": TYPE}
+                self.secrets.create({**head, "metadata": metadata, "data": data})
+            else:
+                self.secrets.patch(found, metadata, data)
+        except StatusError as error:
+            if error.kind not in DENIED:
+                raise
+            refusal = _refused_error(user, name, error)
+        else:
+            return
+        raise refusal  # outside of the handler: what the API server said may quote the Secret
+
+    def revoke_password(self, user: Resource) -> None:
+        """Have a new password made when the account is enabled. Pods can still mount the Secret."""
+        for secret in self._all(user):
+            if PASSWORD_REVOKED_ANNOTATION not in secret.annotations:
+                void = {"annotations": {PASSWORD_REVOKED_ANNOTATION: "true"}}
+                self._write(user, secret.name, secret, void, {})
+
+    # --- the end ---------------------------------------------------------------------------
+
+    def delete(self, user: Resource) -> None:
+        """Delete the Secret of an account that is deleted."""
+        for secret in self._all(user):
+            self._delete(user, secret)
+
+    def _delete(self, user: Resource, secret: Resource) -> None:
+        if self._other_users(user, secret.name):
+            self._try_patch(secret, {"annotations": _VOID})
+            return
+        try:
+            self.secrets.delete(secret)
+        except StatusError as error:
+            if error.kind not in DENIED:
+                raise
+            self._try_patch(secret, {"annotations": _VOID})
+            self.events.warning(
+                user,
+                EventReason.SECRET_LEFT,
+                f"Secret {secret.key} is no longer used, and the operator may not delete it: "
+                f"delete it yourself. The Kustomize component {COMPONENT} adds that right",
+            )
+        else:
+            self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
+
+    def release(self, user: Resource) -> None:
+        """Leave the account's Secrets to whoever keeps them from now on."""
+        user.status.pop("binding", None)
+        for name in self._annotated(user):
+            if (secret := self._read(user, name)) is not None and self._is_current(user, secret):
+                self._try_patch(secret, {"annotations": {ACCOUNT_ANNOTATION: None}})
+
+    def remove_owner_references(self, user: Resource) -> None:
+        """Take the Secrets of version 0.1.0 from the garbage collector."""
+        for name in self.cache.generated_secrets(user.uid):
+            secret = self._read(user, name)
+            if secret is None or not user_owners(secret.metadata):
+                continue
+            metadata: Object = {"ownerReferences": owners_but_users(secret)}
+            in_use = (user.recorded.get("passwordSecret") or {}).get("uid") == secret.uid
+            if _generates(user) and (in_use or name == _secret_name(user)):
+                metadata["annotations"] = {ACCOUNT_ANNOTATION: self._account(user)}
+            if not self._try_patch(secret, metadata):
+                self.events.warning(
+                    user,
+                    EventReason.SECRET_LEFT,
+                    f"Secret {secret.key} would be deleted with this object even if the account "
+                    "stays, and the operator may not take its owner reference off: apply the "
+                    f"Kustomize component {COMPONENT} of this release",
+                )
+
+    def _try_patch(self, secret: Resource, metadata: Object) -> bool:
+        try:
+            self.secrets.patch(secret, metadata)
+        except StatusError as error:
+            if error.kind not in {*DENIED, StatusKind.NOT_FOUND}:
+                raise
+            return error.kind is StatusKind.NOT_FOUND
+        return True
+
+    # --- whose it is -----------------------------------------------------------------------
+
+    def _account(self, user: Resource) -> str:
+        return f"{self.rules.instance}/{claim_of(user)}"
+
+    def _annotated(self, user: Resource) -> list[str]:
+        return self.cache.generated_secrets(f"{user.namespace}/{self._account(user)}")
+
+    def _read(self, user: Resource, name: str) -> Resource | None:
+        found = self.secrets.read(user.namespace, name)
+        return None if found is None else Resource(found)
+
+    def _former(self, user: Resource) -> list[Resource]:
+        """The account's Secrets under other names. The status knows one before the informer."""
+        recorded = (user.recorded.get("binding") or {}).get("name", "")
+        names = sorted({*self._annotated(user), recorded} - {"", _secret_name(user)})
+        found = (self._read(user, name) for name in names)
+        return [secret for secret in found if secret and self._is_current(user, secret)]
+
+    def _all(self, user: Resource) -> list[Resource]:
+        if not _generates(user) or not _secret_name(user):
+            return []
+        named = self._read(user, _secret_name(user))
+        return [*self._former(user), *([named] if named and self._is_own(user, named) else [])]
+
+    def _is_current(self, user: Resource, secret: Resource) -> bool:
+        return is_generated(secret) and secret.annotations.get(ACCOUNT_ANNOTATION) == self._account(
+            user
+        )
+
+    def _is_own(self, user: Resource, secret: Resource) -> bool:
+        """Whether it was made for this very account."""
+        if ACCOUNT_ANNOTATION in secret.annotations:
+            return self._is_current(user, secret)
+        if secret.owners:
+            return any(owner["uid"] == user.uid for owner in secret.owners)
+        return is_generated(secret) and _data(secret).get("username") == encode_value(
+            claim_of(user)
+        )
+
+    def _other_users(self, user: Resource, name: str) -> list[Resource]:
+        users = self.cache.users_of_secret(f"{user.namespace}/{name}")
+        return [each for each in users if not each.deleting and claim_of(each) != claim_of(user)]
+
+    def _refuse_foreign(self, user: Resource, name: str, found: Resource | None) -> None:
+        """Raise ReasonedError unless the Secret is missing and no other user comes first."""
+        where = f"Secret {user.namespace}/{name}"
+        if found and any(each["name"] == user.name for each in user_owners(found.metadata)):
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY,
+                f"{where} belongs to an earlier {user.kind} {user.name} and is about to go with "
+                "it: wait, or delete it; then there is a new one",
+            )
+        # Who wrote the password themselves comes first.
+        first = rank_claimants([user, *self._other_users(user, name)], lambda r: not _generates(r))[
+            0
+        ]
+        if first is not user:
+            raise fail(
+                Reason.SECRET_NOT_OWNED,
+                f"{where} has the password of {first.kind} {first.name}, so that "
+                f"{user.kind} {user.name} needs another: name it in spec.passwordSecretRef",
+            )
+        if found is not None:
+            raise fail(
+                Reason.SECRET_NOT_OWNED,
+                f"{where} is not {user.kind} {user.name}'s own, so that no password is "
+                "written into it: name another in spec.passwordSecretRef, delete it, or set "
+                "passwordPolicy to Manage to use the password that is in it",
+            )
+
+
+def _generates(user: Resource) -> bool:
+    return user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE
+
+
+def _secret_name(user: Resource) -> str:
+    return str((user.spec.get("passwordSecretRef") or {}).get("name", ""))
+
+
+def _data(secret: Resource | None) -> Object:
+    return (secret.raw.get("data") or {}) if secret else {}
+
+
+def _password(secret: Resource | None, key: str) -> str | None:
+    if secret is None or secret.deleting or PASSWORD_REVOKED_ANNOTATION in secret.annotations:
+        return None
+    return _data(secret).get(key) or _data(secret).get(PASSWORD)
+
+
+def _differences(wanted: Mapping[str, object], there: Mapping[str, object]) -> Object:
+    return {name: value for name, value in wanted.items() if there.get(name) != value}
+
+
+def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedError:
+    where = f"Secret {user.namespace}/{name}"
+    if error.kind is StatusKind.INVALID and user.spec.get("secretTemplate"):
+        return fail(
+            Reason.INVALID_SPEC,
+            f"the API server refuses {where}: check the names in spec.secretTemplate",
+        )
+    return fail(
+        Reason.FORBIDDEN,
+        f"the operator may not write {where}: passwordPolicy Generate needs the rights that the "
+        f"Kustomize component {COMPONENT} adds. If it has them, a policy or a quota refuses; to "
+        f"see which, run kubectl -n {user.namespace} create secret generic probe --dry-run=server",
+    )

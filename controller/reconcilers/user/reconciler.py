@@ -1,0 +1,272 @@
+"""LldapUser: an account of lldap, its groups, its fields and its password."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from controller.access.declarations import Declarations
+from controller.access.plan import AccessPlan, open_sessions, plan_access
+from controller.access.privileges import refuse_own_account, refuse_protected
+from controller.access.specs import disabled_address
+from controller.api import LLDAP_USER, DeletionPolicy, PasswordPolicy, Target, UserSpec
+from controller.api.names import GROUPS_READY
+from controller.api.reasons import Reason
+from controller.harness import Outcome, ReasonedError, fail
+from controller.kubernetes.conditions import remove_condition
+from controller.kubernetes.resource import Resource
+from controller.ownership.entries import claim_of
+from controller.ownership.ownership import Ownership
+from controller.reconcilers.common.changes import (
+    Change,
+    CreateView,
+    DeleteView,
+    Leave,
+    OwnView,
+    describe_changes,
+)
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.publisher import Drift
+from controller.reconcilers.common.reading import read_spec
+from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.entry.converge import Entries, Step
+from controller.reconcilers.entry.fields import Fields
+from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.membership.generated import (
+    Views,
+    assume_admitted,
+    plan_existing_views,
+    plan_missing_views,
+)
+from controller.reconcilers.membership.writer import Members, grants, plan_revocations
+from controller.reconcilers.user.deletion import UserDeletion
+from controller.reconcilers.user.disabling import Disabling, with_login_state
+from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.user.groupsready import set_groups_ready
+from controller.reconcilers.user.password import (
+    UserPasswords,
+    keep_by_policy,
+    read_again_if_changed,
+)
+from controller.telemetry.metrics import Metrics
+from controller.watching.queues import Queues
+from informers import ApiFailure
+from lldap import ConstraintViolation, LldapError, Unclassified, UniqueViolation, User
+
+MIGRATION_RETRY_SECONDS = 10.0
+
+
+def begin_user_pass(
+    declarations: Callable[[], Declarations],
+    dependencies: AttributeDependencies,
+    metrics: Metrics,
+    resource: Resource,
+) -> UserPass:
+    """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
+    spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
+    refuse_own_account(declared, claim)
+    keep_by_policy(resource.status, spec.password_policy)
+    return UserPass(
+        resource=resource,
+        spec=spec,
+        claim=claim,
+        words=f"user {claim}",
+        wanted=dependencies.wanted(Target.USER, spec.attributes),
+        drift=Drift(resource, metrics),
+        declarations=declared,
+    )
+
+
+@dataclass(frozen=True, kw_only=True)
+class UserReconciler:
+    """Makes accounts what their objects say. Any thread, one thread an object."""
+
+    kind = LLDAP_USER
+    finalizer = LLDAP_USER.finalizer
+
+    declarations: Callable[[], Declarations]
+    begin: Callable[[Resource], UserPass]
+    directory: LiveDirectory
+    ownership: Ownership
+    entries: Entries
+    members: Members
+    views: Views
+    disabling: Disabling
+    fields: Fields
+    passwords: UserPasswords
+    generated: GeneratedSecrets
+    deletion: UserDeletion
+    queues: Queues
+
+    @cached_property
+    def steps(self) -> list[Step[UserPass]]:
+        """See EntryKind. What takes access away comes first."""
+        return [
+            Step(self._plan_revocations, self._revoke, independent=True),
+            Step(self.disabling.plan, self.disabling.apply, independent=True),
+            self.fields.step(_refuse_protected, self.explain_refusal),
+            Step(self.passwords.plan, self.passwords.apply),
+            Step(self._plan_logout, self._revoke),
+            Step(_plan_missing_views, self._create_views, independent=True),
+            Step(self._plan_grants, self._grant, independent=True),
+            Step(_plan_existing_views, self._update_views, independent=True),
+        ]
+
+    def converge(self, resource: Resource, _client: object) -> Outcome:
+        """See Handler."""
+        self.queues.set_expiry_timer(resource)
+        try:
+            task = self.begin(resource)
+        except ReasonedError:
+            if self.owns(resource):  # an invalid spec holds up no revocation
+                self.members.converge(self.declarations().of(resource), claim_of(resource), None)
+            raise
+        read_again_if_changed(resource)
+        try:
+            outcome = self.entries.converge(task, self)
+        finally:
+            self._record_groups(task)
+        if task.spec.password_policy is not PasswordPolicy.GENERATE:
+            self.generated.release(resource)
+        return with_login_state(task, outcome) if outcome.converged else outcome
+
+    def plan(self, resource: Resource, _client: object) -> list[str]:
+        """See Handler."""
+        remove_condition(resource, GROUPS_READY)
+        return describe_changes(self.changes(resource))
+
+    def changes(self, resource: Resource) -> list[Change]:
+        """What a pass would change."""
+        task = self.begin(resource)
+        task.declarations = assume_admitted(task.declarations, resource)
+        return self.entries.changes(task, self)
+
+    def migrate(self, resource: Resource) -> None:
+        """See Handler. A failure holds up only the deletion, which would cost the Secret."""
+        try:
+            self.generated.remove_owner_references(resource)
+        except ApiFailure:
+            if resource.deleting:
+                raise
+            self.queues.set_timer(resource, MIGRATION_RETRY_SECONDS)
+
+    # --- groups ----------------------------------------------------------------------------
+
+    def _plan_access(self, task: UserPass) -> AccessPlan:
+        return plan_access(task.declarations, self.members.latest(task.user))
+
+    def _plan_revocations(self, task: UserPass) -> list[Leave]:
+        return plan_revocations(task.declarations, self.members.latest(task.user))
+
+    def _plan_logout(self, task: UserPass) -> list[Leave]:
+        """Sessions that outlived their rights end as soon as lldap has the Secret's password."""
+        policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
+        if task.disabled or task.spec.password_policy not in policies:
+            return []
+        account = task.declarations.account(self.members.latest(task.user))
+        return [Leave("", task.claim, each) for each in open_sessions(task.declarations, account)]
+
+    def _plan_grants(self, task: UserPass) -> list[Change]:
+        return grants(self._plan_access(task))
+
+    def _revoke(self, task: UserPass, changes: Sequence[Leave]) -> None:
+        self.members.revoke(task.declarations, self.members.latest(task.user), changes)
+
+    def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
+        self.members.grant(task.declarations, self.members.latest(task.user), changes)
+
+    def _create_views(self, task: UserPass, changes: Sequence[CreateView]) -> None:
+        failures = Failures()
+        task.declarations = self.views.create(task.declarations, task.resource, changes, failures)
+        if failures.first is not None:  # a refused name keeps the account in no group
+            self._revoke(task, self._plan_revocations(task))
+        failures.raise_first()
+
+    def _update_views(self, task: UserPass, changes: Sequence[OwnView | DeleteView]) -> None:
+        self.views.update(task.resource, changes)
+
+    def _record_groups(self, task: UserPass) -> None:
+        declared, plan = task.declarations, None
+        if declared.subject is not None and self.owns(task.resource):
+            plan = self._plan_access(task)
+            self.members.set_timer(declared, plan)
+            declared.records.copy_to_status(plan.account.user, task.resource)
+        set_groups_ready(declared, task.resource, plan)
+
+    # --- the account -----------------------------------------------------------------------
+
+    def as_created(self, task: UserPass) -> User:
+        """See EntryKind."""
+        spec = task.spec
+        email = disabled_address(task.claim) if task.disabled else spec.email
+        names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
+        return User(task.claim, email, *names, "", "", task.wanted.values)
+
+    def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
+        """See EntryKind."""
+        wanted = self.as_created(task)
+        user = self.directory.client.create_user(
+            wanted.id,
+            email=wanted.email,
+            display_name=wanted.display_name or None,
+            first_name=wanted.first_name or None,
+            last_name=wanted.last_name or None,
+            attributes=attributes,
+        )
+        self.directory.mirror.put_user(user)
+        return user
+
+    def explain_refusal(self, task: UserPass, error: LldapError) -> None:
+        """See EntryKind. By what lldap has now: the database's words do not decide."""
+        if not isinstance(error, (ConstraintViolation, Unclassified)):
+            return
+        other = self.directory.client.find_user_by_email(task.spec.email)
+        if other not in (None, task.claim) and not task.spec.email:
+            raise fail(
+                Reason.EMAIL_CONFLICT,
+                f"lldap lets one user be without an e-mail, and that is {other}: give "
+                f"{task.claim} one in spec.email",
+            ) from error
+        if other not in (None, task.claim):
+            raise fail(
+                Reason.EMAIL_CONFLICT,
+                f"the e-mail of {task.claim} belongs to user {other} in lldap: change one of "
+                "the two; to swap two addresses, give one of the users a temporary one first",
+            ) from error
+        if isinstance(error, UniqueViolation):
+            raise fail(
+                Reason.CONFLICT,
+                f"lldap's database takes {task.claim} or its e-mail for one that it has: choose "
+                "another username or e-mail",
+            ) from error
+
+    # --- deletion --------------------------------------------------------------------------
+
+    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
+        """See Handler."""
+        return self.deletion.deletions.policy(resource)
+
+    def owns(self, resource: Resource) -> bool:
+        """See Handler."""
+        return bool(self.ownership.entries(resource))
+
+    def delete(self, resource: Resource, _client: object) -> None:
+        """See Handler."""
+        self.queues.set_expiry_timer(resource)  # the deletion may have to wait
+        self.deletion.delete(resource)
+
+    def retain(self, resource: Resource) -> None:
+        """See Handler."""
+        self.deletion.retain(resource)
+
+
+def _refuse_protected(task: UserPass) -> None:
+    refuse_protected(task.declarations, task.resource.namespace, task.user)
+
+
+def _plan_missing_views(task: UserPass) -> list[CreateView]:
+    return plan_missing_views(task.declarations, task.resource)
+
+
+def _plan_existing_views(task: UserPass) -> list[OwnView | DeleteView]:
+    return plan_existing_views(task.declarations, task.resource)

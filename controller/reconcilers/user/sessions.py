@@ -1,0 +1,80 @@
+"""Ends an account's sessions. lldap takes rights from the token alone, which lasts a day."""
+
+import base64
+from dataclasses import dataclass
+
+from controller.access.declarations import Account, Declarations
+from controller.access.privileges import gives_rights, may_write
+from controller.api import PasswordPolicy
+from controller.api.reasons import Reason
+from controller.harness import fail
+from controller.kubernetes.resource import Resource
+from controller.kubernetes.secrets import Secrets
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.user.binding import strong_password
+from controller.telemetry.events import EventReason, EventRecorder
+from lldap import Group, User
+from lldap.passwords import PasswordRejected, Passwords, check_password
+
+
+@dataclass(frozen=True, kw_only=True)
+class Sessions:
+    """Only a logout ends them, and that takes the password. Any thread; hold the account's lock."""
+
+    passwords: Passwords
+    directory: LiveDirectory
+    secrets: Secrets
+    events: EventRecorder
+
+    def lock_out(self, user: User) -> User | None:
+        """Set a password that nobody knows, and log out. Returns the account with that password."""
+        password = strong_password().encode()
+        self.passwords.set_password(user.id, password)
+        now = self.directory.read_user(user.id)
+        if not self.passwords.end_sessions(user.id, password):
+            raise fail(
+                Reason.REFUSED,
+                f"lldap refused the login that ends the sessions of {user.id}; it is tried again",
+            )
+        return now
+
+    def end_before_deletion(self, declared: Declarations, user: User) -> None:
+        """If the account has rights, or lost them without a logout."""
+        account = declared.account(user)
+        if any(map(gives_rights, declared.groups(account.group_ids.union(account.grants)))):
+            self.lock_out(user)
+
+    def end_after_leaving(
+        self, declared: Declarations, account: Account, groups: list[Group]
+    ) -> bool:
+        """Whether they were ended. If the password is not known, a Warning says what to do."""
+        user, owner = account.user, account.active_owner
+        told = account.owner or declared.subject
+        assert told is not None
+        left = f"user {user.id} has left {', '.join(group.display_name for group in groups)}"
+        if owner is not None and account.disabled and may_write(declared, owner.namespace, user):
+            self.lock_out(user)
+            return True
+        password = account.owner and self._known_password(account.owner)
+        if password and self.passwords.end_sessions(user.id, password):
+            self.events.normal(told, EventReason.SESSIONS_ENDED, f"{left}, and was logged out")
+            return True
+        self.events.warning(
+            told,
+            EventReason.SESSIONS_REMAIN,
+            f"{left}, but a session that is open in lldap keeps those rights for up to a day. To "
+            "end it, have the person log out of lldap, or set spec.disabled on the LldapUser",
+        )
+        return False
+
+    def _known_password(self, owner: Resource) -> bytes | None:
+        reference = owner.spec.get("passwordSecretRef")
+        if not reference or owner.spec.get("passwordPolicy") == PasswordPolicy.IGNORE:
+            return None
+        secret = self.secrets.read(owner.namespace, reference["name"]) or {}
+        value = base64.b64decode((secret.get("data") or {}).get(reference.get("key"), ""))
+        try:
+            check_password(value)
+        except PasswordRejected:
+            return None
+        return value

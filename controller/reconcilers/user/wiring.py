@@ -1,0 +1,74 @@
+"""Builds the LldapUser reconciler."""
+
+from functools import partial
+
+from controller.reconcilers.common.parts import SharedParts
+from controller.reconcilers.entry.wiring import EntryParts
+from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.user.deletion import UserDeletion
+from controller.reconcilers.user.disabling import Disabling
+from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.user.password import UserPasswords
+from controller.reconcilers.user.reconciler import UserReconciler, begin_user_pass
+
+
+def build_user_reconciler(
+    parts: SharedParts, entry: EntryParts, access: AccessParts
+) -> UserReconciler:
+    """Build the reconciler of LldapUser objects."""
+    events = parts.publisher.events
+    generated = GeneratedSecrets(
+        rules=parts.rules,
+        secrets=parts.secrets,
+        cache=parts.cache,
+        events=events,
+        new_password=parts.new_password,
+    )
+    disabling = Disabling(
+        directory=parts.directory,
+        confirmation=access.confirmation,
+        sessions=access.sessions,
+        generated=generated,
+        status=parts.status,
+        events=events,
+    )
+    passwords = UserPasswords(
+        passwords=parts.passwords,
+        directory=parts.directory,
+        cache=parts.cache,
+        secrets=parts.secrets,
+        generated=generated,
+        ownership=parts.ownership,
+        sealer=parts.sealer,
+        publisher=parts.publisher,
+    )
+    begin = partial(
+        begin_user_pass, access.declarations, entry.dependencies, parts.publisher.metrics
+    )
+    deletion = UserDeletion(
+        declarations=access.declarations,
+        begin=begin,
+        deletions=entry.deletions,
+        guard=parts.guard,
+        members=access.members,
+        views=access.views,
+        disabling=disabling,
+        sessions=access.sessions,
+        generated=generated,
+        events=events,
+    )
+    return UserReconciler(
+        declarations=access.declarations,
+        begin=begin,
+        directory=parts.directory,
+        ownership=parts.ownership,
+        entries=entry.entries,
+        members=access.members,
+        views=access.views,
+        disabling=disabling,
+        fields=entry.fields,
+        passwords=passwords,
+        generated=generated,
+        deletion=deletion,
+        queues=parts.queues,
+    )
