@@ -116,13 +116,21 @@ def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUs
     return found
 
 
+def listed_groups(data: Mapping[str, Any]) -> list[Group]:
+    """Return the groups of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    found = data["groups"]
+    if type(found) is not list or not all(isinstance(each, Group) for each in found):
+        raise TypeError
+    return found
+
+
 def directory(data: Mapping[str, Any], users: Sequence[ListedUser]) -> Directory:
     """`users` with groups and schema of the answer to `documents.directory`. Raises WRONG_SHAPE."""
     members: dict[int, list[str]] = defaultdict(list)
     for user, group_ids in users:
         for group_id in group_ids:
             members[group_id].append(user.id)
-    groups = [group.with_members(members[group.id]) for group in data["groups"]]
+    groups = [group.with_members(members[group.id]) for group in listed_groups(data)]
     return Directory([user for user, _ in users], groups, schema(data["schema"]))
 
 

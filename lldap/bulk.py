@@ -5,19 +5,23 @@ are asked for by their ids, and the size of each account is remembered for the n
 
 lldap loads the photos of all users in a list even if only their ids are asked for, and serves
 nobody else meanwhile. So a list of users that are not known by id is the last resort.
+
+A list can lack attributes (see `lldap.lists`). What this module returns has been checked for that.
 """
 
 import threading
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from lldap import answers, documents
 from lldap.answers import ListedUser, understood
 from lldap.classify import Asked
-from lldap.errors import AnswerTooLarge, OutcomeUnknown, Unavailable
-from lldap.models import Directory, digested_size
+from lldap.errors import AnswerTooLarge, BadAnswer, OutcomeUnknown, Unavailable
+from lldap.lists import Columns, confirms
+from lldap.models import Directory, Group, digested_size
 from lldap.session import Session
 
 PAGED_READ = 500
@@ -37,6 +41,7 @@ BATCH_BYTES = 6 * 2**20
 _USER_BYTES = 2**11  # allowed on top for each user that is expected
 _LARGE_ACCOUNT = 2**19  # bytes of long values
 _PAGE = 100
+_GROUP_LISTS = 5  # tries to get two lists of groups that agree
 _SAMPLE = 10  # users that are read ahead
 _SAMPLED_ABOVE = 50  # users
 _SLOWEST_BYTES_A_SECOND = 10 * 2**20  # at which lldap loads photos
@@ -46,12 +51,13 @@ _Listed = tuple[dict[str, Any], list[ListedUser]]  # the data of an answer, and 
 
 
 class BulkReader:
-    """Lists users with digests for their long values. Ids are in lower case. Any thread."""
+    """Lists users with digests for their long values. Ids are in lower case. It is thread-safe."""
 
     def __init__(self, session: Session, *, ids_first: bool) -> None:
         self._session = session
         self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
         self._large_read = threading.Lock()
+        self._columns = Columns()
         self._ids_first = ids_first
         self._was_cut_off = False
         self.list_seconds = 0.0
@@ -63,15 +69,33 @@ class BulkReader:
         return self._large_read if is_large else nullcontext()
 
     def directory(self, known: set[str]) -> Directory:
-        """Everything. `known` are users that are probably there."""
+        """Read all users, groups and attributes. `known` are users that probably exist."""
         found = None if self._ids_first or self._was_cut_off else self._read_as_planned(known)
         data, users = found or self._read_by_ids(known)
+        # MariaDB finds josé by the id jose too, so two pages can have the same user.
+        users = list({listed[0].id: listed for listed in users}.values())
         sizes = self._sizes.copy()
         sizes = {user.id: sizes[user.id] for user, _ in users if user.id in sizes}
         self._sizes, total = sizes, sum(sizes.values())
         self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
         self._ids_first = self._was_cut_off = False
+        data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: answers.directory(raw, users), data)
+
+    def _complete_groups(self, data: dict[str, Any]) -> list[Group]:
+        """Return the groups of an answer, or of a later one if they may lack attributes.
+
+        lldap cannot filter groups, so all of them are listed again.
+        """
+        groups = understood("directory", answers.listed_groups, data)
+        for _ in range(_GROUP_LISTS):
+            if not (doubtful := self._columns.unproved_groups(groups)):
+                return groups
+            again = understood("directory", answers.listed_groups, self._groups_and_schema())
+            if confirms(again, groups, doubtful):
+                return groups
+            groups = again
+        raise BadAnswer("directory: the groups changed each time that lldap listed them")
 
     def _expects_many_photos(self, ids: list[str]) -> bool:
         step = len(ids) // _SAMPLE
@@ -79,7 +103,7 @@ class BulkReader:
         return step * sampled > _limit(len(ids))
 
     def _read_as_planned(self, known: set[str]) -> _Listed | None:
-        """In as few requests as the remembered sizes allow; None if that was too much at once."""
+        """Read in as few requests as the known sizes allow. Return None if that was too much."""
         sizes = self._sizes.copy()
         large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
         others = known - large if len(known) >= PAGED_READ else set()
@@ -114,7 +138,7 @@ class BulkReader:
         return self._list({}, None, users_alone=False)[0]
 
     def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
-        """Those of the users that exist."""
+        """List those of the users that exist."""
         for batch in self._batches(ids):
             found = self._list_if_small(batch)
             yield from self._list_in_growing_batches(batch) if found is None else found
@@ -133,7 +157,7 @@ class BulkReader:
             yield batch
 
     def _list_in_growing_batches(self, ids: Sequence[str]) -> Iterator[ListedUser]:
-        """For users of unknown size. Halving would make lldap encode each photo many times."""
+        """List users of unknown size. Halving would make lldap encode each photo many times."""
         done, count = 0, 1
         while batch := ids[done : done + count]:
             found = self._list_if_small(batch)
@@ -147,7 +171,7 @@ class BulkReader:
             count = max(1, min(fitting, 2 * count, _PAGE))
 
     def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
-        """None if fewer have to be asked for."""
+        """List these users, or return None if fewer have to be asked for at once."""
         is_single = len(ids) == 1
         try:
             return self._list(_pages(ids), None if is_single else len(ids), users_alone=True)[1]
@@ -164,12 +188,29 @@ class BulkReader:
     def _list(
         self, lists: dict[str, _Filter], expected: int | None, *, users_alone: bool
     ) -> _Listed:
-        """One request, for about `expected` users; None if it cannot be made smaller."""
+        """List about `expected` users; that is None for a request that cannot be made smaller.
+
+        Users that may lack attributes are asked for again, by their ids. That ends, because a page
+        is in doubt only if it has fewer users than ids.
+        """
         document = documents.directory(lists, users_alone=users_alone)
         if expected is not None:
             document = replace(document, max_bytes=_limit(expected))
         data = self._session.graphql(document, lists, Asked("directory"))
-        found = understood("directory", lambda raw: answers.listed_users(raw, lists), data)
+        if not users_alone:
+            self._columns.learn(understood("directory", answers.schema, data.get("schema")))
+        found: list[ListedUser] = []
+        doubtful: list[str] = []
+        for name, wanted in lists.items():
+            listed = understood("directory", partial(answers.listed_users, data), [name])
+            page = (wanted or {}).get("any")
+            # No new user can get into a page that has a user for each of its ids.
+            if page is None or len(listed) < len(page):
+                unproved = self._columns.unproved_users([user for user, _ in listed])
+                listed = listed[: len(listed) - len(unproved)]
+                doubtful += unproved
+            found += listed
+        found += self.users(sorted(set(doubtful)))
         for user, _ in found:
             if size := digested_size(user.attributes):
                 self._sizes[user.id] = size
@@ -183,7 +224,7 @@ def _limit(users: int) -> int:
 
 
 def _is_too_much(error: Unavailable) -> bool:
-    """Too long an answer, or lldap says that a list waited in vain for its database."""
+    """Tell whether the answer was too long, or lldap waited in vain for its database."""
     gave_up = type(error) is Unavailable and bool(error.server_text)
     return gave_up or isinstance(error, AnswerTooLarge)
 
@@ -193,7 +234,7 @@ def _all_but(ids: Sequence[str]) -> _Filter:
 
 
 def _pages(ids: Sequence[str]) -> dict[str, _Filter]:
-    """For one list, lldap takes time that grows with the square of its attribute values."""
+    """Make a filter for each page: lldap's time grows with the square of a list's values."""
     return {
         f"page{begin // _PAGE}": {
             "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + _PAGE]]

@@ -29,6 +29,15 @@ def user_key(user_id: str) -> str:
     return user_id.lower() if user_id.isascii() else user_id.translate(_ASCII_LOWER)
 
 
+def may_collate_equally(one: str, other: str) -> bool:
+    """Tell whether two stored user ids differ, and a database may still take them for the same.
+
+    MariaDB's collations ignore accents and trailing spaces, and some take all emoji for the same.
+    """
+    is_plain = one.isascii() and other.isascii()
+    return one != other and (not is_plain or one.rstrip(" ") == other.rstrip(" "))
+
+
 def attribute_key(name: str) -> str:
     """The attribute name as lldap stores it: only ASCII letters lose their case."""
     return user_key(name)

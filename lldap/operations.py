@@ -8,7 +8,7 @@ from lldap import answers, documents
 from lldap.bulk import BulkReader
 from lldap.classify import Asked
 from lldap.documents import Document
-from lldap.errors import Unsupported
+from lldap.errors import NotFound, Unsupported
 from lldap.models import (
     AccountState,
     AttributeSchema,
@@ -19,7 +19,7 @@ from lldap.models import (
     Target,
     User,
 )
-from lldap.names import attribute_key, group_key, user_key
+from lldap.names import attribute_key, group_key, may_collate_equally, user_key
 from lldap.session import Session
 
 _Result = TypeVar("_Result")
@@ -70,7 +70,10 @@ class Client:
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Everything, in one request unless there are many photos or very many users.
+        """Read all users, groups and attributes, with all their values.
+
+        That is one request, unless there are many photos or very many users. If a list ends in
+        entries without attributes, one more request checks that lldap did not leave them out.
 
         `known` are ids of users that are probably there: with them a large directory is many times
         cheaper for lldap to list.
@@ -103,10 +106,15 @@ class Client:
         return self.user_groups(self._session.login().username)
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
-        """One user, and ids and names of its groups; NotFound if there is none of that id."""
+        """Read a user, and the ids and names of its groups. Raises NotFound.
+
+        MariaDB answers for `jose` with `josé`. That is NotFound too: it is another person.
+        """
 
         def read(found: list[Any]) -> tuple[User, dict[int, str]]:
             user, groups = found
+            if isinstance(user, User) and may_collate_equally(user.id, user_key(user_id)):
+                raise NotFound(f"lldap has no user {user_id}, but one with a similar id")
             return _that_user(user, user_id), answers.group_names(groups)
 
         # The only argument in which lldap decodes per cent signs.

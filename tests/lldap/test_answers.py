@@ -95,6 +95,7 @@ ATTRIBUTE = {
 }
 DIRECTORY = {
     "rest": [{**USER, "groups": [{"id": 7}]}],
+    "page0": [{**USER, "groups": [{"id": 7}]}],
     "groups": [group_json()],
     "schema": {"userSchema": {"attributes": [ATTRIBUTE]}, "groupSchema": {"attributes": []}},
 }

@@ -38,7 +38,8 @@ def client_of(answer):
 
 @pytest.mark.parametrize("database", DATABASES)
 def test_a_recorded_directory_is_read_whole(database):
-    client, transport = client_of(recorded_directory(database))
+    whole = recorded_directory(database)
+    client, transport = client_of({**whole, "page0": whole["rest"]})
     directory = client.read_directory()
     assert [user.id for user in directory.users] == ["admin"]
     members = {group.display_name: group.members for group in directory.groups}
@@ -52,7 +53,7 @@ def test_a_recorded_directory_is_read_whole(database):
     )
     assert directory.schema.user["mail"].is_hardcoded
     assert directory.schema.of(Target.GROUP).keys() >= {"display_name", "uuid"}
-    assert len(transport.calls) == 1
+    assert len(transport.calls) == 2, "admin has no stored attribute, so it is asked for again"
 
 
 def test_long_values_are_read_as_digests_in_bulk_and_whole_by_themselves():
@@ -73,7 +74,7 @@ def test_a_built_in_attribute_counts_before_one_that_people_added_with_its_name(
     added = {**built_in, "attributeType": "INTEGER", "isHardcoded": False}
     for both in ([built_in, added], [added, built_in]):
         whole["schema"]["userSchema"]["attributes"] = both
-        client, _ = client_of(whole)
+        client, _ = client_of({**whole, "page0": whole["rest"]})
         attribute = client.read_directory().schema.user["mail"]
         assert attribute.attribute_type is AttributeType.STRING
 

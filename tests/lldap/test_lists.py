@@ -1,0 +1,160 @@
+"""What lldap's databases make of a list or an id is never taken for the truth."""
+
+import orjson
+import pytest
+
+from lldap import AttributeSchema, AttributeType, BadAnswer, NotFound, Target, bulk
+from sandbox.lldap.faults import garble, on
+from tests.lldap.test_bulk import Bed
+from tests.support.bed import Bed as OperatorBed
+
+STORED = {"first_name", "last_name", "room", "kubernetes-owner", "kubernetes-grants"}
+
+
+def strip(entries):
+    for each in entries:
+        each["attributes"] = [a for a in each["attributes"] if a["name"] not in STORED]
+        if "firstName" in each:
+            each["firstName"] = each["lastName"] = ""
+
+
+def creating_users(lldap, ids):
+    """Each request for users races with the creation of the next of `ids`, as in lldap's source."""
+    ids = list(ids)
+
+    def hook(call, forward):
+        response = forward(call)
+        if call.operation != "users" or b"attributes" not in call.data or not ids:
+            return response
+        new, answer = ids.pop(0), orjson.loads(response.body)
+        with lldap.database() as store:
+            store.create_user(new, f"{new}@example.org", attributes={"first_name": ["New"]})
+        for name, wanted in orjson.loads(call.data)["variables"].items():
+            is_named = f'"{new}"'.encode() in orjson.dumps(wanted)
+            if is_named != (name == "rest"):
+                strip(user for user in answer["data"][name] if user["id"] > new)
+        return response._replace(body=orjson.dumps(answer))
+
+    return hook
+
+
+def with_rooms(users, **options):
+    bed = Bed(users, **options)
+    for target in Target:
+        bed.client.add_attribute(target, AttributeSchema("room", AttributeType.STRING))
+    with bed.lldap.database() as store:
+        for name in bed.ids[::2]:
+            store.state.users.rows[name].attributes["room"] = [name]
+    bed.requests()
+    return bed
+
+
+@pytest.mark.parametrize("ids_first", [False, True])
+@pytest.mark.parametrize("known", ["nobody", "those that exist", "the new ones too"])
+@pytest.mark.parametrize("users", [9, 129])
+def test_users_that_are_created_meanwhile_cost_nobody_an_attribute(
+    users, known, ids_first, monkeypatch
+):
+    monkeypatch.setattr(bulk, "PAGED_READ", 5)
+    bed, new = with_rooms(users, ids_first=ids_first), [f"u00002-{n}" for n in range(9)]
+    bed.lldap.hooks.append(creating_users(bed.lldap, new))
+    ids = {"nobody": [], "those that exist": bed.ids, "the new ones too": bed.ids + new}[known]
+    found = bed.client.read_directory(ids).users
+    assert sorted(user.id for user in found if user.id not in new) == ["admin", *bed.ids]
+    assert sorted(user.id for user in found if "room" in user.attributes) == bed.ids[::2]
+
+
+def test_a_list_whose_last_user_has_an_attribute_is_one_request():
+    bed = with_rooms(9)
+    bed.client.read_directory()
+    assert bed.requests() == (1, 0)
+
+
+def test_a_column_of_a_later_lldap_proves_nothing():
+    bed = with_rooms(9)
+    column = {"name": "login_enabled", "value": ["1"]}
+
+    def with_column(body):
+        answer = orjson.loads(body)
+        for user in answer["data"].get("rest", []):
+            user["attributes"].append(column)
+        if schema := answer["data"].get("schema"):
+            attributes = schema["userSchema"]["attributes"]
+            attributes.append({**attributes[0], "name": column["name"], "isHardcoded": True})
+        return orjson.dumps(answer)
+
+    bed.lldap.hooks += [garble(with_column), creating_users(bed.lldap, ["bob"])]
+    assert sum("room" in user.attributes for user in bed.client.read_directory().users) == 5
+
+
+def committed_late(group_ids):
+    """Each list of groups misses the next of `group_ids`, and so the attributes of later groups."""
+    group_ids = list(group_ids)
+
+    def damage(body):
+        answer = orjson.loads(body)
+        if group_ids and "groups" in answer["data"]:
+            groups = [each for each in answer["data"]["groups"] if each["id"] not in group_ids]
+            late = group_ids.pop(0)
+            strip(each for each in groups if each["id"] > late)
+            answer["data"]["groups"] = groups
+        return orjson.dumps(answer)
+
+    return garble(damage)
+
+
+def with_groups(count):
+    bed = with_rooms(1)
+    for number in range(count):
+        bed.client.create_group_with_details(f"g{number}", {"room": ["1"]})
+    return bed
+
+
+@pytest.mark.parametrize("late", [[4], [4, 5], [5, 4]])
+def test_a_group_that_commits_late_costs_no_group_an_attribute(late):
+    bed = with_groups(4)
+    bed.lldap.hooks.append(committed_late(late))
+    groups = bed.client.read_directory().groups
+    assert [each.id for each in groups if "room" in each.attributes] == [4, 5, 6, 7]
+
+
+def test_lists_of_groups_that_never_agree_are_no_answer():
+    bed = with_groups(9)
+    bed.lldap.hooks.append(committed_late(range(4, 12)))
+    with pytest.raises(BadAnswer, match="the groups changed"):
+        bed.client.read_directory()
+
+
+def test_a_group_without_attributes_behind_a_deleted_one_is_confirmed_by_one_request():
+    bed = with_groups(1)
+    bed.client.create_group_with_details("plain")
+    bed.client.delete_group(4)
+    bed.requests()
+    assert len(bed.client.read_directory().groups) == 4
+    assert bed.requests() == (2, 0)
+
+
+def test_an_attribute_in_use_is_not_deleted_while_users_are_created():
+    bed = OperatorBed()
+    bed.schema("room", deletionPolicy="Delete")
+    bed.user("yves")
+    bed.settle()
+    with bed.lldap.database() as store:
+        store.create_user("zoe", "zoe@example.org", attributes={"room": ["1"]})
+    bed.lldap.hooks.append(creating_users(bed.lldap, [f"new{n}" for n in range(99)]))
+    bed.delete("LldapAttributeSchema", "user-room")
+    bed.run(700, step=10)
+    assert bed.ready("LldapAttributeSchema", "user-room") == ("False", "AttributeInUse")
+    assert bed.ready("LldapUser", "yves") == ("True", "Verified")
+
+
+@pytest.mark.parametrize(
+    ("answered", "error"), [("josé", NotFound), ("jose ", NotFound), ("bob", BadAnswer)]
+)
+def test_an_answer_with_another_user_is_never_that_user(answered, error):
+    bed = Bed(0)
+    bed.client.create_user("jose", "jose@example.org")
+    another = garble(lambda body: body.replace(b'"jose"', orjson.dumps(answered)))
+    bed.lldap.hooks.append(on("user", another))
+    with pytest.raises(error):
+        bed.client.user("jose")
