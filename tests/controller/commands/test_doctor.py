@@ -14,9 +14,11 @@ from controller.commands.cli import main
 from controller.process.clock import SystemClock
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.authorization import Authorizer, Rule, User
+from sandbox.controlplane import free_ports
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
+from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
 from tests.support.sandboxed import DEFINITIONS, Sandbox
@@ -264,6 +266,60 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
     assert "note    marks: marked for objects that are gone: user bob (team-a/bob)" in said
     assert "note    objects: no operator serves " in said
     assert "LldapUser team-a/carol (instance taem)" in said
+
+
+def test_privileged_accounts_without_an_object_are_named(ward):
+    assert "ok      privileged accounts" in ward.doctor()[1]
+    alice = ward.user("alice")["metadata"]["uid"]
+    owners = {
+        "alice": f"created home default team-a/alice {alice}",
+        "elsewhere": "created other default team-a/elsewhere uid",
+        "invited": "invite default team-a/invited",
+        "orphan": "created home default team-a/orphan gone",
+        "by-hand": "",
+    }
+    with ward.lldap.lldap.database() as store:
+        mark = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(mark, store.state.groups)
+        store.create_user("plain", "plain@example.org", "plain", {})
+        for name, owner in owners.items():
+            values = {MARK_ATTRIBUTE: [owner]} if owner else {}
+            store.create_user(name, f"{name}@example.org", name, values)
+            store.add_member(name, 1)
+        store.add_member("by-hand", 3)
+    code, said = ward.doctor(LLDAP_CLUSTER_ID="home")
+    assert code == 0
+    assert (
+        "note    privileged accounts: no object for by-hand (lldap_admin, lldap_strict_readonly), "
+        "invited (lldap_admin), orphan (lldap_admin)\n"
+    ) in said
+
+
+# --- the base DN -------------------------------------------------------------------------------
+
+
+@needs_servers
+@pytest.mark.parametrize("version", VERSIONS or [""])
+def test_the_base_dn_is_compared_with_that_of_a_real_lldap(ward, version):
+    with running_lldap(version) as (url, port):
+        ldap = {"LLDAP_LDAP_URL": f"ldap://127.0.0.1:{port}"}
+        code, said = ward.doctor(**ldap, LLDAP_BASE_DN="DC=Example, dc=com")
+        assert code == 0, said
+        assert "ok      LLDAP_BASE_DN: lldap serves dc=example,dc=com" in said
+        code, said = ward.doctor(**ldap, LLDAP_BASE_DN="dc=example,dc=org")
+        assert code == 1
+        assert "-> set LLDAP_BASE_DN=dc=example,dc=com" in said
+        code, said = ward.doctor(LLDAP_LDAP_URL=url.replace("http", "ldap"))
+        assert code == 1
+        assert "WRONG   LLDAP_LDAP_URL: " in said
+
+
+@pytest.mark.parametrize("url", ["", "ldap://127.0.0.1:{}", "ldaps://127.0.0.1:{}"])
+def test_a_base_dn_that_cannot_be_compared_is_not_called_right(ward, url):
+    code, said = ward.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url.format(*free_ports(1)))
+    assert code == 0
+    assert "unknown LLDAP_BASE_DN: " in said
+    assert said.endswith("0 wrong, 1 not checked\n")
 
 
 def test_a_configuration_that_cannot_be_used(monkeypatch, capsys):

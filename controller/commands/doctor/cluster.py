@@ -1,46 +1,27 @@
-"""`lldap-operator doctor`: looks at everything that the operator needs, and changes nothing."""
+"""The checks of the Kubernetes cluster."""
 
-import argparse
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator
 from functools import partial
 
-from controller.access.grants import GRANTS_SHAPE
+from controller.access.privileges import gives_rights
 from controller.api import KINDS, MARK_ATTRIBUTE, Kind
-from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.schema import custom_resource_definition
 from controller.commands.connections import (
-    api_server,
     listed,
-    lldap_server,
-    opaque_clients,
-    whole_directory,
 )
+from controller.commands.doctor.findings import Findings, list_names
 from controller.commands.release import marked, words_of
 from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
-from controller.configuration.config import Config, CredentialsError, load
+from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import Resource, Service, instance_of, service
-from controller.lifecycle.errors import explain_probe
-from controller.ownership.mark import SHAPE
-from controller.process.clock import SystemClock
+from controller.ownership.mark import Mark, mark_of
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind
 from lldap import (
-    AnswerTooLarge,
-    BadAnswer,
-    Client,
     Directory,
-    Forbidden,
-    LldapError,
-    LoginRefused,
-    OutcomeUnknown,
-    Session,
-    Target,
-    Unavailable,
+    User,
 )
-from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
-from lldap.opaque import InvalidMessage
-from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
 
 POLICIES = (
     "lldap-operator-built-in",
@@ -51,160 +32,12 @@ POLICIES = (
 )
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 _DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-SHOWN = 20
-
-# What is wrong when lldap cannot be read, and what to do; the first that fits.
-_AGREE = "make the Secret and lldap agree; no restart is needed"
-_MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
-    CredentialsError: ("login", _AGREE),
-    LoginRefused: ("login", _AGREE),
-    Forbidden: ("rights", f"put the account into {LLDAP_ADMIN}"),
-    AnswerTooLarge: ("lldap", "remove large values, such as pictures, from accounts in lldap"),
-    BadAnswer: (
-        "LLDAP_URL",
-        (
-            "an HTTP server answers, but not as lldap does: check the path, which is usually "
-            "empty and has no /login or /api/graphql, the port, and that lldap runs behind it"
-        ),
-    ),
-    OutcomeUnknown: (
-        "LLDAP_URL",
-        (
-            "the port is open, but gives no HTTP answer: check http or https, and the port, which "
-            "is that of lldap's web page (17170), not that of LDAP (3890, 6360)"
-        ),
-    ),
-    LldapError: (
-        "LLDAP_URL",
-        (
-            "check the name, which in a cluster is SERVICE.NAMESPACE.svc, http or https, the port, "
-            "LLDAP_CA_FILE, that lldap 0.6 runs there, and network policies"
-        ),
-    ),
-}
-
-
-class Findings:
-    """Says what was found, one line each, and what to do about it; counts what is wrong."""
-
-    def __init__(self, say: Callable[[str], None]) -> None:
-        self.wrongs = self.unknowns = 0
-        self._say = say
-
-    def ok(self, subject: str, found: str) -> None:
-        """All is well."""
-        self._tell("ok", subject, found)
-
-    def note(self, subject: str, found: str, fix: str = "") -> None:
-        """It works, and somebody should know."""
-        self._tell("note", subject, found, fix)
-
-    def wrong(self, subject: str, found: str, fix: str) -> None:
-        """It does not work as it should."""
-        self.wrongs += 1
-        self._tell("WRONG", subject, found, fix)
-
-    def unknown(self, subject: str, found: str) -> None:
-        """It could not be looked at; that alone is no fault."""
-        self.unknowns += 1
-        fix = "run doctor as an administrator of the cluster to have this checked"
-        self._tell("unknown", subject, found, fix)
-
-    @property
-    def summary(self) -> str:
-        """The last line."""
-        if self.unknowns:
-            return f"{self.wrongs} wrong, {self.unknowns} not checked"
-        return f"{self.wrongs} wrong" if self.wrongs else "nothing is wrong"
-
-    def _tell(self, verdict: str, subject: str, found: str, fix: str = "") -> None:
-        self._say(f"{verdict:8}{subject}: {found}")
-        if fix:
-            self._say(f"{'':8}-> {fix}")
-
-
-def run_doctor(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Callable[[str], None],
-) -> int:
-    """Run the command; the exit code: 1 if something is wrong. Raises ConfigError."""
-    config, findings = load(environ, vars(arguments), detected), Findings(say)
-    if config.lldap_password_hash_key_file is None:
-        found = "without it a password's plain hash stands in the status of its object"
-        fix = "write 32 random bytes into a file and its path into this variable"
-        findings.note("LLDAP_PASSWORD_HASH_KEY_FILE", found, fix)
-    clock = SystemClock()
-    with (
-        lldap_server(config, clock) as (session, own),
-        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
-    ):
-        directory = _check_lldap(config, session, findings)
-        if directory is not None:
-            _check_passwords(session, own, findings)
-        ClusterChecks(config, rest, directory, findings).run()
-    say(findings.summary)
-    return 1 if findings.wrongs else 0
-
-
-# --- lldap --------------------------------------------------------------------------------------
-
-
-def _check_lldap(config: Config, session: Session, findings: Findings) -> Directory | None:
-    """What lldap holds, if that can be read."""
-    name = config.lldap_admin_username
-    try:
-        directory = whole_directory(Client(session, ids_first=True), name)
-    except (LldapError, CredentialsError) as error:
-        subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
-        findings.wrong(subject, _describe(error), fix)
-        return None
-    found = f"{len(directory.users)} users and {len(directory.groups)} groups"
-    findings.ok("lldap", f"{name} can log in at {config.lldap_url}, and reads {found}")
-    _check_contents(directory, findings)
-    return directory
-
-
-def _describe(error: Exception) -> str:
-    """What was met. The message for objects would send the reader to this command."""
-    return str(error) if isinstance(error, Unavailable) else explain_probe(error).message
-
-
-def _check_passwords(session: Session, own: OwnCredentials, findings: Findings) -> None:
-    exchange = PasswordExchange(session, opaque_clients())
-    try:
-        version = ServerVersion(session, own, exchange).current()
-    except (LldapError, InvalidMessage) as error:
-        fix = "use releases of lldap and of the operator that know each other"
-        findings.wrong("passwords", _describe(error), fix)
-    else:
-        findings.ok("passwords", f"lldap speaks OPAQUE {version.value}")
-
-
-def _check_contents(directory: Directory, findings: Findings) -> None:
-    """What the operator needs in lldap itself."""
-    for target in Target:
-        if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
-            found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
-            findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
-    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
-        found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
-        findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
-    missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
-    if missing:
-        found = f"lldap has no group {', '.join(sorted(missing))}"
-        fix = "restart lldap, which makes it; a renamed one gets its name back by hand"
-        findings.wrong("built-in groups", found, fix)
-
-
-# --- the cluster --------------------------------------------------------------------------------
 
 
 class ClusterChecks:
-    """What the operator needs of the API server, and what objects and lldap say of each other.
+    """Checks the CRDs, policies and permissions, and compares the objects with lldap.
 
-    `directory` is what lldap holds, if that could be read. One thread.
+    `directory` is what lldap holds, or None if that could not be read.
     """
 
     def __init__(
@@ -216,7 +49,7 @@ class ClusterChecks:
         self._findings = findings
 
     def run(self) -> None:
-        """All of them; one that cannot be made leaves out only itself."""
+        """Run all checks. A check that cannot be made does not stop the others."""
         review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
         try:
             version = self._rest.get("/version").get("gitVersion", "")
@@ -241,7 +74,7 @@ class ClusterChecks:
                 self._findings.unknown(subject, found)
 
     def _get(self, path: str) -> Object | None:
-        """None if it is not there."""
+        """Read an object, or return None if it does not exist."""
         try:
             return self._rest.get(path)
         except StatusError as error:
@@ -301,7 +134,9 @@ class ClusterChecks:
         else:
             self._finalizers(objects, rules)
         self._unserved(subject, objects)
-        self._marks({resource.uid for _, resource in objects}, rules)
+        uids = {resource.uid for _, resource in objects}
+        self._marks(uids, rules)
+        self._privileged_accounts(uids, rules)
 
     def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
         forgotten = {
@@ -317,7 +152,7 @@ class ClusterChecks:
             self._findings.wrong(f"namespace {namespace}", found, fix)
 
     def _unwatched_owners(self, rules: Rules) -> None:
-        """Where objects cannot be listed, lldap shows which were not released, or are gone."""
+        """Name the namespaces that are not watched but still own something in lldap."""
         found = marked(self._directory, rules.instance, {rules.cluster}) if self._directory else ()
         for namespace in sorted({mark.namespace for _, mark in found}):
             if not rules.watches(namespace):
@@ -335,7 +170,7 @@ class ClusterChecks:
         ]
         if waiting:
             fix = "unless they are new, run an operator for their instance and namespace"
-            self._findings.note(subject, f"no operator serves {_first(waiting)}", fix)
+            self._findings.note(subject, f"no operator serves {list_names(waiting)}", fix)
         else:
             self._findings.ok(subject, "an operator serves each of them")
 
@@ -352,7 +187,35 @@ class ClusterChecks:
                 "create the object again under that name, or remove the attribute "
                 f"{MARK_ATTRIBUTE} in lldap, or delete the account there"
             )
-            self._findings.note("marks", f"marked for objects that are gone: {_first(dead)}", fix)
+            self._findings.note(
+                "marks", f"marked for objects that are gone: {list_names(dead)}", fix
+            )
+
+    def _privileged_accounts(self, uids: set[str], rules: Rules) -> None:
+        """Name the members of built-in groups that no LldapUser manages."""
+        if self._directory is None:
+            return
+        groups = [each for each in self._directory.groups if gives_rights(each)]
+        found = []
+        for user in sorted(self._directory.users, key=lambda each: each.id):
+            names = sorted(group.display_name for group in groups if user.id in group.members)
+            if names and user.id != rules.own_user and not _has_object(user, uids, rules):
+                found.append(f"{user.id} ({', '.join(names)})")
+        if found:
+            fix = "declare each one as an LldapUser, or take it out of those groups in lldap"
+            self._findings.note("privileged accounts", f"no object for {list_names(found)}", fix)
+        else:
+            self._findings.ok("privileged accounts", "each has an object, or is the operator's")
+
+
+def _has_object(user: User, uids: set[str], rules: Rules) -> bool:
+    """Tell whether an object owns the account. An owner that cannot be looked up counts."""
+    mark = mark_of(user.attributes)
+    if not isinstance(mark, Mark):
+        return False
+    is_here = mark.cluster in {rules.cluster, *rules.dead_clusters}
+    is_listed = is_here and mark.instance == rules.instance and rules.watches(mark.namespace)
+    return mark.uid in uids or not is_listed
 
 
 def _is_forbidden(error: ApiFailure) -> bool:
@@ -360,7 +223,7 @@ def _is_forbidden(error: ApiFailure) -> bool:
 
 
 def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:
-    """Where `live` lacks something of `shipped`; what the server adds is no difference."""
+    """Yield the paths at which `live` differs from `shipped`, ignoring added fields."""
     if isinstance(shipped, dict) and isinstance(live, dict):
         for name, value in shipped.items():
             yield from differences(value, live.get(name), f"{at}.{name}" if at else name)
@@ -369,8 +232,3 @@ def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:
             yield from differences(ours, theirs, f"{at}[{number}]")
     elif shipped != live:
         yield at
-
-
-def _first(names: Sequence[str]) -> str:
-    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
-    return f"{', '.join(names[:SHOWN])}{more}"

@@ -1,0 +1,79 @@
+"""The check of LLDAP_BASE_DN and LLDAP_LDAP_URL, which go into generated Secrets.
+
+lldap's HTTP API does not show the base DN. Its root DSE does, to anybody, so no password is sent.
+"""
+
+import socket
+import ssl
+from contextlib import ExitStack
+from urllib.parse import urlsplit
+
+import sansldap
+
+from controller.commands.doctor.findings import Findings
+from controller.configuration.config import Config
+
+_SUBJECT = "LLDAP_BASE_DN"
+_NAMING_CONTEXTS = "namingContexts"
+_LARGEST_ANSWER = 65536
+
+
+class _NoRootDseError(Exception):
+    """The server did not answer the search as lldap does."""
+
+
+def check_base_dn(config: Config, findings: Findings) -> None:
+    """Compare LLDAP_BASE_DN, if it is set, with the base DN that lldap serves."""
+    wanted, url = config.lldap_base_dn, config.lldap_ldap_url
+    if wanted is None:
+        return
+    if url is None:
+        findings.unknown(_SUBJECT, "only lldap's LDAP port shows it", "set LLDAP_LDAP_URL")
+        return
+    try:
+        served = _read_base_dn(url, config)
+    except (OSError, UnicodeError) as error:
+        fix = "check LLDAP_LDAP_URL; if only applications may reach that port, ignore this"
+        findings.unknown(_SUBJECT, f"{url} gives no answer ({error})", fix)
+    except (sansldap.LDAPError, _NoRootDseError):
+        fix = "use lldap's LDAP port: 3890 with ldap://, or 6360 with ldaps://"
+        findings.wrong("LLDAP_LDAP_URL", f"{url} does not answer as lldap's LDAP port does", fix)
+    else:
+        if _normalize(served) == _normalize(wanted):
+            findings.ok(_SUBJECT, f"lldap serves {served} at {url}")
+        else:
+            found = f"it is {wanted}, but lldap serves {served}: no generated bind-dn works"
+            findings.wrong(_SUBJECT, found, f"set LLDAP_BASE_DN={served}")
+
+
+def _normalize(name: str) -> list[str]:
+    return [part.strip() for pair in name.lower().split(",") for part in pair.split("=")]
+
+
+def _read_base_dn(url: str, config: Config) -> str:
+    server, client = urlsplit(url), sansldap.LDAPClient()
+    is_tls = server.scheme == "ldaps"
+    address = server.hostname, server.port or (636 if is_tls else 389)
+    with ExitStack() as stack:
+        connection = stack.enter_context(socket.create_connection(address, config.call_seconds))
+        if is_tls:
+            context = ssl.create_default_context(cafile=config.lldap_ca_file)
+            connection = stack.enter_context(
+                context.wrap_socket(connection, server_hostname=server.hostname)
+            )
+        client.search_request("", sansldap.SearchScope.BASE, attributes=[_NAMING_CONTEXTS])
+        connection.sendall(client.data_to_send())
+        received = 0
+        while received < _LARGEST_ANSWER and (data := connection.recv(_LARGEST_ANSWER)):
+            received += len(data)
+            for message in client.receive(data):
+                return _naming_context(message)
+    raise _NoRootDseError
+
+
+def _naming_context(message: sansldap.LDAPMessage) -> str:
+    if isinstance(message, sansldap.SearchResultEntry):
+        for attribute in message.attributes:
+            if attribute.name.lower() == _NAMING_CONTEXTS.lower() and attribute.values:
+                return attribute.values[0].decode(errors="replace")
+    raise _NoRootDseError

@@ -1,0 +1,38 @@
+"""The command `doctor`, which runs the checks in order."""
+
+import argparse
+from collections.abc import Callable, Mapping
+
+from controller.commands.connections import api_server, lldap_server
+from controller.commands.doctor.basedn import check_base_dn
+from controller.commands.doctor.cluster import ClusterChecks
+from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.server import check_lldap, check_passwords
+from controller.configuration.config import load
+from controller.process.clock import SystemClock
+
+
+def run_doctor(
+    arguments: argparse.Namespace,
+    environ: Mapping[str, str],
+    detected: Mapping[str, str],
+    say: Callable[[str], None],
+) -> int:
+    """Run all checks and return the exit code, 1 for a fault. Raises ConfigError."""
+    config, findings = load(environ, vars(arguments), detected), Findings(say)
+    if config.lldap_password_hash_key_file is None:
+        found = "without it, the status of each LldapUser holds an unkeyed hash of its password"
+        fix = "write 32 random bytes into a file and its path into this variable"
+        findings.note("LLDAP_PASSWORD_HASH_KEY_FILE", found, fix)
+    clock = SystemClock()
+    with (
+        lldap_server(config, clock) as (session, own),
+        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
+    ):
+        directory = check_lldap(config, session, findings)
+        if directory is not None:
+            check_passwords(session, own, findings)
+        check_base_dn(config, findings)
+        ClusterChecks(config, rest, directory, findings).run()
+    say(findings.summary)
+    return 1 if findings.wrongs else 0

@@ -1,0 +1,109 @@
+"""The checks of lldap: login, password protocol and schema."""
+
+from collections.abc import Mapping
+
+from controller.access.grants import GRANTS_SHAPE
+from controller.api import MARK_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE
+from controller.commands.connections import (
+    opaque_clients,
+    whole_directory,
+)
+from controller.commands.doctor.findings import Findings
+from controller.configuration.config import Config, CredentialsError
+from controller.lifecycle.errors import explain_probe
+from controller.ownership.mark import SHAPE
+from lldap import (
+    AnswerTooLarge,
+    BadAnswer,
+    Client,
+    Directory,
+    Forbidden,
+    LldapError,
+    LoginRefused,
+    OutcomeUnknown,
+    Session,
+    Target,
+    Unavailable,
+)
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
+from lldap.opaque import InvalidMessage
+from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
+
+# When lldap cannot be read, the first row that fits the error gives the subject and the remedy.
+_AGREE = "make the Secret and lldap agree; no restart is needed"
+_MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
+    CredentialsError: ("login", _AGREE),
+    LoginRefused: ("login", _AGREE),
+    Forbidden: ("rights", f"put the account into {LLDAP_ADMIN}"),
+    AnswerTooLarge: ("lldap", "remove large values, such as pictures, from accounts in lldap"),
+    BadAnswer: (
+        "LLDAP_URL",
+        (
+            "an HTTP server answers, but not as lldap does: check the path, which is usually "
+            "empty and has no /login or /api/graphql, the port, and that lldap runs behind it"
+        ),
+    ),
+    OutcomeUnknown: (
+        "LLDAP_URL",
+        (
+            "the port is open, but gives no HTTP answer: check http or https, and the port, which "
+            "is that of lldap's web UI (17170), not that of LDAP (3890, 6360)"
+        ),
+    ),
+    LldapError: (
+        "LLDAP_URL",
+        (
+            "check the name, which in a cluster is SERVICE.NAMESPACE.svc, http or https, the port, "
+            "LLDAP_CA_FILE, that lldap 0.6 runs there, and network policies"
+        ),
+    ),
+}
+
+
+def check_lldap(config: Config, session: Session, findings: Findings) -> Directory | None:
+    """Check the login, and return what lldap holds if that can be read."""
+    name = config.lldap_admin_username
+    try:
+        directory = whole_directory(Client(session, ids_first=True), name)
+    except (LldapError, CredentialsError) as error:
+        subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
+        findings.wrong(subject, _describe(error), fix)
+        return None
+    found = f"{len(directory.users)} users and {len(directory.groups)} groups"
+    findings.ok("lldap", f"{name} can log in at {config.lldap_url}, and reads {found}")
+    _check_contents(directory, findings)
+    return directory
+
+
+def _describe(error: Exception) -> str:
+    """Describe the error without advising `doctor`, as the message for objects does."""
+    return str(error) if isinstance(error, Unavailable) else explain_probe(error).message
+
+
+def check_passwords(session: Session, own: OwnCredentials, findings: Findings) -> None:
+    """Check that lldap speaks a version of the password protocol that the operator knows."""
+    exchange = PasswordExchange(session, opaque_clients())
+    try:
+        version = ServerVersion(session, own, exchange).current()
+    except (LldapError, InvalidMessage) as error:
+        fix = "use releases of lldap and of the operator that know each other"
+        findings.wrong("passwords", _describe(error), fix)
+    else:
+        findings.ok("passwords", f"lldap speaks OPAQUE {version.value}")
+
+
+def _check_contents(directory: Directory, findings: Findings) -> None:
+    """Check the operator's attributes and the built-in groups."""
+    for target in Target:
+        if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
+            found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
+            findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
+    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
+        found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
+        findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
+    missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
+    if missing:
+        found = f"lldap has no group {', '.join(sorted(missing))}"
+        fix = "restart lldap, which makes it; a renamed one gets its name back by hand"
+        findings.wrong("built-in groups", found, fix)
