@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from controller.api import KINDS
+from controller.commands.deploycopies import chart_files
 from controller.version import VERSION
 from tests.deploy.test_folders import settings_of
 from tests.deploy.test_rights import asked, config, granted
@@ -68,7 +69,13 @@ def test_the_package_stands_alone_and_renders_the_same_each_time(tmp_path):
     assert render(chart=package, **EVERYTHING) == render(**EVERYTHING)
 
 
-def test_a_copy_without_the_linked_files_is_refused(tmp_path):
+def test_the_chart_has_no_symbolic_link_for_flux_to_drop_and_no_stale_copy():
+    assert not [path for path in CHART.parent.rglob("*") if path.is_symlink()]
+    copies = {str(path.relative_to(ROOT)) for path in CHART.glob("files/**/*") if path.is_file()}
+    assert copies == chart_files(ROOT, {}).keys()
+
+
+def test_a_copy_without_its_files_is_refused(tmp_path):
     copy = shutil.copytree(CHART, tmp_path / "chart", ignore=shutil.ignore_patterns("files"))
     with pytest.raises(HelmError, match="use the packaged chart"):
         render(chart=copy)

@@ -20,10 +20,10 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- merge (include "lldap-operator.selector" . | fromYaml) $labels (.Values.commonLabels | default dict) | toYaml -}}
 {{- end }}
 
-{{/* (list . PATH): the text of a raw manifest. files/ has links to the folders of deploy/. */}}
+{{/* (list . PATH): the text of a raw manifest. `make generate` copies these from deploy/ to files/. */}}
 {{- define "lldap-operator.file" -}}
 {{- $path := printf "files/%s" (last .) -}}
-{{- (first .).Files.Get $path | required (printf "%s is missing: use the packaged chart, or a checkout of all of deploy/ with its symbolic links" $path) -}}
+{{- (first .).Files.Get $path | required (printf "%s is missing: use the packaged chart, or copy the whole folder deploy/chart" $path) -}}
 {{- end }}
 
 {{/* (list . OBJECT): a document with the release's labels. */}}
@@ -65,7 +65,7 @@ its namespace. CHANGES are merged into it.
 {{- define "lldap-operator.settings" -}}
 {{- $values := .Values -}}
 {{- $own := dict
-  "LLDAP_URL" (required "set lldap.url to the address of lldap's web page" $values.lldap.url)
+  "LLDAP_URL" (required "set lldap.url to the URL of lldap's web UI" $values.lldap.url)
   "LLDAP_ADMIN_USERNAME" $values.lldap.username
   "LLDAP_CA_FILE" (and (or $values.lldap.ca.configMap $values.lldap.ca.secret) "/etc/lldap-operator-ca/ca.crt")
   "LLDAP_INSTANCE" $values.instance

@@ -1,5 +1,5 @@
-# For Argo CD: kubectl -n argocd patch configmap argocd-cm --patch-file argocd-cm.yaml
-# The script is health.lua, once a kind.
+# Health checks for Argo CD, generated from health.lua by `make generate`. Merge `data` into the
+# ConfigMap argocd-cm in the place from which you install Argo CD: see docs/guides/gitops.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,154 +10,198 @@ metadata:
     app.kubernetes.io/part-of: argocd
 data:
   resource.customizations.health.lldap-operator.lukidoescode.com_LldapUser: |
-    -- Health of the four kinds of the lldap operator, for Argo CD.
-    local health = { status = "Progressing", message = "the operator has not looked at it yet" }
-    if obj.metadata.deletionTimestamp ~= nil then
-      health.message = "it is being deleted"
-    end
-    if obj.status == nil or obj.status.conditions == nil then
-      return health
-    end
-    for _, condition in ipairs(obj.status.conditions) do
-      if condition.type == "Ready" then
-        health.message = condition.reason .. ": " .. condition.message
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.message = "the operator has not looked at the last change yet"
-        elseif condition.reason == "Paused" then
-          health.status = "Suspended"
-        elseif obj.metadata.deletionTimestamp == nil and condition.status == "True" then
-          health.status = "Healthy"
-        end
+    -- Tells Argo CD the health of an LldapUser, LldapGroup, LldapMembership or LldapAttributeSchema.
+    local conditions = {}
+    if obj.status ~= nil and obj.status.conditions ~= nil then
+      for _, condition in ipairs(obj.status.conditions) do
+        conditions[condition.type] = condition
       end
     end
-    for _, condition in ipairs(obj.status.conditions) do
-      -- Not Degraded: the group may be part of the same sync.
-      if condition.type == "GroupsReady" and health.status == "Healthy" then
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.status = "Progressing"
-          health.message = "the operator has not looked at the last change of the groups yet"
-        elseif condition.status ~= "True" then
-          health.status = "Progressing"
-          health.message = condition.reason .. ": " .. condition.message
-        end
-      end
-      if condition.type == "Stalled" and condition.status == "True"
-          and condition.observedGeneration == obj.metadata.generation then
-        health.status = "Degraded"
-      end
+    local ready, groups, stalled = conditions.Ready, conditions.GroupsReady, conditions.Stalled
+
+    local function current(condition)
+      return condition.observedGeneration == obj.metadata.generation
     end
-    return health
+    local function verdict(status, condition)
+      return { status = status, message = condition.reason .. ": " .. condition.message }
+    end
+    local waiting = { status = "Progressing", message = "Waiting for the operator to reconcile the object" }
+
+    if ready == nil then
+      return waiting
+    end
+    -- These two come before the generation, because no operator is going to observe the change.
+    if ready.reason == "Paused" then
+      return verdict("Suspended", ready)
+    end
+    if ready.reason == "Pending" then
+      return verdict("Progressing", ready)
+    end
+    if not current(ready) then
+      return waiting
+    end
+    -- A dry run is Ready, but lldap does not have what the object declares.
+    if ready.reason == "DryRun" then
+      return verdict("Suspended", ready)
+    end
+    if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
+      return verdict("Progressing", ready)
+    end
+    if groups ~= nil and not current(groups) then
+      return waiting
+    end
+    -- A missing group is not Degraded, because the same sync may still create it.
+    if groups ~= nil and groups.status ~= "True" then
+      return verdict("Progressing", groups)
+    end
+    return verdict("Healthy", ready)
   resource.customizations.health.lldap-operator.lukidoescode.com_LldapGroup: |
-    -- Health of the four kinds of the lldap operator, for Argo CD.
-    local health = { status = "Progressing", message = "the operator has not looked at it yet" }
-    if obj.metadata.deletionTimestamp ~= nil then
-      health.message = "it is being deleted"
-    end
-    if obj.status == nil or obj.status.conditions == nil then
-      return health
-    end
-    for _, condition in ipairs(obj.status.conditions) do
-      if condition.type == "Ready" then
-        health.message = condition.reason .. ": " .. condition.message
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.message = "the operator has not looked at the last change yet"
-        elseif condition.reason == "Paused" then
-          health.status = "Suspended"
-        elseif obj.metadata.deletionTimestamp == nil and condition.status == "True" then
-          health.status = "Healthy"
-        end
+    -- Tells Argo CD the health of an LldapUser, LldapGroup, LldapMembership or LldapAttributeSchema.
+    local conditions = {}
+    if obj.status ~= nil and obj.status.conditions ~= nil then
+      for _, condition in ipairs(obj.status.conditions) do
+        conditions[condition.type] = condition
       end
     end
-    for _, condition in ipairs(obj.status.conditions) do
-      -- Not Degraded: the group may be part of the same sync.
-      if condition.type == "GroupsReady" and health.status == "Healthy" then
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.status = "Progressing"
-          health.message = "the operator has not looked at the last change of the groups yet"
-        elseif condition.status ~= "True" then
-          health.status = "Progressing"
-          health.message = condition.reason .. ": " .. condition.message
-        end
-      end
-      if condition.type == "Stalled" and condition.status == "True"
-          and condition.observedGeneration == obj.metadata.generation then
-        health.status = "Degraded"
-      end
+    local ready, groups, stalled = conditions.Ready, conditions.GroupsReady, conditions.Stalled
+
+    local function current(condition)
+      return condition.observedGeneration == obj.metadata.generation
     end
-    return health
+    local function verdict(status, condition)
+      return { status = status, message = condition.reason .. ": " .. condition.message }
+    end
+    local waiting = { status = "Progressing", message = "Waiting for the operator to reconcile the object" }
+
+    if ready == nil then
+      return waiting
+    end
+    -- These two come before the generation, because no operator is going to observe the change.
+    if ready.reason == "Paused" then
+      return verdict("Suspended", ready)
+    end
+    if ready.reason == "Pending" then
+      return verdict("Progressing", ready)
+    end
+    if not current(ready) then
+      return waiting
+    end
+    -- A dry run is Ready, but lldap does not have what the object declares.
+    if ready.reason == "DryRun" then
+      return verdict("Suspended", ready)
+    end
+    if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
+      return verdict("Progressing", ready)
+    end
+    if groups ~= nil and not current(groups) then
+      return waiting
+    end
+    -- A missing group is not Degraded, because the same sync may still create it.
+    if groups ~= nil and groups.status ~= "True" then
+      return verdict("Progressing", groups)
+    end
+    return verdict("Healthy", ready)
   resource.customizations.health.lldap-operator.lukidoescode.com_LldapMembership: |
-    -- Health of the four kinds of the lldap operator, for Argo CD.
-    local health = { status = "Progressing", message = "the operator has not looked at it yet" }
-    if obj.metadata.deletionTimestamp ~= nil then
-      health.message = "it is being deleted"
-    end
-    if obj.status == nil or obj.status.conditions == nil then
-      return health
-    end
-    for _, condition in ipairs(obj.status.conditions) do
-      if condition.type == "Ready" then
-        health.message = condition.reason .. ": " .. condition.message
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.message = "the operator has not looked at the last change yet"
-        elseif condition.reason == "Paused" then
-          health.status = "Suspended"
-        elseif obj.metadata.deletionTimestamp == nil and condition.status == "True" then
-          health.status = "Healthy"
-        end
+    -- Tells Argo CD the health of an LldapUser, LldapGroup, LldapMembership or LldapAttributeSchema.
+    local conditions = {}
+    if obj.status ~= nil and obj.status.conditions ~= nil then
+      for _, condition in ipairs(obj.status.conditions) do
+        conditions[condition.type] = condition
       end
     end
-    for _, condition in ipairs(obj.status.conditions) do
-      -- Not Degraded: the group may be part of the same sync.
-      if condition.type == "GroupsReady" and health.status == "Healthy" then
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.status = "Progressing"
-          health.message = "the operator has not looked at the last change of the groups yet"
-        elseif condition.status ~= "True" then
-          health.status = "Progressing"
-          health.message = condition.reason .. ": " .. condition.message
-        end
-      end
-      if condition.type == "Stalled" and condition.status == "True"
-          and condition.observedGeneration == obj.metadata.generation then
-        health.status = "Degraded"
-      end
+    local ready, groups, stalled = conditions.Ready, conditions.GroupsReady, conditions.Stalled
+
+    local function current(condition)
+      return condition.observedGeneration == obj.metadata.generation
     end
-    return health
+    local function verdict(status, condition)
+      return { status = status, message = condition.reason .. ": " .. condition.message }
+    end
+    local waiting = { status = "Progressing", message = "Waiting for the operator to reconcile the object" }
+
+    if ready == nil then
+      return waiting
+    end
+    -- These two come before the generation, because no operator is going to observe the change.
+    if ready.reason == "Paused" then
+      return verdict("Suspended", ready)
+    end
+    if ready.reason == "Pending" then
+      return verdict("Progressing", ready)
+    end
+    if not current(ready) then
+      return waiting
+    end
+    -- A dry run is Ready, but lldap does not have what the object declares.
+    if ready.reason == "DryRun" then
+      return verdict("Suspended", ready)
+    end
+    if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
+      return verdict("Progressing", ready)
+    end
+    if groups ~= nil and not current(groups) then
+      return waiting
+    end
+    -- A missing group is not Degraded, because the same sync may still create it.
+    if groups ~= nil and groups.status ~= "True" then
+      return verdict("Progressing", groups)
+    end
+    return verdict("Healthy", ready)
   resource.customizations.health.lldap-operator.lukidoescode.com_LldapAttributeSchema: |
-    -- Health of the four kinds of the lldap operator, for Argo CD.
-    local health = { status = "Progressing", message = "the operator has not looked at it yet" }
-    if obj.metadata.deletionTimestamp ~= nil then
-      health.message = "it is being deleted"
-    end
-    if obj.status == nil or obj.status.conditions == nil then
-      return health
-    end
-    for _, condition in ipairs(obj.status.conditions) do
-      if condition.type == "Ready" then
-        health.message = condition.reason .. ": " .. condition.message
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.message = "the operator has not looked at the last change yet"
-        elseif condition.reason == "Paused" then
-          health.status = "Suspended"
-        elseif obj.metadata.deletionTimestamp == nil and condition.status == "True" then
-          health.status = "Healthy"
-        end
+    -- Tells Argo CD the health of an LldapUser, LldapGroup, LldapMembership or LldapAttributeSchema.
+    local conditions = {}
+    if obj.status ~= nil and obj.status.conditions ~= nil then
+      for _, condition in ipairs(obj.status.conditions) do
+        conditions[condition.type] = condition
       end
     end
-    for _, condition in ipairs(obj.status.conditions) do
-      -- Not Degraded: the group may be part of the same sync.
-      if condition.type == "GroupsReady" and health.status == "Healthy" then
-        if condition.observedGeneration ~= obj.metadata.generation then
-          health.status = "Progressing"
-          health.message = "the operator has not looked at the last change of the groups yet"
-        elseif condition.status ~= "True" then
-          health.status = "Progressing"
-          health.message = condition.reason .. ": " .. condition.message
-        end
-      end
-      if condition.type == "Stalled" and condition.status == "True"
-          and condition.observedGeneration == obj.metadata.generation then
-        health.status = "Degraded"
-      end
+    local ready, groups, stalled = conditions.Ready, conditions.GroupsReady, conditions.Stalled
+
+    local function current(condition)
+      return condition.observedGeneration == obj.metadata.generation
     end
-    return health
+    local function verdict(status, condition)
+      return { status = status, message = condition.reason .. ": " .. condition.message }
+    end
+    local waiting = { status = "Progressing", message = "Waiting for the operator to reconcile the object" }
+
+    if ready == nil then
+      return waiting
+    end
+    -- These two come before the generation, because no operator is going to observe the change.
+    if ready.reason == "Paused" then
+      return verdict("Suspended", ready)
+    end
+    if ready.reason == "Pending" then
+      return verdict("Progressing", ready)
+    end
+    if not current(ready) then
+      return waiting
+    end
+    -- A dry run is Ready, but lldap does not have what the object declares.
+    if ready.reason == "DryRun" then
+      return verdict("Suspended", ready)
+    end
+    if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
+      return verdict("Progressing", ready)
+    end
+    if groups ~= nil and not current(groups) then
+      return waiting
+    end
+    -- A missing group is not Degraded, because the same sync may still create it.
+    if groups ~= nil and groups.status ~= "True" then
+      return verdict("Progressing", groups)
+    end
+    return verdict("Healthy", ready)

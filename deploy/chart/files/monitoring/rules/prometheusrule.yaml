@@ -1,0 +1,226 @@
+# Other controllers have the metrics of client-go and controller-runtime too. `and on (…)` keeps those
+# of this operator's replicas, whatever the job is called; over a range, also of replicas that are gone.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: lldap-operator
+  namespace: lldap-operator
+spec:
+  groups:
+    - name: lldap-operator-replicas
+      rules:
+        - alert: LldapOperatorAbsent
+          expr: absent(lldap_operator_build_info)
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: Prometheus sees no replica of the lldap operator.
+            description: Changes in Kubernetes may not reach lldap.
+            runbook: docs/run/runbooks/LldapOperatorAbsent.md
+        - alert: LldapOperatorNoLeader
+          expr: >-
+            sum by (namespace, name) (leader_election_master_status
+            and on (job, instance, pod) lldap_operator_build_info) == 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: No replica holds the Lease {{ $labels.name }}.
+            description: All replicas wait, none works.
+            runbook: docs/run/runbooks/LldapOperatorNoLeader.md
+        - alert: LldapOperatorTwoLeaders
+          expr: >-
+            sum by (namespace, name) (leader_election_master_status
+            and on (job, instance, pod) lldap_operator_build_info) > 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $value }} replicas work at the same time (Lease {{ $labels.name }})."
+            description: They may undo each other's changes in lldap.
+            runbook: docs/run/runbooks/LldapOperatorTwoLeaders.md
+        - alert: LldapOperatorLeaderChangesOften
+          expr: >-
+            sum by (namespace, name) (changes(leader_election_master_status[1h])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[1h])) > 6
+          labels:
+            severity: warning
+          annotations:
+            summary: Replicas take over from each other again and again (Lease {{ $labels.name }}).
+            description: Each time one restarts and reads all of lldap. Changes arrive late.
+            runbook: docs/run/runbooks/LldapOperatorLeaderChangesOften.md
+    - name: lldap-operator-lldap
+      rules:
+        - alert: LldapOperatorGateClosed
+          expr: lldap_operator_gate_open == 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: All work for lldap waits.
+            description: >-
+              lldap does not answer, refuses the operator's login, or the operator's account is not
+              in lldap_admin any more.
+            runbook: docs/run/runbooks/LldapOperatorGateClosed.md
+        - alert: LldapOperatorMirrorOld
+          expr: lldap_operator_mirror_age_seconds > 3600
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: All of lldap was last read {{ $value | humanizeDuration }} ago.
+            description: Changes that others make in lldap are not noticed. With RESYNC_SECONDS=0 this is normal.
+            runbook: docs/run/runbooks/LldapOperatorMirrorOld.md
+        - alert: LldapOperatorLldapErrors
+          expr: >-
+            sum by (namespace, pod) (rate(lldap_operator_lldap_calls_total{outcome=~"ConnectionFailed|OutcomeUnknown|BadAnswer|AnswerTooLarge|Unclassified|Forbidden|NotAdmin|Unsupported"}[10m]))
+            / sum by (namespace, pod) (rate(lldap_operator_lldap_calls_total[10m])) > 0.1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value | humanizePercentage }} of the calls to lldap fail."
+            description: Ordinary refusals, such as a name that is taken, do not count.
+            runbook: docs/run/runbooks/LldapOperatorLldapErrors.md
+        - alert: LldapOperatorLoginsFail
+          expr: sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome!="ok"}[10m])) > 3
+          labels:
+            severity: warning
+          annotations:
+            summary: The operator cannot log in to lldap.
+            description: "{{ $value }} failed logins in ten minutes."
+            runbook: docs/run/runbooks/LldapOperatorLoginsFail.md
+        - alert: LldapOperatorPasswordsFail
+          expr: sum by (namespace, pod) (increase(lldap_operator_password_registrations_total{outcome!="ok"}[15m])) > 3
+          labels:
+            severity: warning
+          annotations:
+            summary: Passwords cannot be set in lldap.
+            description: People with a new password cannot log in.
+            runbook: docs/run/runbooks/LldapOperatorPasswordsFail.md
+    - name: lldap-operator-objects
+      rules:
+        - alert: LldapOperatorObjectsNotReady
+          expr: max by (namespace, kind) (lldap_operator_objects{ready!="True"}) > 0
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} objects of kind {{ $labels.kind }} are not Ready."
+            description: "For half an hour there were always some. kubectl get lldap -A shows them."
+            runbook: docs/run/runbooks/LldapOperatorObjectsNotReady.md
+        - alert: LldapOperatorConflicts
+          expr: max by (namespace, kind) (lldap_operator_conflicts) > 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} objects of kind {{ $labels.kind }} want what another object owns."
+            description: They change nothing in lldap until one of the two objects is deleted.
+            runbook: docs/run/runbooks/LldapOperatorConflicts.md
+        - alert: LldapOperatorDeletionsWaiting
+          expr: max by (namespace) (lldap_operator_deletions_waiting) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "Many accounts are being deleted; {{ $value }} deletions wait."
+            description: More than LLDAP_MAX_DELETIONS_PER_MINUTE. Is this intended?
+            runbook: docs/run/runbooks/LldapOperatorDeletionsWaiting.md
+        - alert: LldapOperatorLeftInLldap
+          # A kind and reason get their series with the first such object, which no increase shows.
+          expr: >-
+            sum by (namespace, kind, reason) (increase(lldap_operator_left_in_lldap_total[1h])) > 0
+            or sum by (namespace, kind, reason)
+            (lldap_operator_left_in_lldap_total unless lldap_operator_left_in_lldap_total offset 1h) > 0
+          labels:
+            severity: info
+          annotations:
+            summary: Objects of kind {{ $labels.kind }} were deleted; their accounts or groups remain in lldap.
+            description: "The operator may not delete them ({{ $labels.reason }}). Events of the objects say more."
+            runbook: docs/run/runbooks/LldapOperatorLeftInLldap.md
+        - alert: LldapOperatorDeadMarks
+          expr: max by (namespace) (lldap_operator_dead_marks) > 0
+          for: 1h
+          labels:
+            severity: info
+          annotations:
+            summary: "{{ $value }} accounts or groups in lldap belong to objects that no longer exist."
+            description: Nobody deletes them. lldap-operator doctor names them.
+            runbook: docs/run/runbooks/LldapOperatorDeadMarks.md
+        - alert: LldapOperatorDriftComesBack
+          expr: sum by (namespace, kind) (increase(lldap_operator_drift_found_total[1h])) > 20
+          labels:
+            severity: info
+          annotations:
+            summary: Somebody keeps changing in lldap what objects of kind {{ $labels.kind }} declare.
+            description: "The operator undid {{ $value | humanize }} changes in an hour."
+            runbook: docs/run/runbooks/LldapOperatorDriftComesBack.md
+    - name: lldap-operator-process
+      rules:
+        - alert: LldapOperatorPanics
+          expr: >-
+            sum by (namespace, controller) (increase(controller_runtime_reconcile_panics_total[15m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[15m])) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: An unexpected error ended the work on an object ({{ $labels.controller }}).
+            description: This is a bug. The log has the traceback.
+            runbook: docs/run/runbooks/LldapOperatorPanics.md
+        - alert: LldapOperatorWorkerStuck
+          expr: >-
+            max by (namespace, pod, controller) (workqueue_longest_running_processor_seconds
+            and on (job, instance, pod) lldap_operator_build_info) > 120
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: One object ({{ $labels.controller }}) has been worked on for {{ $value | humanizeDuration }}.
+            description: Calls end after seconds, so something hangs.
+            runbook: docs/run/runbooks/LldapOperatorWorkerStuck.md
+        - alert: LldapOperatorQueueGrows
+          expr: >-
+            sum by (namespace, pod, controller) (workqueue_depth
+            and on (job, instance, pod) lldap_operator_build_info) > 100
+            and sum by (namespace, pod, controller) (delta(workqueue_depth[15m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[15m])) > 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value }} objects ({{ $labels.controller }}) wait for the operator, and their number grows."
+            description: Many objects changed at once, or lldap is slow.
+            runbook: docs/run/runbooks/LldapOperatorQueueGrows.md
+        - alert: LldapOperatorApiServerErrors
+          # 404 and 409 are part of the work: an object that is gone, a version that is old.
+          expr: >-
+            sum by (namespace, pod) (rate(rest_client_requests_total{code=~"401|403|5..|<error>"}[10m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[10m]))
+            / sum by (namespace, pod) (rate(rest_client_requests_total[10m])
+            and on (job, instance, pod) last_over_time(lldap_operator_build_info[10m])) > 0.1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $value | humanizePercentage }} of the requests to the API server fail."
+            description: It does not answer, or a Role of the operator lacks a right.
+            runbook: docs/run/runbooks/LldapOperatorApiServerErrors.md
+        - alert: LldapOperatorInformerFails
+          expr: sum by (namespace, pod, informer) (increase(lldap_operator_informer_failures_total[15m])) > 10
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.informer }} cannot be read."
+            description: The operator does not see their changes. The log says why.
+            runbook: docs/run/runbooks/LldapOperatorInformerFails.md
+        - alert: LldapOperatorHandlerFails
+          expr: sum by (namespace, informer) (increase(lldap_operator_informer_handler_failures_total[15m])) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: The operator could not process a change of {{ $labels.informer }}.
+            description: This is a bug. The log names the object and the error.
+            runbook: docs/run/runbooks/LldapOperatorHandlerFails.md

@@ -1,0 +1,12 @@
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: lldap-operator-reads
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: lldap-operator-reads
+subjects:
+  - kind: ServiceAccount
+    name: lldap-operator
+    namespace: lldap-operator

@@ -1,0 +1,121 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: lldap-operator
+  namespace: lldap-operator
+  labels:
+    app.kubernetes.io/name: lldap-operator
+spec:
+  replicas: 2 # one works, the other waits for its Lease
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: lldap-operator
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: lldap-operator
+      annotations:
+        kubectl.kubernetes.io/default-container: operator
+    spec:
+      serviceAccountName: lldap-operator
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 15 # it ends within 5 s of SIGTERM and gives the Lease back
+      securityContext:
+        runAsNonRoot: true # the image says as whom; OpenShift says it itself
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: lldap-operator
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: lldap-operator
+      containers:
+        - name: operator
+          image: lldap-operator:0.2.0
+          imagePullPolicy: IfNotPresent
+          args: [run]
+          envFrom:
+            - configMapRef:
+                name: lldap-operator-config
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: LLDAP_ADMIN_PASSWORD_FILE
+              value: /etc/lldap-operator/password
+            - name: LLDAP_PASSWORD_HASH_KEY_FILE
+              value: /etc/lldap-operator/hash-key
+          ports:
+            - name: metrics
+              containerPort: 8080
+            - name: health
+              containerPort: 8081
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 1
+            failureThreshold: 60
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: health
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: health
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests:
+              cpu: 50m
+              memory: 192Mi
+            limits:
+              memory: 512Mi # docs/performance.md says how much a directory takes
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: credentials
+              mountPath: /etc/lldap-operator
+              readOnly: true
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: credentials
+          secret:
+            secretName: lldap-operator
+            items:
+              - key: password
+                path: password
+              - key: hash-key
+                path: hash-key
+        # The library of OPAQUE's group unpacks a shared object here when it is loaded, so this
+        # must not be mounted noexec.
+        - name: tmp
+          emptyDir:
+            sizeLimit: 32Mi

@@ -1,0 +1,23 @@
+# An attribute is there for every account of lldap, so it takes this role to write one: it is part
+# of neither admin nor edit. Bind it to whom you trust with lldap as a whole.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-lldapattributeschema-editor
+rules:
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapattributeschemas]
+    verbs: [create, delete, deletecollection, get, list, patch, update, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-lldapattributeschema-viewer
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapattributeschemas]
+    verbs: [get, list, watch]
