@@ -4,7 +4,14 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from controller.api.fields import Boolean, Column, Field, Kind, Object, Rule, String, columns
-from controller.api.names import GRANTS_ATTRIBUTE, GROUP, MARK_ATTRIBUTE, AttributeType, Target
+from controller.api.names import (
+    GRANTS_ATTRIBUTE,
+    GROUP,
+    MARK_ATTRIBUTE,
+    PASSWORD_ATTRIBUTE,
+    AttributeType,
+    Target,
+)
 from controller.api.shared import (
     GROUP_BUILT_IN,
     NAME,
@@ -87,6 +94,12 @@ _SPEC: Final = Object(
             expression=f"self.attributeName.lowerAscii() != '{GRANTS_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != GRANTS_ATTRIBUTE,
             message="the operator records its grants in the attribute of this name: choose another",
+        ),
+        Rule(
+            field="attributeName",
+            expression=f"self.attributeName.lowerAscii() != '{PASSWORD_ATTRIBUTE}'",
+            holds=lambda spec: spec["attributeName"].lower() != PASSWORD_ATTRIBUTE,
+            message="the operator keeps its password record under this name: choose another",
         ),
     ),
 )

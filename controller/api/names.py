@@ -20,6 +20,8 @@ BUILT_IN_ANNOTATION: Final = "lldap-resources-operator.lukidoescode.com/built-in
 DRY_RUN_ANNOTATION: Final = f"{GROUP}/dry-run"
 PAUSED_ANNOTATION: Final = f"{GROUP}/paused"
 RECONCILE_AT_ANNOTATION: Final = f"{GROUP}/reconcile-at"
+RESET_PASSWORD_ANNOTATION: Final = f"{GROUP}/reset-password-at"
+SECRET_NAME_ANNOTATION: Final = f"{GROUP}/secret-name"
 SUCCESSOR_ANNOTATION: Final = f"{GROUP}/successor"
 USER_LABEL: Final = f"{GROUP}/user"
 ACCOUNT_ANNOTATION: Final = f"{GROUP}/account"
@@ -52,7 +54,8 @@ BINDING_ENTRIES: Final = (
 
 MARK_ATTRIBUTE: Final = "kubernetes-owner"  # says in lldap which object an account belongs to
 GRANTS_ATTRIBUTE: Final = "kubernetes-grants"  # says which groups the operator gave an account
-OPERATOR_ATTRIBUTES: Final = (MARK_ATTRIBUTE, GRANTS_ATTRIBUTE)
+PASSWORD_ATTRIBUTE: Final = "kubernetes-password-state"  # noqa: S105 - the password record
+OPERATOR_ATTRIBUTES: Final = (MARK_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE)
 
 _OFF_VALUES: Final = "Every value means on, except `false`, `f`, `no`, `n`, `off`, `0` and none."
 
@@ -75,6 +78,11 @@ METADATA: Final = {
         "Annotation, any text: a new value makes the operator compare everything once more, the "
         "password included."
     ),
+    RESET_PASSWORD_ANNOTATION: (
+        "Annotation of an LldapUser, any text: a new value replaces a forgotten password and ends "
+        "the account's sessions. `GenerateOnce` makes a new first password, and `InitialOnly` sets "
+        "the Secret's value again. A value that the object has when it is created does nothing."
+    ),
     SUCCESSOR_ANNOTATION: (
         "Annotation of an LldapUser or LldapGroup, `namespace/name`: the only object that takes "
         "over the account or group when this one is deleted."
@@ -86,6 +94,10 @@ METADATA: Final = {
     ACCOUNT_ANNOTATION: (
         "Annotation of a generated Secret, `instance/username`: whose password it holds. Written "
         "by the operator."
+    ),
+    SECRET_NAME_ANNOTATION: (
+        "Annotation of a generated Secret: the name under which the operator wrote it, so that a "
+        "copy is not mistaken for the original. Written by the operator."
     ),
     PASSWORD_REVOKED_ANNOTATION: (
         "Annotation of a generated Secret: its password is void, so `Generate` makes a new one. "
@@ -107,6 +119,7 @@ class PasswordPolicy(StrEnum):
 
     MANAGE = "Manage"
     GENERATE = "Generate"
+    GENERATE_ONCE = "GenerateOnce"
     INITIAL_ONLY = "InitialOnly"
     IGNORE = "Ignore"
 

@@ -10,6 +10,7 @@ from controller.api.names import (
     CONDITION_TYPES,
     GRANTS_ATTRIBUTE,
     MARK_ATTRIBUTE,
+    PASSWORD_ATTRIBUTE,
     READY,
     DeletionPolicy,
     Origin,
@@ -261,6 +262,7 @@ def attributes(
         _not_in(read_only, f"lldap itself sets {', '.join(read_only)}: remove the entry"),
         _not_in((MARK_ATTRIBUTE,), f"{MARK_ATTRIBUTE} is the operator's mark: remove the entry"),
         _not_in((GRANTS_ATTRIBUTE,), f"the operator sets {GRANTS_ATTRIBUTE}: remove the entry"),
+        _not_in((PASSWORD_ATTRIBUTE,), f"the operator sets {PASSWORD_ATTRIBUTE}: remove the entry"),
     )
     entry = Object(fields=(_ENTRY_NAME, _ENTRY_VALUE), rules=rules)
     return Field(

@@ -150,6 +150,10 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'the operator sets kubernetes-grants: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-password-state''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets kubernetes-password-state: remove the entry'
                 nullable: true
               groups:
                 description: 'Names in lldap of the groups that the user is in: spec.displayName of LldapGroups
@@ -172,6 +176,7 @@ spec:
                 enum:
                 - Manage
                 - Generate
+                - GenerateOnce
                 - InitialOnly
                 - Ignore
                 default: Manage
