@@ -28,11 +28,11 @@ from controller.lifecycle.dispatch import Dispatcher
 from controller.lifecycle.errors import explain_probe
 from controller.lifecycle.gate import Connection, Gate, WorkKey
 from controller.lifecycle.instances import LabelledInstances
-from controller.lifecycle.uninstall import UninstallPoller
-from controller.ownership.deletions import Brake, UninstallGuard
+from controller.lifecycle.uninstall import UninstallGuard, UninstallPoller
 from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute, owner_uid
 from controller.ownership.ownership import Ownership, moved_command
+from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.records import Records
 from controller.ownership.seal import Sealer
 from controller.process.clock import Clock
@@ -110,7 +110,9 @@ class Operator:
         self.directory = self._connect()
         self.gate, self.mirror = self.directory.gate, self.directory.mirror
         self.records = Records(self.kube, lambda: self.mirror.server_uuid)
-        self.brake = Brake(parts.max_deletions_per_minute, parts.clock.monotonic)
+        self.rate_limiter = DeletionRateLimiter(
+            parts.max_deletions_per_minute, parts.clock.monotonic
+        )
         sealer = Sealer(parts.hash_key)
         self.ownership = Ownership(self.rules, self.cache, self.kube, sealer, self.mirror)
         self._status = StatusWriter(self.kube, self.records.note)
@@ -129,7 +131,7 @@ class Operator:
             sealer=sealer,
             records=self.records,
             guard=self._guard,
-            brake=self.brake,
+            rate_limiter=self.rate_limiter,
             publisher=Publisher(parts.events, parts.metrics, instance, self.mirror),
         )
         self.reconcilers = Reconcilers(shared)
@@ -292,7 +294,7 @@ class Operator:
     def _forget(self, gone: Object) -> None:
         """The object is gone."""
         uid = gone["metadata"]["uid"]
-        self.brake.forget(gone["metadata"]["namespace"], uid)
+        self.rate_limiter.forget(gone["metadata"]["namespace"], uid)
         self.reconcilers.forget(uid)
 
     def _harness(self) -> Harness[object]:
@@ -315,7 +317,6 @@ class Operator:
             mirror=self.mirror,
             instances=instances,
             failures=lambda each: self.queues[each.kind].num_requeues(each.key),
-            uninstalling=lambda each: self._guard.uninstalling(_BY_NAME[each.kind]),
             recorder=self._parts.events.record,
         )
         return Harness(config)
@@ -328,6 +329,3 @@ class Operator:
         return {
             kind.kind: measured(kind.kind, partial(dispatcher.reconcile, kind)) for kind in KINDS
         }
-
-
-_BY_NAME = {kind.kind: kind for kind in KINDS}

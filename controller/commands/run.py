@@ -174,7 +174,7 @@ class Assembly:
             lambda: math.nan if (age := operator.mirror.age) is None else age
         )
         metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
-        metrics.deletions_waiting.set_function(lambda: operator.brake.waiting)
+        metrics.deletions_waiting.set_function(lambda: operator.rate_limiter.waiting)
         metrics.objects.count = operator.states
 
     def _serve(self, liveness: Checks, readiness: Checks) -> list[HTTPServer]:

@@ -74,7 +74,7 @@ class CleanupHandler(Protocol):
     """A handler that removes what it made in Kubernetes, whatever the deletion policy."""
 
     def cleanup(self, resource: Resource) -> None:
-        """Called before the finalizer goes, except in dry-run. An error keeps the finalizer."""
+        """Clean up before the finalizer goes, in dry-run too. An error keeps the finalizer."""
 
 
 @runtime_checkable
@@ -83,6 +83,14 @@ class DryRunDeletion(Protocol):
 
     def owns(self, resource: Resource) -> bool:
         """Whether `delete` would delete something."""
+
+
+@runtime_checkable
+class PlanDeletionHandler(Protocol[C_contra]):
+    """A handler that says what a deletion would change. It takes the place of `owns`."""
+
+    def plan_deletion(self, resource: Resource, client: C_contra, /) -> list[str]:
+        """Describe what `delete` or `retain` would do. In dry-run, any entry holds the object."""
 
 
 @runtime_checkable

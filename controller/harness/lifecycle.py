@@ -23,6 +23,7 @@ from controller.harness.interfaces import (
     DryRunDeletion,
     Handler,
     Instances,
+    PlanDeletionHandler,
     PlanHandler,
     RetainHandler,
     Service,
@@ -39,7 +40,7 @@ _INTERRUPTIONS = (ObjectGone, StaleObject, NotLeader)
 
 
 class Harness(Generic[C]):
-    """Runs handlers by one configuration. Any thread, one thread an object."""
+    """Runs handlers by one configuration. One thread at a time works on an object."""
 
     def __init__(self, config: HarnessConfig[C]) -> None:
         self._config = config
@@ -116,23 +117,29 @@ class Harness(Generic[C]):
             return DONE
         deletes = _deletion_policy(resource, handler) == DeletionPolicy.DELETE
         if self._in_dry_run(resource):
-            if deletes and self._would_delete(resource, handler):
-                would = "would delete what the object owns; the deletion waits for that"
-                return self._report.dry_run(resource, would)
+            if would := self._describe_deletion(resource, handler, deletes=deletes):
+                return self._report.dry_run(resource, f"{would}; the deletion waits for that")
+        elif deletes:
+            self._delete(resource, handler)
         else:
-            if deletes:
-                self._delete(resource, handler)
-            else:
-                _retain(resource, handler)
-            if isinstance(handler, CleanupHandler):
-                handler.cleanup(resource)
+            _retain(resource, handler)
+        if isinstance(handler, CleanupHandler):
+            handler.cleanup(resource)
         remove_finalizer(self._config.kube, resource, handler.finalizer)
         return DONE
 
-    def _would_delete(self, resource: Resource, handler: Handler[C]) -> bool:
-        self._resolve(resource)  # what it owns is not known while there is no client
-        owns = not isinstance(handler, DryRunDeletion) or handler.owns(resource)
-        return owns and not self._config.uninstalling(resource)
+    def _describe_deletion(self, resource: Resource, handler: Handler[C], *, deletes: bool) -> str:
+        """Say what a deletion would change outside Kubernetes; empty if it changes nothing."""
+        if isinstance(handler, PlanDeletionHandler):
+            plan = handler.plan_deletion(resource, self._resolve(resource))
+            would = f"would do: {'; '.join(plan)}" if plan else ""
+        elif deletes:
+            self._resolve(resource)  # What the object owns is not known while there is no client.
+            owns = not isinstance(handler, DryRunDeletion) or handler.owns(resource)
+            would = "would delete what the object owns" if owns else ""
+        else:
+            would = ""
+        return "" if not would or self._config.uninstalling(resource) else would
 
     def _delete(self, resource: Resource, handler: Handler[C]) -> None:
         try:

@@ -17,6 +17,7 @@ __all__ = [
     "instance_of",
     "is_on",
     "is_paused",
+    "is_suspended",
     "service",
     "service_of",
 ]
@@ -32,9 +33,14 @@ def is_paused(resource: Resource) -> bool:
     return resource.asks_for(PAUSED_ANNOTATION)
 
 
+def is_suspended(resource: Resource) -> bool:
+    """Tell whether the object is paused or in dry-run, so that its spec changes nothing now."""
+    return is_paused(resource) or in_dry_run(resource)
+
+
 def can_inherit(resource: Resource) -> bool:
-    """Whether the object may take over a target from one that goes."""
-    return not resource.deleting and not in_dry_run(resource) and not is_paused(resource)
+    """Tell whether the object can take over what a deleted object owned, right now."""
+    return not resource.deleting and not is_suspended(resource)
 
 
 def instance_of(obj: Object) -> str:

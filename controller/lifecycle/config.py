@@ -90,13 +90,16 @@ def harness_config(
     mirror: Mirror,
     instances: LabelledInstances,
     failures: Callable[[Resource], int],
-    uninstalling: Callable[[Resource], bool],
     recorder: Recorder,
 ) -> HarnessConfig[C]:
-    """`base_config` with instances, pause and gate. Handlers get `client` once lldap was read."""
+    """Add instances, pause and the circuit breaker to `base_config`.
+
+    A living object gets `client` once lldap has been read. For a deleted one the deletion path
+    decides whether it waits for lldap, and asks about an uninstall.
+    """
 
     def resolve(resource: Resource) -> C:
-        if not mirror.loaded:
+        if not mirror.loaded and not resource.deleting:
             gate.check((resource.kind, resource.key))
         return client
 
@@ -107,7 +110,7 @@ def harness_config(
             clock=clock,
             resolve=resolve,
             failures=failures,
-            uninstalling=uninstalling,
+            uninstalling=lambda _resource: False,
             recorder=recorder,
         ),
         instances=instances,

@@ -1,17 +1,91 @@
-"""An uninstall ends the wait of earlier deletions, but causes no event for their objects."""
+"""Recognizes an uninstall, in which objects are deleted and everything in lldap stays."""
 
 from collections.abc import Callable
+from functools import partial
 
 from controller.api import KINDS, Kind
+from controller.api.reasons import Reason
+from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import is_paused
+from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import Object, is_paused
 from controller.process.clock import Clock
+from controller.process.sharedcall import SharedCall
+from informers import ApiFailure, StatusError, StatusKind
 
 POLL_SECONDS = 5.0
 
 
+class UninstallGuard:
+    """Asks the API server whether the operator is being uninstalled. It is thread-safe."""
+
+    def __init__(self, kube: Kube, namespace: str) -> None:
+        self._kube = kube
+        self._namespace = namespace
+        self._ask = {kind.kind: SharedCall(partial(self._read, kind)) for kind in KINDS}
+
+    def uninstalling(self, kind: Kind) -> bool:
+        """Tell whether the kind's CRD or the operator's namespace is being deleted.
+
+        Raises ReasonedError if the API server gives no clear answer, so that a deletion waits.
+        """
+        return self._ask[kind.kind]()
+
+    def seems_uninstalling(self, kind: Kind) -> bool:
+        """Ask `uninstalling`, and take an unclear answer for False. Delete nothing on this."""
+        try:
+            return self.uninstalling(kind)
+        except ReasonedError:
+            return False
+
+    def is_in_progress(self, kind: Kind) -> bool:
+        """Tell whether the CRD or the operator's namespace is Terminating, and not yet gone."""
+        try:
+            return self._definition_goes(kind, if_gone=False) or self._namespace_goes()
+        except ReasonedError:
+            return False
+
+    def _read(self, kind: Kind) -> bool:
+        return self._definition_goes(kind, if_gone=True) or self._namespace_goes()
+
+    def _definition_goes(self, kind: Kind, *, if_gone: bool) -> bool:
+        what = f"the CustomResourceDefinition {kind.crd_name}"
+        try:
+            definition = self._kube.custom_resource_definition(kind)
+        except ApiFailure as error:
+            if isinstance(error, StatusError) and error.kind is StatusKind.NOT_FOUND:
+                return if_gone
+            raise self._unclear(what) from error
+        return self._goes(definition, kind.crd_name, what)
+
+    def _namespace_goes(self) -> bool:
+        what = f"the namespace {self._namespace}"
+        try:
+            namespace = self._kube.namespace(self._namespace)
+        except ApiFailure as error:
+            raise self._unclear(what) from error
+        return self._goes(namespace, self._namespace, what)
+
+    def _goes(self, answer: Object, name: str, what: str) -> bool:
+        """Tell whether the object is being deleted. An answer about another object is unclear."""
+        metadata = answer.get("metadata")
+        if not isinstance(metadata, dict) or metadata.get("name") != name:
+            raise self._unclear(what)
+        return "deletionTimestamp" in metadata
+
+    def _unclear(self, what: str) -> Exception:
+        return fail(
+            Reason.DELETING,
+            f"nothing is deleted in lldap until the API server says whether {what} is being "
+            "deleted: check the operator's permission to read it",
+        )
+
+
 class UninstallPoller:
-    """Queues deleted objects again in an uninstall. One thread; no call while none waits."""
+    """Queues waiting deletions again when an uninstall begins, which causes no watch event.
+
+    One thread calls it. It makes no call while no deletion waits.
+    """
 
     def __init__(
         self,

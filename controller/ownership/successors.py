@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from controller.configuration.rules import Rules
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, can_inherit, instance_of
+from controller.kubernetes.resource import Resource, in_dry_run, instance_of
 from controller.ownership.entries import Entry, claim_of, name_of
 from controller.ownership.mark import Invitation
 from controller.ownership.transfer import Transfers
@@ -25,7 +25,7 @@ class _Listed(NamedTuple):
 
 
 class LiveSuccessors:
-    """Any thread."""
+    """Finds successors that the informers may not have yet. It is thread-safe."""
 
     def __init__(
         self, rules: Rules, kube: Kube, transfers: Transfers, monotonic: Callable[[], float]
@@ -44,7 +44,7 @@ class LiveSuccessors:
         """
         if named := self._transfers.invitation(owner):
             found = self._read(owner.kind, named)
-            inherits = found and self._can_inherit(found) and claim_of(found) == name_of(entry)
+            inherits = found and self._is_living(found) and claim_of(found) == name_of(entry)
             return named.key if inherits else None
         if not self._rules.deletion_delay_seconds:
             return None  # it was created before the deletion, and came earlier by the same watch
@@ -68,7 +68,8 @@ class LiveSuccessors:
 
     def _list(self, kind: str, namespace: str) -> _Listed:
         at, found = self._monotonic(), map(Resource, self._kube.iter_objects(kind, namespace))
-        return _Listed(at, {claim_of(each): each.key for each in found if self._can_inherit(each)})
+        heirs = (each for each in found if self._is_living(each) and not in_dry_run(each))
+        return _Listed(at, {claim_of(each): each.key for each in heirs})
 
-    def _can_inherit(self, candidate: Resource) -> bool:
-        return can_inherit(candidate) and instance_of(candidate.raw) == self._rules.instance
+    def _is_living(self, candidate: Resource) -> bool:
+        return not candidate.deleting and instance_of(candidate.raw) == self._rules.instance

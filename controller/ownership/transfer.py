@@ -1,25 +1,50 @@
 """Which object takes over a user or group when its owner is deleted."""
 
+from collections.abc import Iterable
+
 from controller.api import DeletionPolicy
 from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
+from controller.harness import fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, can_inherit, instance_of
+from controller.kubernetes.resource import (
+    Resource,
+    can_inherit,
+    in_dry_run,
+    instance_of,
+    is_paused,
+    is_suspended,
+)
 from controller.kubernetes.updates import ObjectGone, reread
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Invitation
 
+SUSPENDED_SECONDS = 30.0  # How often a deletion checks whether a pause or dry run has ended.
+
 
 def how_to_move(successor: Resource) -> str:
-    """What to do to the owner, for a message."""
+    """Say what to do to the owner so that `successor` takes over, for a message."""
     return f"set the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
 
 
+def refuse_while_suspended(words: str, heirs: Iterable[Resource]) -> None:
+    """Raise ReasonedError Deleting if an object that would take over is paused or in dry-run."""
+    for heir in filter(is_suspended, heirs):
+        state = "paused" if is_paused(heir) else "in dry-run"
+        raise fail(
+            Reason.DELETING,
+            f"{words} is kept for {heir.kind} {heir.key}, which is {state}. Remove that annotation "
+            "to hand it over, or delete that object to let this deletion go on",
+            after=SUSPENDED_SECONDS,
+        )
+
+
 class Transfers:
-    """Finds successors, and writes nothing. Any thread."""
+    """Finds the successors of objects. It writes nothing, and is thread-safe."""
 
     def __init__(self, rules: Rules, cache: Cache, kube: Kube) -> None:
         self._rules = rules
@@ -27,7 +52,7 @@ class Transfers:
         self._kube = kube
 
     def invitation(self, owner: Resource) -> Invitation | None:
-        """For the successor that the owner names; a name alone is one in its own namespace."""
+        """Return an invitation for the named successor. A bare name is in the same namespace."""
         text = owner.annotations.get(SUCCESSOR_ANNOTATION, "").strip()
         namespace, _, name = text.rpartition("/")
         if not text:
@@ -35,23 +60,40 @@ class Transfers:
         return Invitation(self._rules.instance, namespace or owner.namespace, name)
 
     def may_inherit(self, owner: Resource, candidate: Resource) -> bool:
-        """The one that the owner names, else any of its namespace, or with adoption Always any."""
+        """Tell whether the candidate may take over from the owner.
+
+        A named successor excludes all others. Otherwise any object of the same namespace may, and
+        with LLDAP_ADOPTION=Always any object at all.
+        """
         named = self.invitation(owner)
         if named is not None:
             return named.key == candidate.key
         return owner.namespace == candidate.namespace or self._rules.adoption is Adoption.ALWAYS
 
-    def successor(self, owner: Resource, entry: Entry) -> Resource | None:
-        """The first that may inherit and still claims the entry, by the API server itself.
+    def heirs(self, owner: Resource, entry: Entry) -> list[Resource]:
+        """List the cached objects that may take over, the first in line first.
 
-        The informers may lag: nobody would ever delete what an object inherits that is gone. Raises
-        what the REST client raises.
+        Paused objects count. An object in dry-run reserves no name, so it counts only if it is the
+        named successor.
         """
-        eligible = [each for each in self._rivals(owner, entry) if self.may_inherit(owner, each)]
-        return next(filter(self._still_claims, rank_claimants(eligible)), None)
+        is_named = self.invitation(owner) is not None
+        return rank_claimants(
+            each
+            for each in self._cache.rivals(kind_of(entry), name_of(entry))
+            if each.uid != owner.uid and not each.deleting and self.may_inherit(owner, each)
+            if is_named or not in_dry_run(each)
+        )
+
+    def successor(self, owner: Resource, entry: Entry) -> Resource | None:
+        """Return the first heir that can take over now, as the API server confirms.
+
+        The informers may lag, and nobody would ever delete what a deleted object has inherited.
+        Raises what the REST client raises.
+        """
+        return next(filter(self._still_claims, self.heirs(owner, entry)), None)
 
     def warning(self, owner: Resource, entry: Entry, policy: DeletionPolicy) -> str:
-        """Tells the owner that another object wants the same, and what deleting does then."""
+        """Return a sentence for the owner if an object that may not inherit wants the entry."""
         rivals = self._rivals(owner, entry)
         if not rivals or any(self.may_inherit(owner, each) for each in rivals):
             return ""

@@ -4,6 +4,7 @@ from controller.harness import Handler
 from controller.kubernetes.resource import Resource
 from controller.ownership.entries import virtual_groups
 from controller.reconcilers.attributeschema.wiring import build_attribute_schema_reconciler
+from controller.reconcilers.common.deletion import FinalizingHandler, KindDeletion, KindReconciler
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.recheck import Recheck
 from controller.reconcilers.entry.wiring import build_entry_parts
@@ -31,9 +32,15 @@ class Reconcilers:
             self.group.members.exact,
         )
         self._built_in_keys = virtual_groups(parts.rules)
-        self._by_kind: dict[str, Handler[object]] = {
-            each.kind.kind: each
-            for each in (self.user, self.group, self.membership, self.attribute_schema)
+        deletions: list[tuple[KindReconciler, KindDeletion]] = [
+            (self.user, self.user.deletion),
+            (self.group, self.group.deletion),
+            (self.membership, self.membership),
+            (self.attribute_schema, self.attribute_schema),
+        ]
+        self._by_kind = {
+            each.kind.kind: FinalizingHandler(each, deletion, parts.guard, parts.directory)
+            for each, deletion in deletions
         }
 
     def choose(self, resource: Resource) -> Handler[object]:

@@ -55,6 +55,18 @@ def assert_all_stays(bed, passwords):
         assert_stays(bed, name, password, ALL)
 
 
+def assert_as_the_table_says(bed, passwords):
+    for name, (_, _, groups) in ROWS.items():
+        if groups is None:
+            assert not Directory(bed).has_user(name)
+            assert not bed.exists("Secret", name)
+        else:
+            assert_stays(bed, name, passwords[name], groups)
+    (warning,) = set(warnings(bed, "Retained"))
+    assert all(part in warning for part in ("adopted", "log in", "before", "by-hand"))
+    assert "given" not in warning
+
+
 @pytest.mark.parametrize("down", ["nothing", "operator", "lldap"])
 def test_policy_and_origin_decide(bed, passwords, cascade, down):
     if down == "lldap":
@@ -71,24 +83,25 @@ def test_policy_and_origin_decide(bed, passwords, cascade, down):
     bed.lldap.hooks.clear()
     wait_out(bed)
     bed.until(lambda: not bed.names("LldapUser", "team-a"))
-    for name, (_, _, groups) in ROWS.items():
-        if groups is None:
-            assert not Directory(bed).has_user(name)
-            assert not bed.exists("Secret", name)
-        else:
-            assert_stays(bed, name, passwords[name], groups)
-    (warning,) = set(warnings(bed, "Retained"))
-    assert all(part in warning for part in ("adopted", "log in", "before", "by-hand"))
-    assert "given" not in warning
+    assert_as_the_table_says(bed, passwords)
 
 
 @pytest.mark.parametrize("annotation", ["paused", "dry-run"])
-def test_all_stays_while_the_user_rests(bed, passwords, cascade, annotation):
+def test_pause_and_dry_run_only_hold_the_deletion_back(bed, passwords, cascade, annotation):
     for name in ROWS:
         bed.annotate("LldapUser", name, annotation)
-        bed.merge("LldapUser", name, {"spec": {"groups": []}})
+        bed.merge("LldapUser", name, {"spec": {"groups": ["before", "given"]}})
         bed.delete("LldapUser", name, cascade=cascade)
     assert_all_stays(bed, passwords)
+    assert set(bed.names("LldapUser", "team-a")) == set(ROWS)
+    if annotation == "dry-run":
+        assert "would do: delete user created;" in bed.message("LldapUser", "created")
+        assert "would do: take retained out of dropped;" in bed.message("LldapUser", "retained")
+        assert "leave user adopted in lldap;" in bed.message("LldapUser", "adopted")
+    for name in ROWS:
+        bed.annotate("LldapUser", name, annotation, None)
+    bed.until(lambda: not bed.names("LldapUser", "team-a"))
+    assert_as_the_table_says(bed, passwords)
 
 
 def test_all_stays_after_release(bed, passwords, cascade):

@@ -78,17 +78,45 @@ def test_in_the_same_namespace_the_account_stays_whatever_the_holder_says(policy
     assert bed.events.reasons().count("HandedOver") == 4  # on both objects of both kinds
 
 
-@pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
-def test_who_is_in_dry_run_or_paused_is_no_heir(annotation):
+def test_an_unnamed_object_in_dry_run_is_no_heir():
     bed = Bed()
-    directory = Directory(bed)
     holder_and_heir(bed)
-    bed.annotate("LldapUser", "second", annotation)
+    bed.annotate("LldapUser", "second", DRY_RUN_ANNOTATION)
     bed.settle()
     bed.delete("LldapUser", "first")
     bed.settle()
     assert not bed.exists("LldapUser", "first")
-    assert not directory.has_user("alice")
+    assert not Directory(bed).has_user("alice")
+
+
+@pytest.mark.parametrize("then", ["resumed", "deleted"])
+@pytest.mark.parametrize(
+    ("annotation", "named"),
+    [(PAUSED_ANNOTATION, False), (PAUSED_ANNOTATION, True), (DRY_RUN_ANNOTATION, True)],
+)
+def test_a_deletion_waits_for_a_suspended_heir_and_names_it(annotation, named, then):
+    bed, kinds = Bed(), ("LldapUser", "LldapGroup")
+    directory = Directory(bed)
+    holder_and_heir(bed)
+    before = directory.dump()
+    for kind in kinds:
+        bed.annotate(kind, "second", annotation)
+        if named:
+            bed.annotate(kind, "first", "successor", "second")
+        bed.delete(kind, "first")
+    bed.run(700, step=350)
+    assert directory.dump() == before
+    for kind in kinds:
+        assert bed.ready(kind, "first") == ("False", "Deleting")
+        assert f"kept for {kind} team-a/second" in bed.message(kind, "first")
+        if then == "deleted":
+            bed.delete(kind, "second")
+        else:
+            bed.annotate(kind, "second", annotation, None)
+    bed.settle()
+    assert not any(bed.exists(kind, "first") for kind in kinds)
+    assert directory.has_user("alice") == directory.has_group("devs") == (then == "resumed")
+    assert "Deleted" not in bed.events.reasons() or then == "deleted"
 
 
 def test_an_heir_that_only_the_informer_still_knows_gets_nothing():

@@ -49,7 +49,7 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
         ),
         ("user.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
         (
-            "common.deletion.Deletions.wait_for_turn",
+            "entry.deletion.EntryDeletion.wait_for_turn",
             "user-deleted-after-the-delay",
             "delay is not over",
         ),

@@ -15,9 +15,11 @@ from controller.harness import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import Resource, can_inherit
 from controller.ownership.claims import rank_claimants
-from controller.ownership.deletions import Brake, UninstallGuard
+from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.records import MadeAttribute, Records
+from controller.ownership.transfer import refuse_while_suspended
 from controller.reconcilers.common.changes import Change, Create
+from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import attribute_lock
 from controller.reconcilers.common.publisher import Drift, Publisher
@@ -32,25 +34,23 @@ SHOWN_HOLDERS = 3
 
 @dataclass(frozen=True, kw_only=True)
 class AttributeSchemaReconciler:
-    """Creates the attributes that lldap lacks. Any thread, one thread an object.
+    """Creates the attributes that lldap lacks. One thread at a time works on an object.
 
-    It never changes one: lldap cannot.
+    It never changes an attribute, because lldap has no call for that.
     """
 
     kind = LLDAP_ATTRIBUTE_SCHEMA
-    finalizer = LLDAP_ATTRIBUTE_SCHEMA.finalizer
 
     cache: Cache
     directory: LiveDirectory
     records: Records
-    guard: UninstallGuard
-    brake: Brake
+    rate_limiter: DeletionRateLimiter
     publisher: Publisher
 
     # --- converge --------------------------------------------------------------------------
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """See Handler. An attribute that is there in that shape makes no call."""
+        """Create the attribute if lldap lacks it. An attribute that exists costs no call."""
         spec = self._claimed(resource)
         live = self._live(spec)
         if _plan(spec, live) or full_pass_asked(resource):
@@ -152,7 +152,7 @@ class AttributeSchemaReconciler:
     # --- dry run and deletion ----------------------------------------------------------------
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """See Handler."""
+        """Describe what `converge` would change, for a dry run."""
         return [change.words for change in self.changes(resource)]
 
     def changes(self, resource: Resource) -> list[Change]:
@@ -163,22 +163,27 @@ class AttributeSchemaReconciler:
             self._verify(resource, spec, live)
         return _plan(spec, live)
 
-    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler: Retain, unless the spec says Delete: values go with it."""
-        delete = resource.spec.get("deletionPolicy") == DeletionPolicy.DELETE
-        if delete and not self.guard.seems_uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
-            return DeletionPolicy.DELETE
-        return DeletionPolicy.RETAIN
+    def deletion_effect(self, resource: Resource) -> Effect:
+        """Keep the attribute unless the spec says Delete, because its values would go with it."""
+        deletes = resource.spec.get("deletionPolicy") == DeletionPolicy.DELETE
+        return Effect.ACCESS if deletes else Effect.NONE
 
-    def owns(self, resource: Resource) -> bool:
-        """See Handler."""
+    def plan_deletion(self, resource: Resource) -> list[Change]:
+        """List the attribute if `finalize` would delete it, now or once it is unused."""
         spec = self._valid_spec(resource)
         if spec is None or self._successor(resource, spec) is not None:
-            return False
-        return self._is_owner(resource, spec) and self._live(spec) == shape_of(spec)
+            return []
+        owns = self._is_owner(resource, spec) and self._live(spec) == shape_of(spec)
+        return [Change(f"delete the {_words(spec)}")] if owns else []
 
-    def delete(self, resource: Resource, _client: object) -> None:
-        """See Handler: only an attribute that is this object's, and that nobody uses or claims."""
+    def release(self, resource: Resource) -> None:
+        """Do nothing, because an attribute has no owner in lldap."""
+
+    def warn_of_remaining_access(self, resource: Resource) -> None:
+        """Do nothing, because an attribute gives no access."""
+
+    def finalize(self, resource: Resource) -> None:
+        """Delete the attribute if it is this object's, and nobody uses or claims it."""
         spec = self._valid_spec(resource)
         if spec is None:
             return
@@ -199,9 +204,11 @@ class AttributeSchemaReconciler:
 
     def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
         """The object that takes over: the oldest that declares exactly the same."""
-        shape = shape_of(spec)
+        return self._winner(list(filter(can_inherit, self._heirs(resource, spec))), spec)
+
+    def _heirs(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
         rivals = self._rivals(resource, spec)
-        return self._winner([r for r in rivals if can_inherit(r) and declares(r, shape)], spec)
+        return [r for r in rivals if not r.deleting and declares(r, shape_of(spec))]
 
     def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
         """Whether the attribute belongs to this object.
@@ -217,6 +224,7 @@ class AttributeSchemaReconciler:
 
     def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         if self._live(spec) == shape_of(spec):
+            refuse_while_suspended(_words(spec), self._heirs(resource, spec))
             self._refuse_while_used(spec)  # as far as is known: what waits makes no calls
         lock = attribute_lock(spec.target, spec.attribute_name)
         with self.directory.writing(resource, [lock]):
@@ -234,9 +242,7 @@ class AttributeSchemaReconciler:
         self.publisher.report_left_alone(resource, reason, _words(spec), why)
 
     def _remove_unused(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
-        if self.guard.uninstalling(LLDAP_ATTRIBUTE_SCHEMA):
-            return
-        self.brake.pass_or_wait(resource, _words(spec))
+        self.rate_limiter.pass_or_wait(resource, _words(spec))
         self.directory.refresh()  # somebody may have set a value since the last bulk read
         self._refuse_while_used(spec)
         self._remove(resource, spec)

@@ -10,7 +10,6 @@ def build_attribute_schema_reconciler(parts: SharedParts) -> AttributeSchemaReco
         cache=parts.cache,
         directory=parts.directory,
         records=parts.records,
-        guard=parts.guard,
-        brake=parts.brake,
+        rate_limiter=parts.rate_limiter,
         publisher=parts.publisher,
     )

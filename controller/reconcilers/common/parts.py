@@ -8,8 +8,9 @@ from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.secrets import Secrets
 from controller.kubernetes.updates import StatusWriter
-from controller.ownership.deletions import Brake, UninstallGuard
+from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.ownership import Ownership
+from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.records import Records
 from controller.ownership.seal import Sealer
 from controller.process.clock import Clock
@@ -40,5 +41,5 @@ class SharedParts:
     sealer: Sealer
     records: Records
     guard: UninstallGuard
-    brake: Brake
+    rate_limiter: DeletionRateLimiter
     publisher: Publisher

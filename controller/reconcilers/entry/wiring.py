@@ -8,10 +8,10 @@ from controller.access.privileges import privilege_gained
 from controller.ownership.adoption import AdoptionRules
 from controller.ownership.successors import LiveSuccessors
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.deletion import Deletions
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries
+from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
 
 
@@ -23,7 +23,7 @@ class EntryParts:
     adoption: AdoptionRules
     entries: Entries
     fields: Fields
-    deletions: Deletions
+    deletion: EntryDeletion
 
 
 def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declarations]) -> EntryParts:
@@ -56,7 +56,7 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         status=parts.status,
         events=parts.publisher.events,
     )
-    deletions = Deletions(
+    deletion = EntryDeletion(
         rules=rules,
         kube=parts.kube,
         directory=directory,
@@ -65,8 +65,7 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         transfers=transfers,
         live_successors=LiveSuccessors(rules, parts.kube, transfers, parts.clock.monotonic),
         records=parts.records,
-        guard=parts.guard,
-        brake=parts.brake,
+        rate_limiter=parts.rate_limiter,
         publisher=parts.publisher,
         declarations=declarations,
     )
@@ -75,5 +74,5 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         adoption=adoption,
         entries=entries,
         fields=fields,
-        deletions=deletions,
+        deletion=deletion,
     )

@@ -5,17 +5,15 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from controller.access.declarations import Declarations
-from controller.api import LLDAP_GROUP, DeletionPolicy, GroupSpec, Target
+from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
 from controller.harness import Outcome, fail
 from controller.kubernetes.resource import Resource
 from controller.ownership.adoption import AdoptionRules
-from controller.ownership.deletions import UninstallGuard
 from controller.ownership.entries import claim_of, is_built_in, name_of
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ownership import Ownership
-from controller.reconcilers.common.changes import Change, Leave, describe_changes
-from controller.reconcilers.common.deletion import Action, Deletions
+from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import Drift, Publisher
@@ -24,7 +22,8 @@ from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import GroupPass
-from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers
+from controller.reconcilers.group.access import GroupMembers
+from controller.reconcilers.group.deletion import GroupDeletion
 from controller.telemetry.events import EventReason
 from lldap import Group, LldapError, UniqueViolation
 from lldap.names import member_of_problem
@@ -35,7 +34,6 @@ class GroupReconciler:
     """Makes groups what their objects say. Any thread, one thread an object."""
 
     kind = LLDAP_GROUP
-    finalizer = LLDAP_GROUP.finalizer
 
     declarations: Callable[[], Declarations]
     directory: LiveDirectory
@@ -45,8 +43,7 @@ class GroupReconciler:
     entries: Entries
     fields: Fields
     members: GroupMembers
-    deletions: Deletions
-    guard: UninstallGuard
+    deletion: GroupDeletion
     publisher: Publisher
 
     @cached_property
@@ -145,46 +142,3 @@ class GroupReconciler:
                 "give one of the groups a temporary one first",
                 after=self.adoption.retry_after(other),
             )
-
-    # --- deletion --------------------------------------------------------------------------
-
-    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler."""
-        return self.deletions.policy(resource)
-
-    def owns(self, resource: Resource) -> bool:
-        """See Handler."""
-        return bool(self.ownership.entries(resource))
-
-    def delete(self, resource: Resource, _client: object) -> None:
-        """See Handler."""
-        self._finalize(resource, retain=False)
-
-    def retain(self, resource: Resource) -> None:
-        """See Handler."""
-        with self.deletions.tolerating_outage(resource, lambda: self._has_to_revoke(resource)):
-            self._finalize(resource, retain=True)
-
-    def _finalize(self, resource: Resource, *, retain: bool) -> None:
-        """What its last spec takes away goes first: the group may stay, or wait for its turn."""
-        group = self.deletions.entry_of(resource) if resource.deleting else None
-        if (
-            isinstance(group, Group)
-            and self._has_to_revoke(resource)
-            and not self.guard.uninstalling(LLDAP_GROUP)
-        ):
-            self.members.apply(resource, group)
-        with self.deletions.observing(resource) as entries:
-            for entry in entries:
-                deletion = self.deletions.plan(resource, entry, retain=retain)
-                if deletion.action is Action.DELETE:
-                    self.deletions.wait_for_turn(resource, entry)
-                self.deletions.apply(resource, deletion)
-
-    def _has_to_revoke(self, resource: Resource) -> bool:
-        if not self.directory.mirror.loaded:
-            return GRANTS_ACCESS in resource.recorded or "uuid" not in resource.recorded
-        group = self.deletions.entry_of(resource)
-        if not isinstance(group, Group) or is_built_in(group.display_name):
-            return False
-        return any(isinstance(each, Leave) for each in self.members.changes(resource, group))

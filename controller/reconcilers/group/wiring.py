@@ -4,6 +4,7 @@ from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.entry.wiring import EntryParts
 from controller.reconcilers.group.access import GroupMembers
 from controller.reconcilers.group.builtin import VirtualGroupReconciler
+from controller.reconcilers.group.deletion import GroupDeletion
 from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.group.reconciler import GroupReconciler
 from controller.reconcilers.membership.wiring import AccessParts
@@ -30,8 +31,12 @@ def build_group_reconcilers(
         entries=entry.entries,
         fields=entry.fields,
         members=members,
-        deletions=entry.deletions,
-        guard=parts.guard,
+        deletion=GroupDeletion(
+            directory=parts.directory,
+            entries=entry.deletion,
+            members=members,
+            events=parts.publisher.events,
+        ),
         publisher=parts.publisher,
     )
     built_in = VirtualGroupReconciler(

@@ -14,7 +14,7 @@ from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Resource, in_dry_run, is_paused
 from controller.kubernetes.updates import ObjectGone, StaleObject, reread
-from controller.ownership.deletions import UninstallGuard
+from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.process.clock import Clock
 

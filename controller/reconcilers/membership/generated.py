@@ -15,7 +15,7 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.conditions import quoted
 from controller.kubernetes.resource import Object, Resource, instance_of
 from controller.kubernetes.updates import StaleObject
-from controller.ownership.deletions import UninstallGuard
+from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.changes import CreateView, DeleteView, OwnView
 from controller.reconcilers.common.failures import DENIED, Failures

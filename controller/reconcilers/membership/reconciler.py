@@ -1,7 +1,6 @@
 """LldapMembership: one user in one group."""
 
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 
 from controller.access.decision import decide
@@ -15,14 +14,13 @@ from controller.access.views import is_view
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
-from controller.configuration.config import CredentialsError
 from controller.harness import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
 from controller.kubernetes.resource import Resource, in_dry_run
 from controller.kubernetes.updates import ObjectGone, StaleObject
 from controller.ownership.claims import rank_claimants
-from controller.ownership.deletions import UninstallGuard
 from controller.reconcilers.common.changes import Change, describe_changes
+from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked, read_spec
@@ -32,7 +30,7 @@ from controller.reconcilers.membership.resolver import resolve
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.telemetry.events import EventReason
 from controller.watching.queues import Queues
-from lldap import Group, LldapError, User
+from lldap import Group, User
 from lldap.names import group_key
 
 
@@ -41,12 +39,10 @@ class MembershipReconciler:
     """Applies what is decided for the user and group, and reports it. One thread an object."""
 
     kind = LLDAP_MEMBERSHIP
-    finalizer = LLDAP_MEMBERSHIP.finalizer
 
     declarations: Callable[[], Declarations]
     members: Members
     views: Views
-    guard: UninstallGuard
     queues: Queues
     publisher: Publisher
 
@@ -134,26 +130,29 @@ class MembershipReconciler:
 
     # --- deletion --------------------------------------------------------------------------
 
-    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler. Delete means that the pass waits for lldap; `decide` says what it does."""
+    def deletion_effect(self, resource: Resource) -> Effect:
+        """Wait for lldap if the user may have to leave the group."""
         declared = self.declarations()
         retain = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
         if is_view(resource):
-            retain = retain or not _users_beside(declared, resource)
-            if not retain and declared.mirror.loaded and not _plan(declared, resource):
-                return DeletionPolicy.DELETE  # nothing is to do, whatever is uninstalled
+            is_done = declared.mirror.loaded and not _plan(declared, resource)
+            if retain or is_done or not _users_beside(declared, resource):
+                return Effect.NONE
         elif has_expired(resource, declared.now):
             retain = retain and ready_of(resource.recorded).get("reason") == Reason.EXPIRED
-        if retain or self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
-            return DeletionPolicy.RETAIN
-        return DeletionPolicy.DELETE
+        return Effect.BOOKKEEPING if retain else Effect.ACCESS
 
-    def owns(self, resource: Resource) -> bool:
-        """See Handler."""
-        return not is_view(resource) and bool(_held_groups(self.declarations(), resource))
+    def plan_deletion(self, resource: Resource) -> list[Change]:
+        """List the groups that the user would leave."""
+        plan = None if is_view(resource) else _plan(self.declarations().of(resource), resource)
+        return [] if plan is None else [*revocations(plan)]
 
-    def delete(self, resource: Resource, _client: object) -> None:
-        """See Handler: the user leaves, unless something else asks for the group."""
+    def finalize(self, resource: Resource) -> None:
+        """Take the user out, unless the policy is Retain or something else asks for the group."""
+        if self.deletion_effect(resource) is Effect.BOOKKEEPING:
+            self._apply(resource)
+            self.warn_of_remaining_access(resource)
+            return
         held = [] if is_view(resource) else _held_groups(self.declarations(), resource)
         # What the mirror does not show, such as an addition that landed late, goes too.
         declared = self._apply(
@@ -164,12 +163,19 @@ class MembershipReconciler:
             if decision.group.id in held:
                 self._report_staying(resource, decision)
 
-    def retain(self, resource: Resource) -> None:
-        """See Handler. If lldap is down, the user's next pass erases the grant."""
-        retains = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN and resource.deleting
-        if retains and not self.guard.seems_uninstalling(LLDAP_MEMBERSHIP):
-            with suppress(LldapError, CredentialsError, ReasonedError):
-                self._apply(resource)
+    def release(self, resource: Resource) -> None:
+        """Do nothing, because a membership has no owner attribute in lldap."""
+
+    def warn_of_remaining_access(self, resource: Resource) -> None:
+        """Warn if a retained member will now outlast spec.expiresAt."""
+        declared, expiry = self.declarations(), resource.spec.get("expiresAt")
+        if expiry and not has_expired(resource, declared.now):
+            self.publisher.events.warning(
+                resource,
+                EventReason.RETAINED,
+                f"{_words(resource)} is retained, so it no longer expires at {expiry}. To end the "
+                "membership, remove the user from the group in lldap",
+            )
 
     def _report_staying(self, resource: Resource, decision: Decision) -> None:
         if decision.cause is Cause.PROTECTED:

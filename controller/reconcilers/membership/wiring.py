@@ -75,7 +75,6 @@ def build_membership_reconciler(parts: SharedParts, access: AccessParts) -> Memb
         declarations=access.declarations,
         members=access.members,
         views=access.views,
-        guard=parts.guard,
         queues=parts.queues,
         publisher=parts.publisher,
     )

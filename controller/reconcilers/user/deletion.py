@@ -1,4 +1,4 @@
-"""Deleting an LldapUser: the table in docs/reference/access.md."""
+"""Deletes an LldapUser, as the table in docs/reference/access.md says."""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -14,17 +14,17 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.access.views import is_view
-from controller.api import LLDAP_USER, MARK_ATTRIBUTE, DeletionPolicy, PasswordPolicy
+from controller.api import DeletionPolicy, PasswordPolicy
 from controller.harness import ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
-from controller.ownership.deletions import UninstallGuard
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
 from controller.reconcilers.common.changes import Change
-from controller.reconcilers.common.deletion import Action, Deletions
+from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.entry.deletion import Action, EntryDeletion
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.generated import Views, assume_admitted, plan_missing_views
 from controller.reconcilers.membership.writer import Members, grants, revocations
@@ -32,18 +32,22 @@ from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
+from controller.watching.queues import Queues
 from lldap import User
 from lldap.names import group_key
 
 
 @dataclass(frozen=True, kw_only=True)
 class UserDeletion:
-    """Any thread, one thread an object. `begin` starts a pass, or raises for an invalid spec."""
+    """Tells the deletion path what becomes of an account, its groups and its generated Secret.
+
+    One thread at a time works on an object. `begin` starts a pass, or raises for an invalid spec.
+    """
 
     declarations: Callable[[], Declarations]
     begin: Callable[[Resource], UserPass]
-    deletions: Deletions
-    guard: UninstallGuard
+    entries: EntryDeletion
+    queues: Queues
     members: Members
     views: Views
     disabling: Disabling
@@ -51,23 +55,42 @@ class UserDeletion:
     generated: GeneratedSecrets
     events: EventRecorder
 
-    def delete(self, resource: Resource) -> None:
+    def deletion_effect(self, resource: Resource) -> Effect:
+        """Wait for lldap unless the account stays and already has the access of its last spec."""
+        waits = self.entries.needs_lldap(resource) or self._may_change_access(resource)
+        return Effect.ACCESS if waits else Effect.BOOKKEEPING
+
+    def plan_deletion(self, resource: Resource) -> list[Change]:
+        """List what would become of the account, and the groups that it would leave if it stays."""
+        user, changes = self.entries.entry_of(resource), self.entries.preview(resource)
+        if isinstance(user, User) and self.entries.retains(resource):
+            return [*self.changes(resource, user), *changes]
+        return changes
+
+    def finalize(self, resource: Resource) -> None:
         """Delete the account and then its Secret, unless a rule lets them stay."""
-        was_there = self._finalize(resource, retain=False)
-        is_gone = self.declarations().mirror.user(claim_of(resource)) is None
-        if is_gone and (was_there or not self.guard.seems_uninstalling(LLDAP_USER)):
+        self.queues.set_expiry_timer(resource)  # The account may expire while the deletion waits.
+        retain = self.entries.retains(resource)
+        with self.entries.observing(resource) as found:
+            for user in found:
+                assert isinstance(user, User)
+                deletion = self.entries.plan(resource, user, retain=retain)
+                if deletion.action is Action.DELETE:
+                    self._prepare_deletion(resource, user)
+                elif deletion.action in {Action.RETAIN, Action.PROTECT}:
+                    self._apply_last_spec(resource, user, retaining=True)
+                    self.warn_of_remaining_access(resource)
+                if deletion.action is not Action.IGNORE:
+                    self._release_unused_secrets(resource)
+                self.entries.apply(resource, deletion)
+        if not retain and self.declarations().mirror.user(claim_of(resource)) is None:
             self.generated.delete(resource)
 
-    def retain(self, resource: Resource) -> None:
-        """Leave the account and its Secret."""
-        if not resource.deleting:  # it belongs to another instance now
+    def release(self, resource: Resource) -> None:
+        """Leave the account and its Secret as they are, without an owner."""
+        if not resource.deleting:  # The object belongs to another instance now.
             self.generated.release(resource)
-        with self.deletions.tolerating_outage(resource, lambda: self._must_wait(resource)):
-            self._finalize(resource, retain=True)
-        user = self.deletions.entry_of(resource)
-        # It keeps the owner attribute only if lldap has failed.
-        if resource.deleting and isinstance(user, User) and MARK_ATTRIBUTE in user.attributes:
-            self._warn_of_login(resource, user)
+        self.entries.release(resource)
 
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
         """What still changes for an account that stays, or with `retaining` off, that waits."""
@@ -76,26 +99,14 @@ class UserDeletion:
         task = self._disabling_task(declared, resource, user)
         return [*revocations(plan), *grants(plan), *(self.disabling.plan(task) if task else ())]
 
-    def _finalize(self, resource: Resource, *, retain: bool) -> bool:
-        """Whether there was an account."""
-        with self.deletions.observing(resource) as entries:
-            for user in entries:
-                assert isinstance(user, User)
-                deletion = self.deletions.plan(resource, user, retain=retain)
-                if deletion.action is Action.DELETE:
-                    self._prepare_deletion(resource, user)
-                elif deletion.action in {Action.RETAIN, Action.PROTECT} and resource.deleting:
-                    self._apply_last_spec(resource, user, retaining=True)
-                    self._warn_of_login(resource, self.members.latest(user))
-                generates = resource.spec.get("passwordPolicy") == PasswordPolicy.GENERATE
-                if deletion.action is not Action.IGNORE and not generates:
-                    self.generated.release(resource)  # the policy may have changed just now
-                self.deletions.apply(resource, deletion)
-        return bool(entries)
+    def _release_unused_secrets(self, resource: Resource) -> None:
+        """Keep the Secrets if the password policy was changed together with the deletion."""
+        if resource.spec.get("passwordPolicy") != PasswordPolicy.GENERATE:
+            self.generated.release(resource)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:
         try:
-            self.deletions.wait_for_turn(resource, user)
+            self.entries.wait_for_turn(resource, user)
         except ReasonedError:
             self._apply_last_spec(resource, user, retaining=False)
             raise
@@ -104,11 +115,9 @@ class UserDeletion:
         declared.records.forget(user)
 
     def _apply_last_spec(self, resource: Resource, user: User, *, retaining: bool) -> None:
-        if not self.changes(resource, user, retaining=retaining) or self.guard.uninstalling(
-            LLDAP_USER
-        ):
+        if not self.changes(resource, user, retaining=retaining):
             return
-        if not self.deletions.has_finalizer(resource):
+        if not self.entries.refetch_and_check_finalizer(resource):
             return
         declared, failures = self._declared(resource, user, retaining), Failures()
         with failures.deferred():
@@ -137,11 +146,11 @@ class UserDeletion:
                 return replace(self.begin(resource), live=user)
         return None
 
-    def _must_wait(self, resource: Resource) -> bool:
+    def _may_change_access(self, resource: Resource) -> bool:
         """Whether access may still have to change, as far as is known while lldap is down."""
         declared = self.declarations()
         if declared.mirror.loaded:
-            user = self.deletions.entry_of(resource)
+            user = self.entries.entry_of(resource)
             return isinstance(user, User) and bool(self.changes(resource, user))
         status, named = resource.recorded, named_groups(resource).keys()
         if "uuid" not in status or disabled_reason(resource, declared.now):
@@ -156,19 +165,24 @@ class UserDeletion:
         keeps_groups = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
         return granted != named or not shown <= named or (bool(named) and not keeps_groups)
 
-    def _warn_of_login(self, resource: Resource, user: User) -> None:
-        """Whoever deletes an adopted user without a policy may believe that the login is gone."""
-        declared = self.declarations()
-        if resource.spec.get("deletionPolicy") or disabled_reason(resource, declared.now):
+    def warn_of_remaining_access(self, resource: Resource) -> None:
+        """Warn if the login stays without a written Retain, or now outlasts spec.expiresAt."""
+        declared, user = self.declarations(), self.entries.entry_of(resource)
+        if user is None or disabled_reason(resource, declared.now):
             return
         adopted = declared.ownership.origin(resource, user) is Origin.ADOPTED
-        if not adopted or self.guard.seems_uninstalling(LLDAP_USER):
+        expiry, policy = resource.spec.get("expiresAt"), resource.spec.get("deletionPolicy")
+        if adopted and not policy:
+            why = "was adopted, so it stays in lldap"
+        elif expiry:
+            why = f"stays in lldap, no longer expires at {expiry},"
+        else:
             return
-        names = [each.display_name for each in declared.groups(declared.mirror.groups_of(user.id))]
+        groups = declared.groups(declared.mirror.groups_of(str(user.id)))
+        names = list_names([each.display_name for each in groups], 20) or "no group"
         self.events.warning(
             resource,
             EventReason.RETAINED,
-            f"user {user.id} was adopted, so it stays in lldap and can still log in; it is in "
-            f"{list_names(names, 20) or 'no group'}. To end that, apply the object again with "
-            "spec.disabled: true, or delete it with deletionPolicy: Delete",
+            f"user {user.id} {why} and can still log in; it is in {names}. To end that, apply the "
+            "object again with spec.disabled: true, or delete it with deletionPolicy: Delete",
         )

@@ -8,7 +8,7 @@ from controller.access.declarations import Declarations
 from controller.access.plan import AccessPlan, open_sessions, plan_access
 from controller.access.privileges import refuse_own_account, refuse_protected
 from controller.access.specs import disabled_address
-from controller.api import LLDAP_USER, DeletionPolicy, PasswordPolicy, Target, UserSpec
+from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, fail
@@ -82,7 +82,6 @@ class UserReconciler:
     """Makes accounts what their objects say. Any thread, one thread an object."""
 
     kind = LLDAP_USER
-    finalizer = LLDAP_USER.finalizer
 
     declarations: Callable[[], Declarations]
     begin: Callable[[Resource], UserPass]
@@ -240,24 +239,9 @@ class UserReconciler:
                 "another username or e-mail",
             ) from error
 
-    # --- deletion --------------------------------------------------------------------------
-
-    def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """See Handler."""
-        return self.deletion.deletions.policy(resource)
-
     def owns(self, resource: Resource) -> bool:
-        """See Handler."""
+        """Tell whether the cache of lldap shows an account of this object."""
         return bool(self.ownership.entries(resource))
-
-    def delete(self, resource: Resource, _client: object) -> None:
-        """See Handler."""
-        self.queues.set_expiry_timer(resource)  # the deletion may have to wait
-        self.deletion.delete(resource)
-
-    def retain(self, resource: Resource) -> None:
-        """See Handler."""
-        self.deletion.retain(resource)
 
 
 def _refuse_protected(task: UserPass) -> None:

@@ -48,8 +48,8 @@ def build_user_reconciler(
     deletion = UserDeletion(
         declarations=access.declarations,
         begin=begin,
-        deletions=entry.deletions,
-        guard=parts.guard,
+        entries=entry.deletion,
+        queues=parts.queues,
         members=access.members,
         views=access.views,
         disabling=disabling,

@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import LLDAP_USER
 from controller.harness.handler import ReasonedError
-from controller.ownership.deletions import UninstallGuard
+from controller.lifecycle.uninstall import UninstallGuard
 from informers import ConnectionFailed
 from tests.support.kubebed import KubeBed, raw_answer, status_answer
 

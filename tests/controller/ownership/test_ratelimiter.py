@@ -6,7 +6,7 @@ import pytest
 
 from controller.harness.handler import ReasonedError
 from controller.kubernetes.resource import Resource
-from controller.ownership.deletions import Brake
+from controller.ownership.ratelimiter import DeletionRateLimiter
 from tests.support.bed import Bed
 from tests.support.clock import FakeClock
 
@@ -20,41 +20,41 @@ def going(uid, namespace="team-a"):
     return Resource({"metadata": {"uid": uid, "namespace": namespace}})
 
 
-def passes(brake, uid, namespace="team-a"):
-    return brake.take(going(uid, namespace))[0] == 0
+def passes(rate_limiter, uid, namespace="team-a"):
+    return rate_limiter.take(going(uid, namespace))[0] == 0
 
 
 def test_so_many_a_minute_and_no_more(clock):
-    brake = Brake(3, clock.monotonic)
-    assert [passes(brake, uid) for uid in "abcde"] == [True, True, True, False, False]
+    rate_limiter = DeletionRateLimiter(3, clock.monotonic)
+    assert [passes(rate_limiter, uid) for uid in "abcde"] == [True, True, True, False, False]
     clock.advance(59.9)
-    assert not passes(brake, "d")
+    assert not passes(rate_limiter, "d")
     clock.advance(0.1)
-    assert [passes(brake, uid) for uid in "de"] == [True, True]
-    assert brake.waiting == 0
+    assert [passes(rate_limiter, uid) for uid in "de"] == [True, True]
+    assert rate_limiter.waiting == 0
 
 
 def test_zero_is_no_limit(clock):
-    brake = Brake(0, clock.monotonic)
-    assert all(passes(brake, str(number)) for number in range(1000))
+    rate_limiter = DeletionRateLimiter(0, clock.monotonic)
+    assert all(passes(rate_limiter, str(number)) for number in range(1000))
 
 
 def test_one_deletion_takes_one_turn_however_often_it_is_tried(clock):
-    brake = Brake(1, clock.monotonic)
-    assert [passes(brake, uid) for uid in "aab"] == [True, True, False]
+    rate_limiter = DeletionRateLimiter(1, clock.monotonic)
+    assert [passes(rate_limiter, uid) for uid in "aab"] == [True, True, False]
 
 
 def test_who_waits_is_told_its_place_and_its_turn(clock):
-    brake = Brake(2, clock.monotonic)
-    passes(brake, "a")
+    rate_limiter = DeletionRateLimiter(2, clock.monotonic)
+    passes(rate_limiter, "a")
     clock.advance(10)
-    passes(brake, "b")
-    told = [brake.take(going(uid)) for uid in "cdefc"]
+    passes(rate_limiter, "b")
+    told = [rate_limiter.take(going(uid)) for uid in "cdefc"]
     assert told == [(1, 50.0), (2, 60.0), (3, 110.0), (4, 120.0), (1, 50.0)]
-    brake.forget("team-a", "d")
-    assert brake.waiting == 3
+    rate_limiter.forget("team-a", "d")
+    assert rate_limiter.waiting == 3
     with pytest.raises(ReasonedError, match="LLDAP_MAX_DELETIONS_PER_MINUTE") as raised:
-        brake.pass_or_wait(going("e"), "user eve")
+        rate_limiter.pass_or_wait(going("e"), "user eve")
     assert raised.value.message.startswith("user eve waits at place 2 of namespace team-a ")
     assert raised.value.after == 60.0
 
@@ -113,7 +113,7 @@ def test_who_waits_costs_nothing(bed):
     bed.run(55)
     assert bed.operations() == []
     assert bed.api_writes() == []
-    assert bed.operator.brake.waiting == 7
+    assert bed.operator.rate_limiter.waiting == 7
     assert "Deleting" in bed.events.reasons()
 
 
@@ -122,6 +122,6 @@ def test_who_is_let_off_holds_up_nobody(bed, directory):
     bed.user(NAMES[5], deletionPolicy="Retain")
     bed.settle()
     assert not bed.exists("LldapUser", NAMES[5])
-    assert bed.operator.brake.waiting == 6
+    assert bed.operator.rate_limiter.waiting == 6
     bed.run(121)
     assert left(directory) == [NAMES[5]]

@@ -1,0 +1,270 @@
+"""Decides and carries out what becomes of a user or group when its object is deleted."""
+
+import enum
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+from controller.access.declarations import Declarations
+from controller.access.privileges import may_write, protecting_groups
+from controller.api import MARK_ATTRIBUTE, DeletionPolicy
+from controller.api.reasons import Reason
+from controller.configuration.rules import Rules
+from controller.harness import fail
+from controller.kubernetes.client import Kube
+from controller.kubernetes.conditions import seconds_since
+from controller.kubernetes.resource import Resource, is_suspended
+from controller.kubernetes.updates import StaleObject, reread
+from controller.ownership.adoption import Standing
+from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
+from controller.ownership.mark import Origin, mark_of
+from controller.ownership.ownership import Ownership
+from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.records import MadeAccount, Records
+from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
+from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, refuse_while_suspended
+from controller.reconcilers.common.changes import Change, Update
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.locks import entry_locks
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.entry.converge import Entries
+from controller.telemetry.events import EventReason
+from lldap import Group, Refused, User
+
+
+class Action(enum.Enum):
+    """What is done with the entry."""
+
+    DELETE = enum.auto()
+    RETAIN = enum.auto()  # it stays without an owner
+    TRANSFER = enum.auto()  # it stays with the successor
+    PROTECT = enum.auto()  # it is the object's, which may not change it
+    IGNORE = enum.auto()  # it is not the object's
+
+
+@dataclass(frozen=True, slots=True)
+class Deletion:
+    """The plan for one entry. `refusal` says why it is left alone."""
+
+    entry: Entry
+    action: Action
+    successor: Resource | None = None
+    refusal: tuple[Reason, str] | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class EntryDeletion:
+    """Holds the steps that the deletions of users and groups share.
+
+    One thread at a time works on an object.
+    """
+
+    rules: Rules
+    kube: Kube
+    directory: LiveDirectory
+    entries: Entries
+    ownership: Ownership
+    transfers: Transfers
+    live_successors: LiveSuccessors
+    records: Records
+    rate_limiter: DeletionRateLimiter
+    publisher: Publisher
+    declarations: Callable[[], Declarations]
+
+    def retains(self, resource: Resource) -> bool:
+        """Tell from the caches whether the policy, written or not, is Retain."""
+        owned = next(iter(self.ownership.entries(resource)), None)
+        return self.ownership.deletion_policy(resource, owned) is DeletionPolicy.RETAIN
+
+    def needs_lldap(self, resource: Resource) -> bool:
+        """Tell whether the entry is to be deleted, or to be kept for a named successor."""
+        return not self.retains(resource) or self.transfers.invitation(resource) is not None
+
+    def entry_of(self, resource: Resource) -> Entry | None:
+        """Return the cached entry that the object owns, or owned before it was restored."""
+        named = self.directory.named_by(resource)
+        restored = named if named and self.ownership.is_restored(resource, named) else None
+        return next(iter(self.ownership.entries(resource)), restored)
+
+    def preview(self, resource: Resource) -> list[Change]:
+        """Say from the caches what would become of the entry, unless the spec just retains it."""
+        entry = self.entry_of(resource)
+        if entry is None or self._built_in(entry):
+            return []
+        words = describe_entry(entry)
+        if heirs := self.transfers.heirs(resource, entry):
+            return [Change(f"hand {words} over to {heirs[0].key}")]
+        if invitation := self.retains(resource) and self.transfers.invitation(resource):
+            return [Change(f"keep {words} for {invitation.key}")]
+        if resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN:
+            return []
+        if self.retains(resource) or not may_write(self.declarations(), resource.namespace, entry):
+            return [Change(f"leave {words} in lldap")]
+        return [Change(f"delete {words}")]
+
+    def release(self, resource: Resource) -> None:
+        """Hand the entry over or take its owner attribute off, and change nothing else."""
+        with self.observing(resource) as entries:
+            for entry in entries:
+                self.apply(resource, self.plan(resource, entry, retain=True, may_wait=False))
+
+    @contextmanager
+    def observing(self, resource: Resource) -> Iterator[list[Entry]]:
+        """Lock and read the entries that the object owns, or else the one that it names."""
+        owned = self.ownership.entries(resource)
+        locks = entry_locks(resource, owned)
+        with self.directory.writing(resource, locks):
+            if entry_locks(resource, self.ownership.entries(resource)) != locks:
+                raise StaleObject  # lldap has changed. The next attempt takes the right locks.
+            # The cache may show no owned entry, as after a lost create response.
+            found = [self.directory.reread(each) for each in owned] or [self._find(resource)]
+            yield [entry for entry in found if entry is not None]
+
+    def plan(
+        self, resource: Resource, entry: Entry, *, retain: bool, may_wait: bool = True
+    ) -> Deletion:
+        """Decide what becomes of the entry. With `retain` it is never deleted.
+
+        The API server is asked for a successor. Raises ReasonedError Deleting if the answer depends
+        on an object that is paused or in dry-run.
+        """
+        refusal = self._built_in(entry)
+        if refusal is not None or not self.ownership.is_ours(resource, entry):
+            return Deletion(
+                entry, Action.IGNORE, refusal=None if retain else refusal or _not_owned(entry)
+            )
+        if groups := protecting_groups(self.declarations(), resource.namespace, entry):
+            if may_wait:
+                self._wait_for_built_in_groups(entry, groups)
+            why = (
+                f"it is in a built-in group of lldap ({', '.join(groups)}), and this namespace "
+                "may not change it. To end its login, delete it in lldap"
+            )
+            return Deletion(entry, Action.PROTECT, refusal=(Reason.PROTECTED_ACCOUNT, why))
+        successor = self.transfers.successor(resource, entry)
+        if successor is not None:
+            return Deletion(entry, Action.TRANSFER, successor)
+        stays = retain or self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN
+        return Deletion(entry, Action.RETAIN if stays else Action.DELETE)
+
+    def _wait_for_built_in_groups(self, entry: Entry, names: list[str]) -> None:
+        """Wait while the objects that say who may change the account are paused or in dry-run."""
+        declared = self.declarations()
+        groups = filter(None, map(declared.mirror.group_by_name, names))
+        owners = [declared.owner(group) for group in groups]
+        suspended = [each.key for each in owners if each is not None and is_suspended(each)]
+        if suspended and len(suspended) == len(owners):
+            raise fail(
+                Reason.DELETING,
+                f"{describe_entry(entry)} is in {', '.join(names)}, and its deletion waits while "
+                f"LldapGroup {', '.join(suspended)} is paused or in dry-run: the allowedNamespaces "
+                "there decide whether this namespace may change the account. Remove the annotation",
+                after=SUSPENDED_SECONDS,
+            )
+
+    def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
+        """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
+        delay, words = self.rules.deletion_delay_seconds, describe_entry(entry)
+        refuse_while_suspended(words, self.transfers.heirs(resource, entry))
+        since = resource.metadata.get("deletionTimestamp")
+        left = delay and delay - seconds_since(since, lambda: self.declarations().now)
+        if left > 0:
+            raise fail(
+                Reason.DELETING,
+                f"{words} is deleted in lldap {delay:g} s after {since}, by "
+                "LLDAP_DELETION_DELAY_SECONDS. To keep it, set deletionPolicy: Retain, or create "
+                "an object with another metadata.name for it. Applying this one again undoes "
+                "nothing",
+                after=left,
+            )
+        if delay:
+            cached = resource.resource_version
+            reread(self.kube, resource)
+            if resource.resource_version != cached:
+                raise StaleObject  # the informer lags, and may lack a successor too
+        self.rate_limiter.pass_or_wait(resource, words)
+        if key := self.live_successors.find(resource, entry, overdue_seconds=-left):
+            raise fail(
+                Reason.DELETING,
+                f"{words} is kept for {resource.kind} {key}, which the operator's watch has not "
+                "brought yet. If this lasts, check its connection to the API server",
+                after=LIST_SECONDS,
+            )
+
+    def apply(self, resource: Resource, deletion: Deletion) -> None:
+        """Carry it out. DELETE comes after `wait_for_turn`."""
+        entry = deletion.entry
+        if deletion.action is Action.DELETE:
+            self._delete(resource, entry)
+        elif deletion.action is Action.RETAIN:
+            self._remove_owner_attribute(resource, entry)
+        elif deletion.successor is not None:
+            self._transfer(resource, entry, deletion.successor)
+        elif deletion.refusal is not None and self.refetch_and_check_finalizer(resource):
+            reason, why = deletion.refusal
+            self.publisher.report_left_alone(resource, reason, describe_entry(entry), why)
+
+    def _find(self, resource: Resource) -> Entry | None:
+        """What the object names. One that is restored and deleted unseen takes it back first."""
+        entry = self.directory.read_named_by(resource)
+        if entry is None or not (resource.deleting and self.ownership.is_restored(resource, entry)):
+            return entry
+        allowed = not self._built_in(entry) and may_write(
+            self.declarations(), resource.namespace, entry
+        )
+        if allowed and self.refetch_and_check_finalizer(resource):
+            return self.entries.adopt(resource, entry, Standing.TAKE_BACK)
+        return entry
+
+    def _built_in(self, entry: Entry) -> tuple[Reason, str] | None:
+        if isinstance(entry, User) and entry.id == self.rules.own_user:
+            return Reason.PROTECTED_ACCOUNT, "it is the operator's own account"
+        if isinstance(entry, Group) and is_built_in(entry.display_name):
+            return Reason.BUILT_IN_CONFLICT, "it is built into lldap"
+        return None
+
+    def refetch_and_check_finalizer(self, resource: Resource) -> bool:
+        """Ask the API server, because the previous reconcile may have finished the deletion."""
+        reread(self.kube, resource)
+        return kind_of(resource).finalizer in resource.finalizers
+
+    def _delete(self, resource: Resource, entry: Entry) -> None:
+        words = describe_entry(entry)
+        try:
+            self.directory.delete(entry)
+        except Refused:
+            self.publisher.report_left_alone(resource, Reason.REFUSED, words, "lldap guards it")
+        else:
+            self.publisher.events.normal(
+                resource, EventReason.DELETED, f"{words} was deleted in lldap"
+            )
+
+    def _remove_owner_attribute(self, resource: Resource, entry: Entry) -> None:
+        """A successor that is named and not there yet finds an invitation in its place."""
+        invitation = self.transfers.invitation(resource)
+        if invitation is not None:
+            self.directory.update(entry, Update(insert={MARK_ATTRIBUTE: (str(invitation),)}))
+        elif MARK_ATTRIBUTE in entry.attributes:
+            self.directory.update(entry, Update(remove=(MARK_ATTRIBUTE,)))
+        self.directory.reread(entry)
+        note = f"{describe_entry(entry)} stays in lldap, unmanaged"
+        self.publisher.events.normal(resource, EventReason.RETAINED, note)
+
+    def _transfer(self, resource: Resource, entry: Entry, successor: Resource) -> None:
+        origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
+        self.entries.set_owner_attribute(entry, successor, origin)
+        if resource.recorded.get("uuid") == entry.uuid:
+            # What the successor does not declare is cleared.
+            names = frozenset(resource.recorded.get("managed") or ())
+            self.records.made(successor, MadeAccount(entry.uuid, names))
+        self.directory.reread(entry)
+        note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
+        for each in (resource, successor):
+            self.publisher.events.normal(each, EventReason.HANDED_OVER, note)
+
+
+def _not_owned(entry: Entry) -> tuple[Reason, str]:
+    mark = mark_of(entry.attributes)
+    if mark is None:
+        return Reason.NOT_ADOPTED, "nothing in lldap says that it is this object's"
+    return Reason.CONFLICT, f'it is another\'s ("{mark}")'

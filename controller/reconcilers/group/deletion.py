@@ -1,0 +1,82 @@
+"""Deletes an LldapGroup: first the revocations of its last spec, then the group itself."""
+
+from dataclasses import dataclass
+
+from controller.access.specs import included_groups
+from controller.kubernetes.resource import Resource
+from controller.ownership.entries import describe_entry, is_built_in
+from controller.reconcilers.common.changes import Change, Leave
+from controller.reconcilers.common.deletion import Effect
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.entry.deletion import Action, EntryDeletion
+from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers
+from controller.telemetry.events import EventReason, EventRecorder
+from lldap import Group
+
+
+@dataclass(frozen=True, kw_only=True)
+class GroupDeletion:
+    """Tells the deletion path what becomes of a group. One thread at a time works on an object."""
+
+    directory: LiveDirectory
+    entries: EntryDeletion
+    members: GroupMembers
+    events: EventRecorder
+
+    def deletion_effect(self, resource: Resource) -> Effect:
+        """Wait for lldap unless the group stays, and nobody has to leave it."""
+        if self.entries.needs_lldap(resource):
+            return Effect.ACCESS
+        if self.directory.mirror.loaded:
+            revokes = bool(self._revocations(resource))
+        else:
+            revokes = GRANTS_ACCESS in resource.recorded or "uuid" not in resource.recorded
+        return Effect.ACCESS if revokes else Effect.BOOKKEEPING
+
+    def plan_deletion(self, resource: Resource) -> list[Change]:
+        """List who would leave the group, and what would become of it."""
+        return [*self._revocations(resource), *self.entries.preview(resource)]
+
+    def finalize(self, resource: Resource) -> None:
+        """Revoke first, because the group may stay or may have to wait for its turn."""
+        if (group := self._group_of(resource)) and self._revocations(resource):
+            self.members.apply(resource, group)
+        retain = self.entries.retains(resource)
+        with self.entries.observing(resource) as found:
+            for entry in found:
+                deletion = self.entries.plan(resource, entry, retain=retain)
+                if deletion.action is Action.DELETE:
+                    self.entries.wait_for_turn(resource, entry)
+                elif deletion.action is Action.RETAIN:
+                    self.warn_of_remaining_access(resource)
+                self.entries.apply(resource, deletion)
+
+    def release(self, resource: Resource) -> None:
+        """Leave the group and its members in lldap, without an owner."""
+        self.entries.release(resource)
+
+    def warn_of_remaining_access(self, resource: Resource) -> None:
+        """Warn if members stay without a written Retain, or no longer follow includeGroups."""
+        group, included = self._group_of(resource), included_groups(resource)
+        members = self.directory.mirror.members(group.id) if group else ()
+        if group is None or not members or (resource.spec.get("deletionPolicy") and not included):
+            return
+        note = f"{describe_entry(group)} stays in lldap with its members: {list_names(members, 20)}"
+        if included:
+            note += f". They now stay in it even when they leave {list_names(included)}"
+        self.events.warning(
+            resource,
+            EventReason.RETAINED,
+            f"{note}. To end their access, apply the object again with deletionPolicy: Delete and "
+            "delete it",
+        )
+
+    def _group_of(self, resource: Resource) -> Group | None:
+        group = self.entries.entry_of(resource)
+        return group if isinstance(group, Group) and not is_built_in(group.display_name) else None
+
+    def _revocations(self, resource: Resource) -> list[Change]:
+        group = self._group_of(resource)
+        changes = self.members.changes(resource, group) if group else []
+        return [each for each in changes if isinstance(each, Leave)]

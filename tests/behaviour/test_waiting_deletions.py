@@ -1,0 +1,73 @@
+"""A deletion that cannot finish now waits and says for what. Access that stays gets a Warning."""
+
+import pytest
+
+from tests.behaviour.access import groups_of, joins, make_groups, warnings
+from tests.behaviour.looks import VIRTUAL, becomes, goes
+from tests.support.directory import Directory
+
+ADMINS = "default--lldap-admin"
+
+
+def allow(bed, group):
+    bed.until(lambda: bed.exists("LldapGroup", group, VIRTUAL))
+    bed.merge("LldapGroup", group, {"spec": {"allowedNamespaces": ["team-a"]}}, VIRTUAL)
+
+
+@pytest.mark.parametrize("annotation", ["paused", "dry-run"])
+def test_an_admins_deletion_waits_while_the_admin_group_is_suspended(bed, annotation):
+    allow(bed, ADMINS)
+    joins(bed, "carol", [])
+    Directory(bed).add("carol", "lldap_admin")
+    bed.annotate("LldapGroup", ADMINS, annotation, namespace=VIRTUAL)
+    bed.until(lambda: bed.ready("LldapGroup", ADMINS, VIRTUAL)[1] in {"Paused", "DryRun"})
+    bed.delete("LldapUser", "carol")
+    bed.until(lambda: bed.ready("LldapUser", "carol") == ("False", "Deleting"))
+    assert ADMINS in bed.message("LldapUser", "carol")
+    bed.annotate("LldapGroup", ADMINS, annotation, None, VIRTUAL)
+    goes(bed, "LldapUser", "carol")
+    assert not Directory(bed).has_user("carol")
+    assert not warnings(bed, "LeftAlone")
+
+
+def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):
+    bed.schema("room", deletionPolicy="Delete")
+    becomes(bed, "LldapAttributeSchema", "user-room")
+    spec = bed.get("LldapAttributeSchema", "user-room")["spec"]
+    bed.clock.advance(2)
+    bed.apply("LldapAttributeSchema", "x", spec)
+    bed.annotate("LldapAttributeSchema", "x", "paused")
+    bed.delete("LldapAttributeSchema", "user-room")
+    bed.until(lambda: bed.ready("LldapAttributeSchema", "user-room") == ("False", "Deleting"))
+    bed.annotate("LldapAttributeSchema", "x", "paused", None)
+    goes(bed, "LldapAttributeSchema", "user-room")
+    assert "deleteUserAttribute" not in bed.mutations()
+
+
+@pytest.mark.parametrize("spec", [{}, {"deletionPolicy": "Retain"}], ids=["adopted", "retained"])
+def test_a_group_that_stays_warns_that_it_no_longer_follows_its_includes(bed, spec):
+    Directory(bed).make_group("vpn")
+    bed.start()
+    make_groups(bed, "team")
+    make_groups(bed, "vpn", includeGroups=["team"], **spec)
+    joins(bed, "ana", ["team"])
+    bed.until(lambda: groups_of(bed, "ana") == {"team", "vpn"})
+    bed.delete("LldapGroup", "vpn")
+    goes(bed, "LldapGroup", "vpn")
+    (warning,) = set(warnings(bed, "Retained"))
+    assert "group vpn stays in lldap with its members: ana" in warning
+    assert "even when they leave team" in warning
+
+
+def test_what_is_retained_warns_that_it_no_longer_expires(bed):
+    spec = {"deletionPolicy": "Retain", "expiresAt": "2999-01-01"}
+    make_groups(bed, "oncall")
+    joins(bed, "ana", [], **spec)
+    bed.membership("ana", "oncall", **spec)
+    becomes(bed, "LldapMembership", "ana-oncall")
+    for kind, name in (("LldapMembership", "ana-oncall"), ("LldapUser", "ana")):
+        bed.delete(kind, name)
+        goes(bed, kind, name)
+    said = set(warnings(bed, "Retained"))
+    assert len(said) == 2
+    assert all("no longer expires at 2999-01-01" in each for each in said)
