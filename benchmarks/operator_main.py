@@ -2,10 +2,11 @@
 
 import os
 import runpy
-from pathlib import Path
 
-from controller.kubernetes import serviceaccount
+from kubernetes.config import incluster_config
 
 if __name__ == "__main__":
-    serviceaccount.SERVICE_ACCOUNT = Path(os.environ["BENCH_SERVICE_ACCOUNT"])
+    folder = os.environ["BENCH_SERVICE_ACCOUNT"]
+    incluster_config.SERVICE_TOKEN_FILENAME = f"{folder}/token"
+    incluster_config.SERVICE_CERT_FILENAME = f"{folder}/ca.crt"
     runpy.run_module("controller", run_name="__main__")

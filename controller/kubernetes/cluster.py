@@ -1,5 +1,6 @@
 """The connection to the API server, and the name of its cluster."""
 
+import functools
 import logging
 import os
 import time
@@ -7,7 +8,6 @@ from collections.abc import Callable
 
 from controller.configuration.config import ConfigError, mistaken
 from controller.kubernetes.proxy import with_proxy
-from controller.kubernetes.serviceaccount import load_service_account
 from controller.process.loop import FOREVER
 from informers import (
     ApiClientTransport,
@@ -18,7 +18,7 @@ from informers import (
     StatusKind,
     UnexpectedAnswer,
 )
-from informers.server import Server
+from informers.server import Server, TlsContexts
 
 _LOG = logging.getLogger("controller.cluster")
 
@@ -54,10 +54,12 @@ def connect(
 
 
 def _choose_loader(kubeconfig: str | None, now: Callable[[], float]) -> Callable[[], Server]:
-    if not kubeconfig and (first := load_service_account(os.environ, now)):
-        return lambda: load_service_account(os.environ, now) or first
-    from controller.kubernetes.kubeconfig import Kubeconfig  # noqa: PLC0415 - a Pod saves 18 MiB
+    # The `kubernetes` package is slow to import, and some commands never connect.
+    from controller.kubernetes import serviceaccount  # noqa: PLC0415
+    from controller.kubernetes.kubeconfig import Kubeconfig  # noqa: PLC0415
 
+    if not kubeconfig and serviceaccount.is_mounted():
+        return functools.partial(serviceaccount.load_service_account, TlsContexts())
     return Kubeconfig(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", now).load
 
 

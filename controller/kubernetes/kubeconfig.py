@@ -6,6 +6,7 @@ import math
 import os
 import tempfile
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -13,23 +14,27 @@ from urllib.parse import quote
 import urllib3
 import yaml
 from kubernetes.client import Configuration
-from kubernetes.config.kube_config import KubeConfigLoader, KubeConfigMerger
+from kubernetes.config.kube_config import ConfigNode, KubeConfigLoader, KubeConfigMerger
+from urllib3.exceptions import InsecureRequestWarning
+from urllib3.util import Url
 
 from controller.configuration.config import ConfigError, mistaken
 from controller.configuration.values import MAX_FILE_BYTES
-from informers.server import Server, http_url, load_certificates
+from controller.kubernetes.execplugin import run_plugin
+from informers.server import Server, TlsContexts, http_url
 
 _LOG = logging.getLogger("controller.cluster")
 
 
 class Kubeconfig:
-    """The files at `paths`, and the context that is current when they are first loaded."""
+    """Loads the files at `paths`, always with the context that was current the first time."""
 
     def __init__(self, paths: str, now: Callable[[], float]) -> None:
         self._paths = paths
         self._now = now
         self._context: str | None = None
-        self._warned = False
+        self._contexts = TlsContexts()
+        self._warned: set[str] = set()
 
     def load(self) -> Server:
         """Read the files and their credentials, which may run a plugin. Raises ConfigError."""
@@ -46,22 +51,44 @@ class Kubeconfig:
         where = f"the context {name!r:.200} in {self._paths}"
         with _blame(f"{where} names no cluster that has a server"):
             cluster = merger.config["clusters"].get_with_name(context["cluster"])["cluster"]
-            if "://" not in cluster["server"]:  # the package would load no certificates
-                cluster.value["server"] = f"https://{cluster['server']}"
+            address = str(cluster["server"])
+        try:
+            url = http_url(address, "https")
+        except ValueError as error:
+            raise _unusable(f"{where}: {error}") from None
+        if not address.startswith(f"{url.scheme}://"):  # the package would load no certificates
+            cluster.value["server"] = url.url
         if isinstance(cluster.safe_get("insecure-skip-tls-verify"), str):  # "false" would be true
             raise _unusable(f"insecure-skip-tls-verify of {where} must be true or false, unquoted")
         with _blame(f"a credential or certificate of {where} is missing or malformed"):
-            user = merger.config["users"].get_with_name(context.safe_get("user"), safe=True)
-            return self._load_server(merger, (user and user.safe_get("user")) or {}, where)
+            entry = merger.config["users"].get_with_name(context.safe_get("user"), safe=True)
+            user = entry["user"] if entry and entry.safe_get("user") else ConfigNode("user", {})
+            headers = _impersonation(user.value)
+            _drop_empty_fields(cluster, user)
+            if url.scheme == "http":
+                self._withhold_credentials(user, where)
+            expires = _choose_credentials(user, cluster, where)
+            return replace(self._load_server(merger, url, expires, where), headers=headers)
 
-    def _load_server(self, merger: KubeConfigMerger, user: Mapping[str, Any], where: str) -> Server:
+    def _withhold_credentials(self, user: ConfigNode, where: str) -> None:
+        """Like kubectl, send no credentials without TLS, and run no plugin for them."""
+        if any(
+            name in user for name in ("token", "tokenFile", "exec", "auth-provider", "password")
+        ):
+            self._warn_once(
+                f"{where} names an http:// server, so its credentials are not sent: anybody on "
+                "the way could read them. Use the server's https:// URL"
+            )
+        user.value.clear()
+
+    def _load_server(
+        self, merger: KubeConfigMerger, url: Url, expires: float, where: str
+    ) -> Server:
         settings = Configuration(proxy="")
         with contextlib.ExitStack() as stack:
             folder = None  # for inline certificates, until they are loaded
             with contextlib.suppress(OSError):  # a Pod may have nowhere to write
                 folder = stack.enter_context(tempfile.TemporaryDirectory())
-            logging.root.addFilter(_is_not_from_loader)
-            stack.callback(logging.root.removeFilter, _is_not_from_loader)
             loader = KubeConfigLoader(
                 merger.config,
                 self._context,
@@ -70,45 +97,69 @@ class Kubeconfig:
                 temp_file_path=folder,
             )
             loader.load_and_set(settings)
-            tls = load_certificates(settings)
-            is_inline = bool(folder and any(Path(folder).iterdir()))
-        # Not through the package's hook: in a token's last five minutes it runs the plugin for
-        # every request.
+            tls = self._contexts.get(settings) if url.scheme == "https" else None
+            inline = tls if folder and any(Path(folder).iterdir()) else None
+        # The package's own hook would renew a token for every request of its last five minutes.
         token = settings.api_key.get("BearerToken")
-        expires = loader.expiry.timestamp() if hasattr(loader, "expiry") else math.inf
-        if user.get("exec") and not (token or settings.cert_file):
-            advice = "Check that it is installed, and run it by hand to see why"
-            raise _unusable(f"{where} names a plugin (exec) that gave no credentials. {advice}")
+        if hasattr(loader, "expiry"):
+            expires = loader.expiry.timestamp()
         if not settings.verify_ssl:
-            self._warn_unverified()
+            urllib3.disable_warnings(InsecureRequestWarning)  # there would be one for each request
+            self._warn_once(
+                "the kubeconfig says insecure-skip-tls-verify: whoever is on the way to the API "
+                "server can read and change all that goes there, the token included. Name its CA "
+                "instead"
+            )
         try:
-            url = http_url(settings.host, "https")
             proxy = http_url(settings.proxy, "http") if settings.proxy else None
         except ValueError as error:
             raise _unusable(f"{where}: {error}") from None
         return Server(
             url,
-            tls=lambda: tls if is_inline else load_certificates(settings),
+            tls=lambda: inline or self._contexts.get(settings),
             server_name=str(settings.tls_server_name or "") or None,
             authorization=lambda: token,
             is_expired=lambda: self._now() >= expires,
-            headers=_impersonation(user),
             proxy=proxy,
         )
 
-    def _warn_unverified(self) -> None:
-        if self._warned:
-            return
-        self._warned = True
-        urllib3.disable_warnings(urllib3.exceptions.InsecureRequestWarning)  # one for each request
-        _LOG.warning(
-            "the kubeconfig says insecure-skip-tls-verify: whoever is on the way to the API server "
-            "can read and change all that goes there, the token included. Name its CA instead"
-        )
+    def _warn_once(self, warning: str) -> None:
+        if warning not in self._warned:
+            self._warned.add(warning)
+            _LOG.warning("%s", warning)
+
+
+def _drop_empty_fields(*nodes: ConfigNode) -> None:
+    """Remove empty fields, which kubectl takes for absent and the package for given."""
+    for node in nodes:
+        for name in [name for name, value in node.value.items() if value in ("", None)]:
+            del node.value[name]
+
+
+def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> float:
+    """Leave the credentials in `user` that kubectl would use, and return when they expire."""
+    if "auth-provider" in user:  # the package writes such a user back to its file
+        return math.inf
+    if "tokenFile" in user and "token" in user:
+        with contextlib.suppress(OSError):  # the inline token stands in for a missing file
+            if (Path(user.path).parent / user["tokenFile"]).read_bytes().strip():
+                del user.value["token"]
+    if "exec" not in user or "token" in user or "tokenFile" in user:
+        user.value.pop("exec", None)
+        return math.inf
+    try:
+        credential = run_plugin(user, cluster)
+    except Exception:  # noqa: BLE001 - its text may quote what the plugin printed
+        advice = "Check that it is installed, and run it by hand to see why"
+        why = f"{where} names a plugin (exec) that gave no credentials. {advice}"
+        raise _unusable(why) from None
+    del user.value["exec"]
+    user.value.update(credential.fields)
+    return credential.expires
 
 
 def _files(paths: str) -> Iterator[str]:
-    """Missing and empty files are skipped, as kubectl does."""
+    """List the files that `paths` names, without missing and empty ones, as kubectl does."""
     named = [Path(each).expanduser() for each in paths.split(os.pathsep) if each]
     if not (found := [each for each in named if each.exists()]):
         why = f"names {paths}, where no file is. Name a kubeconfig that can be used"
@@ -122,7 +173,7 @@ def _files(paths: str) -> Iterator[str]:
 
 
 def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
-    """The headers for `as` and the related fields, which the package ignores."""
+    """Return the headers for `as` and the related fields, which the package ignores."""
     headers = {
         "Impersonate-User": [user.get("as")],
         "Impersonate-Uid": [user.get("as-uid")],
@@ -133,11 +184,6 @@ def _impersonation(user: Mapping[str, Any]) -> dict[str, list[str]]:
     if not all(isinstance(values, list) for values in headers.values()):
         raise _unusable("as-groups and the entries of as-user-extra must be lists")
     return {name: [str(each) for each in values if each] for name, values in headers.items()}
-
-
-def _is_not_from_loader(record: logging.LogRecord) -> bool:
-    """The package logs what a failed plugin printed, or the user's whole entry."""
-    return record.module != "kube_config"
 
 
 @contextlib.contextmanager

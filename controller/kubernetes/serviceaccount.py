@@ -1,49 +1,37 @@
-"""The Pod's service account.
-
-`load_incluster_config` would import all of the `kubernetes` package, and pydantic, for two files.
-"""
+"""Logs in with the Pod's service account, through the `kubernetes` package."""
 
 import contextlib
-import math
-from collections.abc import Callable, Mapping
+import os
 from pathlib import Path
-from typing import Final
+
+from kubernetes.client import Configuration
+from kubernetes.config import ConfigException, incluster_config, load_incluster_config
 
 from controller.configuration.config import mistaken
-from informers.server import Server, http_url, tls_context
-
-SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
-
-TOKEN_FILE_SECONDS: Final = 60.0
-"""The kubelet replaces a token minutes before it expires."""
+from informers.server import Server, TlsContexts, http_url
 
 
-def load_service_account(environ: Mapping[str, str], now: Callable[[], float]) -> Server | None:
-    """The Pod's API server; None if no service account is mounted. Raises ConfigError."""
-    host, port = environ.get("KUBERNETES_SERVICE_HOST"), environ.get("KUBERNETES_SERVICE_PORT")
-    token, ca = SERVICE_ACCOUNT / "token", SERVICE_ACCOUNT / "ca.crt"
-    if not (host and port and token.is_file() and ca.is_file()):
-        return None
+def is_mounted() -> bool:
+    """Tell whether this process runs in a Pod that has the files of a service account."""
+    variables = incluster_config.SERVICE_HOST_ENV_NAME, incluster_config.SERVICE_PORT_ENV_NAME
+    files = incluster_config.SERVICE_TOKEN_FILENAME, incluster_config.SERVICE_CERT_FILENAME
+    return all(map(os.environ.get, variables)) and all(Path(each).is_file() for each in files)
+
+
+def load_service_account(contexts: TlsContexts) -> Server:
+    """Return the Pod's API server, whose token is read again every minute. Raises ConfigError."""
+    settings = Configuration(proxy="")
     try:
-        url = http_url(f"[{host}]:{port}" if ":" in host else f"{host}:{port}", "https")
-    except ValueError as error:
-        raise mistaken("KUBERNETES_SERVICE_HOST", str(error)) from None
-    return Server(url, tls=lambda: tls_context(str(ca)), authorization=_TokenFile(token, now))
+        load_incluster_config(settings)
+        url = http_url(settings.host, "https")
+    except (ConfigException, OSError, ValueError) as error:
+        why = f"is set, but the Pod's service account cannot be used: {error}"
+        raise mistaken("KUBERNETES_SERVICE_HOST", why) from None
 
+    def authorization() -> str:
+        # While the file is empty or missing, the last token is the best there is.
+        with contextlib.suppress(ConfigException, OSError):
+            settings.refresh_api_key_hook(settings)
+        return str(settings.api_key["BearerToken"])
 
-class _TokenFile:
-    """Gives the header for the token that the file had at most a minute ago."""
-
-    def __init__(self, path: Path, now: Callable[[], float]) -> None:
-        self._path = path
-        self._now = now
-        self._token = ""
-        self._read_at = -math.inf
-
-    def __call__(self) -> str | None:
-        if not self._token or abs(self._now() - self._read_at) >= TOKEN_FILE_SECONDS:
-            self._read_at = self._now()
-            # While the file is replaced, the last token is the best there is.
-            with contextlib.suppress(OSError):
-                self._token = self._path.read_text(encoding="utf-8").strip() or self._token
-        return f"Bearer {self._token}" if self._token else None
+    return Server(url, tls=lambda: contexts.get(settings), authorization=authorization)

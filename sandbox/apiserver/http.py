@@ -15,6 +15,13 @@ from sandbox.loopback import LoopbackServer
 
 STEP_SECONDS = 0.1  # how often the server looks what is due, and watches look at the time
 
+_TOKEN_PATH = "/token/"  # noqa: S105 - a path
+
+
+def url_with_token(url: str, token: str) -> str:
+    """Return the URL below which the server at `url` takes every request to have `token`."""
+    return f"{url}{_TOKEN_PATH}{token}" if token else url
+
 
 class ApiServerHttp(LoopbackServer):
     """Serves an ApiServer and calls its `step`, all in the server's thread."""
@@ -27,15 +34,17 @@ class ApiServerHttp(LoopbackServer):
     def kubeconfig(self, path: Path, *, token: str = "", namespace: str = "default") -> None:
         """Write a kubeconfig for this server; the file can be read by its owner only.
 
-        Clients of client-go, kubectl among them, send no token over plain HTTP.
+        Clients send no credentials over plain HTTP, so `token` goes into the server's URL.
         """
         context = {"cluster": "sandbox", "user": "sandbox", "namespace": namespace}
         config = {
             "apiVersion": "v1",
             "kind": "Config",
             "current-context": "sandbox",
-            "clusters": [{"name": "sandbox", "cluster": {"server": self.url}}],
-            "users": [{"name": "sandbox", "user": {"token": token} if token else {}}],
+            "clusters": [
+                {"name": "sandbox", "cluster": {"server": url_with_token(self.url, token)}}
+            ],
+            "users": [{"name": "sandbox", "user": {}}],
             "contexts": [{"name": "sandbox", "context": context}],
         }
         path.touch(mode=0o600)
@@ -58,8 +67,12 @@ class ApiServerHttp(LoopbackServer):
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
         headers = {name.lower(): value for name, value in request.headers.items()}
         body = await request.content.read()
+        path = request.path
+        if path.startswith(_TOKEN_PATH):
+            token, slash, rest = path.removeprefix(_TOKEN_PATH).partition("/")
+            headers["authorization"], path = f"Bearer {token}", slash + rest
         response = self._server.request(
-            Request(request.method, request.path, dict(request.query), headers, body)
+            Request(request.method, path, dict(request.query), headers, body)
         )
         if response.stream is None:
             return web.Response(

@@ -2,6 +2,7 @@
 
 import signal
 import subprocess
+import time
 from dataclasses import dataclass
 
 from tests.failover.bed import NAMES
@@ -34,21 +35,22 @@ class Outcome:
 
 
 class Drill:
-    """One thread. `disturbed` counts rounds that were made again."""
+    """`disturbed` has the beginning and the end of each round that had to be repeated."""
 
     def __init__(self, bed):
         self._bed = bed
-        self.disturbed = 0
+        self.disturbed = []
 
     def run(self, fault):
         """Strike the leader; AssertionError if something does not hold."""
         while True:
+            began = time.monotonic()
             try:
                 outcome = self._round(fault)
             except DisturbedError:
-                self.disturbed += 1
-                assert self.disturbed <= MOST_DISTURBED, "this machine is too busy for a 3 s lease"
+                assert len(self.disturbed) < MOST_DISTURBED, "too busy a machine for a 3 s lease"
                 self._put_right()
+                self.disturbed.append((began, time.monotonic()))
             else:
                 return outcome
             finally:

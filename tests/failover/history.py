@@ -44,12 +44,16 @@ def violations(holders, writes):
     return found
 
 
-def idle_leaders(holders, writes):
-    """The holders of terms that have ended and in which they wrote nothing."""
+def idle_leaders(holders, writes, disturbed=()):
+    """The holders of terms that have ended and in which they wrote nothing.
+
+    `disturbed` are pairs of times. A term that overlaps one may have been cut short.
+    """
     changes = terms(holders)
     idle = []
     for begun, ended in pairwise(changes):
         own = [w for w in writes if w.replica == begun.replica and begun.at <= w.at < ended.at]
-        if begun.replica and not own:
+        is_excused = any(start <= ended.at and begun.at <= end for start, end in disturbed)
+        if begun.replica and not own and not is_excused:
             idle.append(begun.replica)
     return idle

@@ -24,7 +24,7 @@ def test_after_a_failover_no_write_begins_in_anothers_term(tmp_path):
             print(f"{number:4} {drill.run(fault)}")
         print(f"{len(terms(bed.holders))} terms, {len(bed.writes)} writes")
         assert violations(bed.holders, bed.writes) == []
-        assert drill.disturbed or idle_leaders(bed.holders, bed.writes) == []
+        assert idle_leaders(bed.holders, bed.writes, drill.disturbed) == []
         assert len(terms(bed.holders)) >= COUNT
         changes = {write.what for write in bed.writes}
         assert "updateUser" in changes
@@ -57,3 +57,10 @@ HOLDERS = [Holder(1.0, "a"), Holder(2.0, "a"), Holder(5.0, "b"), Holder(7.0, "")
 def test_a_write_in_anothers_term_is_one(at, replica, says):
     own = [Write(at, who, "w") for at, who in ((1.0, "a"), (4.9, "a"), (5.0, "b"), (99.0, "a"))]
     assert violations(HOLDERS, [*own, Write(at, replica, "w")]) == [says]
+
+
+@pytest.mark.parametrize(
+    ("disturbed", "idle"), [([], ["b"]), ([(1.0, 4.0), (7.5, 9.0)], ["b"]), ([(4.0, 6.0)], [])]
+)
+def test_only_a_round_that_was_repeated_in_its_term_excuses_an_idle_leader(disturbed, idle):
+    assert idle_leaders(HOLDERS, [Write(2.0, "a", "w")], disturbed) == idle

@@ -22,7 +22,7 @@ from sandbox.apiserver.authorization import (
     Rule,
 )
 from sandbox.apiserver.authorization import User as SandboxUser
-from sandbox.apiserver.http import ApiServerHttp
+from sandbox.apiserver.http import ApiServerHttp, url_with_token
 from sandbox.controlplane import ControlPlane, free_ports
 
 ROOT = Path(__file__).parents[2]
@@ -49,8 +49,7 @@ ROLES["operator"] = [
 class SandboxPlane(ControlPlane):
     """See ControlPlane. It takes no RBAC objects: `rules` are the rights that users have, by name.
 
-    There is no TLS, namespaces end by themselves, and who has no token is an administrator: kubectl
-    sends none without TLS.
+    There is no TLS, namespaces end by themselves, and who has no token is an administrator.
     """
 
     def __init__(self, rules=None):
@@ -67,6 +66,8 @@ class SandboxPlane(ControlPlane):
     def _kubeconfig(self, user):
         config = super()._kubeconfig(user)
         del config["clusters"][0]["cluster"]["certificate-authority"]
+        config["clusters"][0]["cluster"]["server"] = url_with_token(self.url, user.token)
+        config["users"][0]["user"] = {}
         return config
 
     def _start(self):

@@ -14,7 +14,13 @@ from controller.configuration.values import MAX_FILE_BYTES
 from controller.kubernetes.cluster import connect
 from controller.kubernetes.proxy import proxy_variable
 from informers import ConnectionFailed
-from tests.controller.kubernetes.test_run_cluster import host_of, kubeconfig, only, statuses
+from tests.controller.kubernetes.test_run_cluster import (
+    TRUSTED,
+    host_of,
+    kubeconfig,
+    only,
+    statuses,
+)
 from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 
 GOOD = """\
@@ -87,9 +93,9 @@ def test_of_several_files_the_first_that_names_a_context_counts(file, tmp_path):
     assert host_of(f"{tmp_path}/none:{tmp_path}/empty::{file}:{other}") == "127.0.0.1:1"
 
 
-def test_new_credentials_never_come_from_another_context(file):
-    with only(lambda: "new") as server:
-        with connected(kubeconfig(file, server.url, {"token": "old"})) as transport:
+def test_new_credentials_never_come_from_another_context(file, tmp_path):
+    with only(tmp_path, lambda: "new") as server:
+        with connected(kubeconfig(file, server.url, {"token": "old"}, **TRUSTED)) as transport:
             file.write_text(GOOD)
             with pytest.raises(ConnectionFailed, match="has no context 'here'"):
                 statuses(transport)
@@ -97,24 +103,25 @@ def test_new_credentials_never_come_from_another_context(file):
 
 
 def plugin(folder, **status):
-    """A user whose plugin gives `status`, and adds a line to `runs`."""
+    """A user whose plugin gives `status`, and adds its working folder to `runs`."""
     answer = {"apiVersion": V1, "kind": "ExecCredential", "status": status}
     (folder / "answer").write_text(json.dumps(answer))
-    return {"exec": {"apiVersion": V1, "command": "sh", "args": ["-c", "echo >>runs; cat answer"]}}
+    script = f"pwd >>{folder}/runs; cat {folder}/answer"
+    return {"exec": {"apiVersion": V1, "command": "sh", "args": ["-c", script]}}
 
 
 def test_a_plugin_runs_once_for_each_token_however_short_it_lives(file, tmp_path):
     user = plugin(tmp_path, token="first", expirationTimestamp="1970-01-01T00:01:00Z")
     now = Mock(return_value=59.0)
     with (
-        only(lambda: "first" if now() < 60 else "second") as server,
-        connected(kubeconfig(file, server.url, user), now=now) as transport,
+        only(tmp_path, lambda: "first" if now() < 60 else "second") as server,
+        connected(kubeconfig(file, server.url, user, **TRUSTED), now=now) as transport,
     ):
         assert statuses(transport, 10) == [200] * 10
         plugin(tmp_path, token="second")
         now.return_value = 60.0
         assert statuses(transport, 10) == [200] * 10
-    assert ((tmp_path / "runs").read_text(), len(server.requests)) == ("\n\n", 20)
+    assert ((tmp_path / "runs").read_text().count("\n"), len(server.requests)) == (2, 20)
 
 
 @pytest.mark.parametrize(
@@ -122,18 +129,88 @@ def test_a_plugin_runs_once_for_each_token_however_short_it_lives(file, tmp_path
     [
         ({"username": "me", "password": "p@ss"}, "Basic bWU6cEBzcw=="),
         ({"auth-provider": {"name": "oidc", "config": {"id-token": "a.e30.c"}}}, "Bearer a.e30.c"),
+        ({"token": "inline", "tokenFile": "token"}, "Bearer from-file"),
+        ({"token": "", "tokenFile": "token"}, "Bearer from-file"),
+        ({"token": "inline", "tokenFile": "missing"}, "Bearer inline"),
     ],
 )
-def test_older_ways_to_log_in_work(file, user, header):
+def test_credentials_are_chosen_as_kubectl_does(file, tmp_path, user, header):
+    (tmp_path / "token").write_text("from-file\n")
+    assert authorization(file, user) == header
+
+
+def authorization(file, user, **cluster):
     with (
-        RawServer(serve(Peer.answer)) as server,
-        connected(kubeconfig(file, server.url, user)) as transport,
+        RawServer(serve(Peer.answer), Certificate(file.parent).context()) as server,
+        connected(kubeconfig(file, server.url, user, **TRUSTED, **cluster)) as transport,
     ):
         statuses(transport, 1)
-    assert server.requests[0][1]["authorization"] == header
+    return server.requests[0][1].get("authorization")
 
 
-@pytest.mark.parametrize("by_plugin", [False, True])
+def test_an_empty_inline_certificate_does_not_hide_the_file(file):
+    empty = {"certificate-authority-data": ""}
+    assert authorization(file, {"token": "t", "client-key-data": ""}, **empty) == "Bearer t"
+
+
+@pytest.mark.parametrize(
+    "user",
+    [
+        {"token": "S3cr3t"},
+        {"tokenFile": "config"},
+        {"username": "me", "password": "S3cr3t"},
+        {"auth-provider": {"name": "oidc", "config": {"id-token": "a.e30.c"}}},
+        {"exec": {"apiVersion": V1, "command": "false"}},
+    ],
+    ids=lambda user: next(iter(user)),
+)
+@pytest.mark.parametrize("scheme", ["http", "HTTP"])
+def test_no_credential_goes_to_a_server_without_tls(file, caplog, user, scheme):
+    with RawServer(serve(Peer.answer)) as server:
+        kubeconfig(file, server.url.replace("http", scheme), {**user, "as": "ann"})
+        before = file.read_bytes()
+        with connected(file) as transport:
+            statuses(transport, 1)
+    (_, headers, _), (warning,) = server.requests[0], caplog.messages
+    assert ("authorization" in headers, headers["impersonate-user"]) == (False, "ann")
+    assert "names an http:// server, so its credentials are not sent" in warning
+    assert file.read_bytes() == before
+
+
+def test_a_plugin_is_found_beside_the_kubeconfig_and_runs_in_the_current_folder(
+    file, tmp_path, monkeypatch
+):
+    user = plugin(tmp_path, token="t")
+    (tmp_path / "login").symlink_to("/bin/sh")
+    user["exec"]["command"] = "./login"
+    (tmp_path / "elsewhere").mkdir()
+    monkeypatch.chdir(tmp_path / "elsewhere")
+    assert authorization(file, user) == "Bearer t"
+    assert (tmp_path / "runs").read_text() == f"{tmp_path}/elsewhere\n"
+
+
+@pytest.mark.parametrize("names_a_ca", [False, True])
+def test_certificates_are_loaded_once_and_again_when_their_file_changes(
+    file, tmp_path, monkeypatch, names_a_ca
+):
+    def refuse(peer):
+        peer.answer(status="401 Unauthorized")
+
+    own, build = Certificate(tmp_path), Mock(wraps=ssl.create_default_context)
+    monkeypatch.setenv("SSL_CERT_FILE", str(own.path))
+    monkeypatch.setattr("ssl.create_default_context", build)
+    with (
+        RawServer(serve(refuse), own.context()) as server,
+        connected(kubeconfig(file, server.url, **TRUSTED if names_a_ca else {})) as transport,
+    ):
+        statuses(transport, 3)
+        assert (len(server.peers) > 3, build.call_count) == (True, 1)
+        own.path.write_text(own.path.read_text() * 2)
+        statuses(transport, 3)
+        assert build.call_count == 2
+
+
+@pytest.mark.parametrize("by_plugin", [None, {}, {"token": ""}, {"token": "t"}], ids=str)
 def test_inline_certificates_need_no_file_later_and_leave_none(
     file, tmp_path, monkeypatch, by_plugin
 ):
@@ -145,15 +222,15 @@ def test_inline_certificates_need_no_file_later_and_leave_none(
     context.load_verify_locations(own.path)
     pem, key = (base64.b64encode(each.read_bytes()).decode() for each in (own.path, own.key))
     user = {"client-certificate-data": pem, "client-key-data": key}
-    if by_plugin:
-        user = plugin(
-            tmp_path, clientCertificateData=own.path.read_text(), clientKeyData=own.key.read_text()
-        )
+    if by_plugin is not None:
+        pair = {"clientCertificateData": own.path.read_text(), "clientKeyData": own.key.read_text()}
+        user = plugin(tmp_path, **pair, **by_plugin)
     with RawServer(serve(Peer.answer), context) as server:
         kubeconfig(file, server.url, user, **{"certificate-authority-data": pem})
         with connected(file) as transport:
             temporary.rmdir()
             assert statuses(transport) == [200, 200]
+    assert ("authorization" in server.requests[0][1]) == (by_plugin == {"token": "t"})
 
 
 @pytest.mark.parametrize(

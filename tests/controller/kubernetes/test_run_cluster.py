@@ -1,14 +1,15 @@
 """Which cluster it is, and how its API server is reached."""
 
 import base64
+import datetime
 import ssl
-import subprocess
 import sys
 from contextlib import closing
 from unittest.mock import Mock
 
 import pytest
 import yaml
+from kubernetes.config import incluster_config
 
 from controller.configuration.config import ConfigError
 from controller.kubernetes.cluster import ClusterId, connect
@@ -83,7 +84,8 @@ def service_account(tmp_path, monkeypatch):
     (tmp_path / "token").write_text("a-token")
     certificate = Certificate(tmp_path)
     (tmp_path / "ca.crt").write_bytes(certificate.path.read_bytes())
-    monkeypatch.setattr("controller.kubernetes.serviceaccount.SERVICE_ACCOUNT", tmp_path)
+    monkeypatch.setattr(incluster_config, "SERVICE_TOKEN_FILENAME", str(tmp_path / "token"))
+    monkeypatch.setattr(incluster_config, "SERVICE_CERT_FILENAME", str(tmp_path / "ca.crt"))
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
     return certificate
@@ -112,14 +114,18 @@ def test_in_a_cluster_its_service_account_comes_before_the_users_file(home, serv
     assert host_of(None) == "127.0.0.1:443"
 
 
-def test_a_pod_connects_without_importing_the_large_packages(service_account, tmp_path):
-    program = (
-        "import pathlib, sys, controller.commands.cli, controller.commands.run\n"
-        "controller.kubernetes.serviceaccount.SERVICE_ACCOUNT = pathlib.Path(sys.argv[1])\n"
-        "controller.kubernetes.cluster.connect(None, user_agent='x')\n"
-        "print(*{'kubernetes', 'cryptography', 'yaml'} & set(sys.modules), end='')"
-    )
-    assert subprocess.check_output([sys.executable, "-c", program, tmp_path], timeout=60) == b""
+def test_a_pod_without_a_mounted_service_account_uses_the_users_file(
+    home, service_account, tmp_path
+):
+    (tmp_path / "token").unlink()
+    kubeconfig(home, "http://127.0.0.1:2")
+    assert host_of(None) == "127.0.0.1:2"
+
+
+def test_an_empty_token_of_a_pod_is_not_blamed_on_a_kubeconfig(home, service_account, tmp_path):
+    (tmp_path / "token").write_text("")
+    with pytest.raises(ConfigError, match=r"service account cannot be used: Token file .* empty"):
+        host_of(None)
 
 
 def test_outside_of_a_cluster_the_users_file_counts(home):
@@ -156,14 +162,17 @@ def test_a_kubeconfig_that_is_none_is_a_mistake_that_quotes_nothing_of_it(tmp_pa
 # --- credentials that change ---------------------------------------------------------------
 
 
-def only(token):
-    """A server that takes one token, which `token` reads."""
+TRUSTED = {"certificate-authority": "cert.pem"}
+
+
+def only(folder, token):
+    """A server that takes one token, which `token` reads. Its certificate is in `folder`."""
 
     def answer(peer):
         good = peer.requests[-1][1].get("authorization") == f"Bearer {token()}"
         peer.answer(status="200 OK" if good else "401 Unauthorized")
 
-    return RawServer(serve(answer))
+    return RawServer(serve(answer), Certificate(folder).context())
 
 
 def statuses(transport, calls=2):
@@ -190,8 +199,8 @@ def test_a_token_that_is_refused_is_asked_for_again(tmp_path, kind):
     user = {"tokenFile": "token"} if kind == "tokenFile" else {"exec": plugin}
     token = tmp_path / "token"
     token.write_text("first")
-    with only(token.read_text) as server:
-        file = kubeconfig(tmp_path / "config", server.url, user)
+    with only(tmp_path, token.read_text) as server:
+        file = kubeconfig(tmp_path / "config", server.url, user, **TRUSTED)
         with closing(connect(str(file), user_agent="x")) as transport:
             assert statuses(transport) == [200, 200]
             token.write_text("second")
@@ -200,15 +209,19 @@ def test_a_token_that_is_refused_is_asked_for_again(tmp_path, kind):
 
 
 def test_a_pods_token_is_read_again_after_a_minute(home, service_account, tmp_path, monkeypatch):
-    now = Mock(return_value=0.0)
+    clock = Mock(timedelta=datetime.timedelta)
+    clock.datetime.now.return_value = start = datetime.datetime.now(datetime.UTC)
+    monkeypatch.setattr(incluster_config, "datetime", clock)
+    (tmp_path / "token").write_text("a\n")
     with RawServer(serve(Peer.answer), service_account.context()) as server:
         monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(server.port))
-        with closing(connect(None, user_agent="x", now=now)) as transport:
-            for now.return_value, token in [(0, "a\n"), (59, "b"), (60, "c"), (120, "")]:
+        with closing(connect(None, user_agent="x")) as transport:
+            for seconds, token in [(0, "a\n"), (59, "b"), (60, "c"), (120, "")]:
+                clock.datetime.now.return_value = start + datetime.timedelta(seconds=seconds)
                 (tmp_path / "token").write_text(token)
                 statuses(transport, 1)
     sent = [headers["authorization"] for _, headers, _ in server.requests]
-    assert sent == ["Bearer a", "Bearer a", "Bearer c", "Bearer c"]
+    assert sent == ["bearer a", "bearer a", "bearer c", "bearer c"]
 
 
 def test_a_client_certificate_that_was_renewed_in_place_is_used(tmp_path):
@@ -250,8 +263,8 @@ def test_who_acts_as_another_says_so(tmp_path):
         "as-groups": ["one", "two"],
         "as-user-extra": {"Team/x": ["a"]},
     }
-    with only(lambda: "mine") as server:
-        file = kubeconfig(tmp_path / "config", server.url, user)
+    with only(tmp_path, lambda: "mine") as server:
+        file = kubeconfig(tmp_path / "config", server.url, user, **TRUSTED)
         with closing(connect(str(file), user_agent="x")) as transport:
             statuses(transport, 1)
         (_, headers, _) = server.requests[0]
@@ -264,7 +277,7 @@ def test_who_acts_as_another_says_so(tmp_path):
 def test_a_plugin_that_gives_nothing_is_a_mistake_and_is_not_quoted(tmp_path, caplog):
     plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "sh"}
     plugin["args"] = ["-c", f"echo {SECRET} >&2; false"]
-    file = kubeconfig(tmp_path / "config", "http://127.0.0.1:1", {"exec": plugin})
+    file = kubeconfig(tmp_path / "config", "https://127.0.0.1:1", {"exec": plugin})
     with pytest.raises(ConfigError, match=r"a plugin \(exec\) that gave no credentials") as caught:
         connect(str(file), user_agent="x")
     assert SECRET not in f"{caught.value} {caplog.text}"
