@@ -153,8 +153,11 @@ class Kind:
         return f"<Kind {self.kind}>"
 
 
-def columns(*own: Column) -> tuple[Column, ...]:
-    """Return the columns of a kind: its own, and those that all have."""
+def columns(*own: Column, last: tuple[Column, ...] = ()) -> tuple[Column, ...]:
+    """Return the columns of a kind: its own, and those that all have.
+
+    New columns go into `last`, since scripts may read the released ones by position.
+    """
     return (
         *(column for column in own if not column.priority),
         Column(name="Ready", path=_ready("status")),
@@ -163,6 +166,7 @@ def columns(*own: Column) -> tuple[Column, ...]:
         Column(name="Instance", path=".status.instance", priority=1),
         *(column for column in own if column.priority),
         Column(name="Message", path=_ready("message"), priority=1),
+        *last,
     )
 
 

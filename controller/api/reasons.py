@@ -76,8 +76,9 @@ class Reason(enum.StrEnum):
         "Disabled",
         SETTLED,
         (
-            "The account is in no group, and has no known password, no address and no sessions. "
-            "Its memberships rest."
+            "The account is in no group, and its password and e-mail address were replaced. Its "
+            "memberships give nothing meanwhile. SSH keys, passkeys and open LDAP connections are "
+            "not affected."
         ),
         "Remove spec.disabled from the LldapUser to give the access back.",
         (LLDAP_USER, LLDAP_MEMBERSHIP),
@@ -116,9 +117,9 @@ class Reason(enum.StrEnum):
     PROGRESSING = (
         "Progressing",
         Rule(PROGRESSING_SECONDS),
-        "A change was sent and is not confirmed yet.",
-        "Wait a few seconds.",
-        (LLDAP_USER,),
+        "lldap does not have what the object says yet. The message names the differences.",
+        "Wait a few seconds. If it lasts, look for another program that changes lldap back.",
+        (LLDAP_USER, LLDAP_GROUP),
     )
     DELETING = (
         "Deleting",

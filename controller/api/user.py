@@ -16,7 +16,7 @@ from controller.api.fields import (
     String,
     columns,
 )
-from controller.api.names import BINDING_ENTRIES, GROUP, PasswordPolicy
+from controller.api.names import BINDING_ENTRIES, GROUP, GROUPS_READY, PasswordPolicy
 from controller.api.shared import (
     EXPIRES,
     EXPIRY_IS_A_TIME,
@@ -319,5 +319,12 @@ LLDAP_USER: Final = Kind(
         Column(name="Username", path=".spec.username"),
         Column(name="Email", path=".spec.email"),
         EXPIRES,
+        last=(
+            Column(
+                name="GroupsReady",
+                path=f'.status.conditions[?(@.type=="{GROUPS_READY}")].status',
+                priority=1,
+            ),
+        ),
     ),
 )

@@ -78,6 +78,16 @@ class EventReason(enum.StrEnum):
         "A group's name has a comma, `=`, or a blank at an end: `memberOf` filters find nobody.",
         "Warning",
     )
+    FIELD_IGNORED = (
+        "FieldIgnored",
+        "A field of the spec has no effect. The text says which field, and why.",
+        "Warning",
+    )
+    EXPIRY_BLOCKED = (
+        "ExpiryBlocked",
+        "`expiresAt` will not end the access, or has not ended it. The text says why.",
+        "Warning",
+    )
     ADOPTED = "Adopted", "An existing account or group without an owner was taken over."
     TAKEN_BACK = (
         "TakenBack",

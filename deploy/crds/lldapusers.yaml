@@ -53,6 +53,10 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       priority: 1
+    - name: GroupsReady
+      type: string
+      jsonPath: .status.conditions[?(@.type=="GroupsReady")].status
+      priority: 1
     schema:
       openAPIV3Schema:
         description: 'A user of lldap: a person or another account that can log in.'

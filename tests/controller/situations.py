@@ -1,6 +1,6 @@
 """How an object comes by each reason: every kind, every reason that it can have."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.api import (
     DRY_RUN_ANNOTATION,
@@ -224,6 +224,19 @@ def without_its_group(kind):
     return made(stage(kind), groupName="Nobody")
 
 
+def changed_back(kind):
+    """Lldap accepts a new name, and has the old name when it is read again."""
+    on = verified(kind)
+
+    def keeps_the_name(call, forward):
+        if call.operation == "updateGroup":
+            call = replace(call, data=call.data.replace(b"Crew", b"Team"))
+        return forward(call)
+
+    on.bed.lldap.hooks.append(keeps_the_name)
+    return made(on, displayName="Crew")
+
+
 def within_a_second(kind):
     on = stage(kind, whole_seconds=True)
     on.bed.secret("pw", b"a good password")
@@ -343,6 +356,7 @@ FOR_SOME = {
     (GROUP, Reason.INCLUDE_TOO_DEEP): above_nine_levels,
     (MEMBERSHIP, Reason.DEPENDENCY_NOT_READY): without_its_group,
     (USER, Reason.PROGRESSING): within_a_second,
+    (GROUP, Reason.PROGRESSING): changed_back,
     (USER, Reason.DEPENDENCY_NOT_READY): gone_in_between,
     (GROUP, Reason.DEPENDENCY_NOT_READY): gone_in_between,
     (USER, Reason.INVALID_VALUE): with_a_word_for_a_number,

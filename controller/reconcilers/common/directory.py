@@ -17,7 +17,7 @@ from lldap import Client, Group, Mirror, NotFound, User
 
 @dataclass(frozen=True, kw_only=True)
 class LiveDirectory:
-    """Any thread. Whoever reads or changes an entry holds its lock."""
+    """Calls lldap and updates the cache. Whoever reads or changes an entry holds its lock."""
 
     client: Client
     mirror: Mirror
@@ -29,10 +29,16 @@ class LiveDirectory:
     _learning: threading.Lock = field(default_factory=threading.Lock)
 
     @contextmanager
-    def writing(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
-        """For all changes in lldap: checks that lldap works, and holds the locks."""
+    def reading(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
+        """Check that lldap works, and hold the locks. Nothing is written, so a dry run uses it."""
         self.gate.check((resource.kind, resource.key))
         with self.locks.hold(locks):
+            yield
+
+    @contextmanager
+    def writing(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
+        """Do the same as `reading`, and add the owner attribute to lldap's schema if needed."""
+        with self.reading(resource, locks):
             self.owner_attribute.ensure()
             yield
 

@@ -7,8 +7,7 @@ from typing import Any, Generic, Protocol, TypeVar
 from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError, converged
+from controller.harness import Outcome, ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.adoption import AdoptionRules, Standing
@@ -17,7 +16,7 @@ from controller.ownership.mark import Mark, Origin, mark_of
 from controller.ownership.ownership import Ownership
 from controller.ownership.records import MadeAccount, Records
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.changes import Adopt, Change, Create, Update
+from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
@@ -68,10 +67,16 @@ class EntryKind(Protocol[P_contra]):
     def explain_refusal(self, task: P_contra, error: LldapError) -> None:
         """Raise ReasonedError if more can be said of lldap's refusal than `error` does."""
 
+    def foresee_refusal(self, task: P_contra) -> None:
+        """Raise the ReasonedError that writing the spec's fields to lldap would end in."""
+
 
 @dataclass(frozen=True, kw_only=True)
 class Entries:
-    """Any thread, one thread an object."""
+    """Creates or adopts a user or group, and runs the steps of its kind.
+
+    It is thread-safe as long as each object is reconciled by one thread at a time.
+    """
 
     directory: LiveDirectory
     ownership: Ownership
@@ -81,12 +86,17 @@ class Entries:
     records: Records
     publisher: Publisher
 
-    def converge(self, task: P, kind: EntryKind[P]) -> Outcome:
-        """Make lldap what the spec says. What needs no call makes none, and takes no lock."""
+    def converge(self, task: P, kind: EntryKind[P]) -> Outcome | None:
+        """Change lldap to match the spec, and return what a step waits for, if anything.
+
+        The caller compares `task.live` with the spec afterwards. If the cache shows nothing to do,
+        no call is made and no lock is taken.
+        """
         task.live = self._look_up(task.resource)
         if self._is_settled(task, kind):
             self._record_entry(task)
-            return self._verify(task)
+            self._finish(task)
+            return None
         locks = entry_locks(task.resource, [task.live] if task.live else [])
         with self.directory.writing(task.resource, locks):
             if self.dependencies.may_have_appeared(task.wanted):
@@ -98,8 +108,10 @@ class Entries:
                 return self._apply(task, kind)
 
     def changes(self, task: P, kind: EntryKind[P]) -> list[Change]:
-        """What `converge` would apply, by the mirror."""
+        """Return what `converge` would apply. It reads from lldap whatever `converge` reads."""
         task.live = self._look_up(task.resource)
+        if not self._is_settled(task, kind):
+            self._observe(task)
         changes = _plan_ownership(task, self.adoption.standing(task.resource, task.live))
         if task.live is None:
             task.live, task.created = kind.as_created(task), True
@@ -107,11 +119,18 @@ class Entries:
             task.resource.status.pop("managed", None)
         self._load_record(task)
         changes += [change for step in kind.steps for change in step.plan(task)]
+        if any(isinstance(each, (Create, SetFields)) for each in changes):
+            kind.foresee_refusal(task)
         if task.wanted.missing:
             changes.append(Change(f"wait for a schema of {', '.join(task.wanted.missing)}"))
         return changes
 
-    def _apply(self, task: P, kind: EntryKind[P]) -> Outcome:
+    def successor_note(self, task: Task) -> str:
+        """Return a sentence for the Ready message if the named successor could not take over."""
+        policy = self.ownership.deletion_policy(task.resource, task.entry)
+        return self.transfers.warning(task.resource, task.entry, policy).lstrip(".; ")
+
+    def _apply(self, task: P, kind: EntryKind[P]) -> Outcome | None:
         self._create_or_adopt(task, kind)
         self._load_record(task)
         self._record_entry(task)
@@ -125,7 +144,9 @@ class Entries:
             task.resource.status["managed"] = sorted(task.owned)
         independent.raise_first()
         dependent.raise_first()
-        return waiting or self._verify(task)
+        if waiting is None:
+            self._finish(task)
+        return waiting
 
     # --- observing -------------------------------------------------------------------------
 
@@ -133,6 +154,16 @@ class Entries:
         """What belongs to the object, whatever its name, else what has the name in its spec."""
         named, owned = self.directory.named_by(resource), self.ownership.entries(resource)
         return named if not owned or named in owned else owned[0]
+
+    def _observe(self, task: Task) -> None:
+        """Read the entry for a dry run. A real reconcile meets a new namesake when it creates."""
+        locks = entry_locks(task.resource, [task.live] if task.live else [])
+        with self.directory.reading(task.resource, locks):
+            if self.dependencies.may_have_appeared(task.wanted):
+                self._read_schema(task)
+            if task.live is None or self.directory.reread(task.live) is None:
+                self.directory.read_named_by(task.resource)
+        task.live = self._look_up(task.resource)
 
     def _is_settled(self, task: P, kind: EntryKind[P]) -> bool:
         """Whether the mirror shows nothing to do."""
@@ -153,9 +184,12 @@ class Entries:
         return task.before == task.owned and not planned
 
     def _reread_schema(self, task: Task) -> None:
+        self._read_schema(task)
+        self.directory.owner_attribute.ensure()
+
+    def _read_schema(self, task: Task) -> None:
         target = Target.USER if kind_of(task.resource) is LLDAP_USER else Target.GROUP
         self.dependencies.learn(target, self.directory.client.schema())
-        self.directory.owner_attribute.ensure()
         task.wanted = self.dependencies.wanted(target, task.spec.attributes)
 
     # --- creating and adopting -------------------------------------------------------------
@@ -245,13 +279,9 @@ class Entries:
         # None, without a key, is left out when it is written.
         status["seal"] = self.ownership.seal(resource, entry.uuid, origin)
 
-    def _verify(self, task: Task) -> Outcome:
-        task.drift.repaired()
+    def _finish(self, task: Task) -> None:
         task.wanted.refuse_missing(task.words)
         self.publisher.record_pass(task.resource)
-        policy = self.ownership.deletion_policy(task.resource, task.entry)
-        warning = self.transfers.warning(task.resource, task.entry, policy)
-        return converged(Reason.VERIFIED, f"{task.words} is in lldap as declared{warning}")
 
 
 def _plan_ownership(task: Task, standing: Standing) -> list[Change]:

@@ -1,7 +1,7 @@
 """LldapGroup: a group of lldap, its name, its attributes, and what it says of its members."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 
 from controller.access.declarations import Declarations
@@ -19,6 +19,7 @@ from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import Drift, Publisher
 from controller.reconcilers.common.reading import read_spec
 from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.entry.comparison import compare_fields, conclude
 from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import GroupPass
@@ -31,7 +32,7 @@ from lldap.names import member_of_problem
 
 @dataclass(frozen=True, kw_only=True)
 class GroupReconciler:
-    """Makes groups what their objects say. Any thread, one thread an object."""
+    """Makes a group match its LldapGroup. Each object is reconciled by one thread at a time."""
 
     kind = LLDAP_GROUP
 
@@ -48,28 +49,31 @@ class GroupReconciler:
 
     @cached_property
     def steps(self) -> list[Step[GroupPass]]:
-        """See EntryKind. Members come after these, under their accounts' locks."""
+        """Return the steps of a reconcile. Members come afterwards, under their own locks."""
         return [self.fields.step(self._refuse_rename, self.explain_refusal)]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """See Handler. Members leave whatever else fails."""
+        """Change the group to match the spec. Members are removed whatever else fails."""
         self._warn_of_name(resource)
         failures, note = Failures(), ""
         with failures.deferred():
-            outcome = self.entries.converge(self._begin(resource), self)
+            task = self._begin(resource)
+            self.entries.converge(task, self)
         owned = self.ownership.entries(resource)
         group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
         if isinstance(group, Group) and not is_built_in(group.display_name):
             note = self.members.converge(resource, group)
         failures.raise_first()
-        return replace(outcome, message=outcome.message + note)
+        verified = f"{task.words} is in lldap as declared{note}"
+        message = ". ".join(filter(None, (verified, self.entries.successor_note(task))))
+        return conclude(task, compare_fields(task), Reason.VERIFIED, message)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """See Handler."""
+        """Describe what a reconcile would change, for a dry run."""
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """What a pass would change."""
+        """Return what a reconcile would change."""
         task = self._begin(resource)
         changes = self.entries.changes(task, self)
         assert isinstance(task.live, Group)
@@ -97,23 +101,26 @@ class GroupReconciler:
     # --- the group -------------------------------------------------------------------------
 
     def as_created(self, task: GroupPass) -> Group:
-        """See EntryKind."""
+        """Return the group that `create` would make."""
         return Group(0, task.spec.display_name, "", "", task.wanted.values)
 
     def create(self, task: GroupPass, attributes: Mapping[str, tuple[str, ...]]) -> Group:
-        """See EntryKind."""
+        """Create the group in lldap, and put it into the cache."""
         group = self.directory.client.create_group_with_details(task.spec.display_name, attributes)
         self.directory.mirror.put_group(group.with_members(()))
         return group
 
     def explain_refusal(self, task: GroupPass, error: LldapError) -> None:
-        """See EntryKind."""
+        """Raise Conflict if the database takes the name for that of another group."""
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
                 f"lldap's database takes the name {task.spec.display_name} for another group's: "
                 "choose another displayName",
             ) from error
+
+    def foresee_refusal(self, task: GroupPass) -> None:
+        """Do nothing, since planning a rename has already looked for a group of that name."""
 
     def _warn_of_name(self, resource: Resource) -> None:
         is_new = resource.recorded.get("observedGeneration") != resource.generation

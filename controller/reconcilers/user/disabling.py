@@ -1,7 +1,7 @@
 """The step that takes the login from a disabled or expired account, after its groups."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from controller.access.privileges import refuse_protected
 from controller.access.specs import disabled_address, has_disabled_address
@@ -119,23 +119,3 @@ def _awaits_first_password(task: UserPass) -> bool:
         and DATE not in task.resource.status
         and user.password_modified_date == user.creation_date
     )
-
-
-def with_login_state(task: UserPass, outcome: Outcome) -> Outcome:
-    """The outcome of a converged user, saying why the person cannot log in."""
-    spec, status = task.resource.spec, task.resource.status
-    if task.disabled:
-        expired = task.disabled is Reason.EXPIRED
-        state = f"expired at {spec['expiresAt']}" if expired else "is disabled"
-        undo = "Set a later spec.expiresAt" if expired else "Remove spec.disabled"
-        words = f"{task.words} {state}: it is in no group and cannot log in. {undo} to undo that"
-        return replace(outcome, reason=task.disabled, message=words)
-    is_own = task.spec.password_policy in {PasswordPolicy.INITIAL_ONLY, PasswordPolicy.IGNORE}
-    if is_own and status.get(REVOKED) == password_date(task.user):
-        words = (
-            'Its password was replaced when it was disabled: for a new one, use "Forgot password" '
-            "in lldap, or have an lldap admin set it"
-        )
-        return replace(outcome, message=f"{outcome.message}. {words}")
-    status.pop(REVOKED, None)
-    return outcome

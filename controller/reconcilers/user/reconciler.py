@@ -14,6 +14,7 @@ from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, fail
 from controller.kubernetes.conditions import remove_condition
 from controller.kubernetes.resource import Resource
+from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import (
@@ -39,15 +40,22 @@ from controller.reconcilers.membership.generated import (
     plan_missing_views,
 )
 from controller.reconcilers.membership.writer import Members, grants, plan_revocations
+from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
-from controller.reconcilers.user.disabling import Disabling, with_login_state
+from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.user.groupsready import set_groups_ready
 from controller.reconcilers.user.password import (
     UserPasswords,
     keep_by_policy,
     read_again_if_changed,
 )
+from controller.reconcilers.user.status import (
+    ready_outcome,
+    set_groups_ready,
+    warn_of_blocked_expiry,
+    warn_of_ignored_fields,
+)
+from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import Queues
 from informers import ApiFailure
@@ -79,7 +87,7 @@ def begin_user_pass(
 
 @dataclass(frozen=True, kw_only=True)
 class UserReconciler:
-    """Makes accounts what their objects say. Any thread, one thread an object."""
+    """Makes an account match its LldapUser. Each object is reconciled by one thread at a time."""
 
     kind = LLDAP_USER
 
@@ -96,10 +104,11 @@ class UserReconciler:
     generated: GeneratedSecrets
     deletion: UserDeletion
     queues: Queues
+    events: EventRecorder
 
     @cached_property
     def steps(self) -> list[Step[UserPass]]:
-        """See EntryKind. What takes access away comes first."""
+        """Return the steps of a reconcile. Those that take access away come first."""
         return [
             Step(self._plan_revocations, self._revoke, independent=True),
             Step(self.disabling.plan, self.disabling.apply, independent=True),
@@ -112,7 +121,7 @@ class UserReconciler:
         ]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """See Handler."""
+        """Change the account to match the spec, then compare the two for the conditions."""
         self.queues.set_expiry_timer(resource)
         try:
             task = self.begin(resource)
@@ -121,27 +130,41 @@ class UserReconciler:
                 self.members.converge(self.declarations().of(resource), claim_of(resource), None)
             raise
         read_again_if_changed(resource)
+        warn_of_ignored_fields(resource, self.events)
         try:
-            outcome = self.entries.converge(task, self)
+            waiting = self.entries.converge(task, self)
         finally:
-            self._record_groups(task)
+            differences = self._compare(task)
+            set_groups_ready(task, differences)
         if task.spec.password_policy is not PasswordPolicy.GENERATE:
             self.generated.release(resource)
-        return with_login_state(task, outcome) if outcome.converged else outcome
+        if waiting is not None:
+            return waiting
+        if differences is None:
+            raise StaleObject  # The account has lost its owner attribute in the meantime.
+        notes = (
+            differences.password_note,
+            self.entries.successor_note(task),
+            warn_of_blocked_expiry(task, self.events),
+        )
+        return ready_outcome(task, differences, notes)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """See Handler."""
+        """Describe what a reconcile would change, for a dry run."""
         remove_condition(resource, GROUPS_READY)
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """What a pass would change."""
+        """Return what a reconcile would change."""
         task = self.begin(resource)
         task.declarations = assume_admitted(task.declarations, resource)
         return self.entries.changes(task, self)
 
     def migrate(self, resource: Resource) -> None:
-        """See Handler. A failure holds up only the deletion, which would cost the Secret."""
+        """Remove the owner reference that an older release put on the generated Secret.
+
+        A failure holds up only a deletion, in which the garbage collector would delete the Secret.
+        """
         try:
             self.generated.remove_owner_references(resource)
         except ApiFailure:
@@ -177,32 +200,35 @@ class UserReconciler:
     def _create_views(self, task: UserPass, changes: Sequence[CreateView]) -> None:
         failures = Failures()
         task.declarations = self.views.create(task.declarations, task.resource, changes, failures)
-        if failures.first is not None:  # a refused name keeps the account in no group
+        if failures.first is not None:  # Admission denied one: revoke what was kept meanwhile.
             self._revoke(task, self._plan_revocations(task))
         failures.raise_first()
 
     def _update_views(self, task: UserPass, changes: Sequence[OwnView | DeleteView]) -> None:
         self.views.update(task.resource, changes)
 
-    def _record_groups(self, task: UserPass) -> None:
-        declared, plan = task.declarations, None
-        if declared.subject is not None and self.owns(task.resource):
-            plan = self._plan_access(task)
-            self.members.set_timer(declared, plan)
-            declared.records.copy_to_status(plan.account.user, task.resource)
-        set_groups_ready(declared, task.resource, plan)
+    def _compare(self, task: UserPass) -> UserDifferences | None:
+        """Compare the account with the spec. Return None if the object has no account."""
+        declared = task.declarations
+        if declared.subject is None or not self.owns(task.resource):
+            return None
+        plan = self._plan_access(task)
+        task.live = plan.account.user
+        self.members.set_timer(declared, plan)
+        declared.records.copy_to_status(plan.account.user, task.resource)
+        return compare_user(task, plan)
 
     # --- the account -----------------------------------------------------------------------
 
     def as_created(self, task: UserPass) -> User:
-        """See EntryKind."""
+        """Return the account that `create` would make."""
         spec = task.spec
         email = disabled_address(task.claim) if task.disabled else spec.email
         names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
         return User(task.claim, email, *names, "", "", task.wanted.values)
 
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
-        """See EntryKind."""
+        """Create the account in lldap, and put it into the cache."""
         wanted = self.as_created(task)
         user = self.directory.client.create_user(
             wanted.id,
@@ -216,28 +242,39 @@ class UserReconciler:
         return user
 
     def explain_refusal(self, task: UserPass, error: LldapError) -> None:
-        """See EntryKind. By what lldap has now: the database's words do not decide."""
+        """Raise the conflict behind a refusal. Ask lldap, since each database words it anew."""
         if not isinstance(error, (ConstraintViolation, Unclassified)):
             return
-        other = self.directory.client.find_user_by_email(task.spec.email)
-        if other not in (None, task.claim) and not task.spec.email:
-            raise fail(
-                Reason.EMAIL_CONFLICT,
-                f"lldap lets one user be without an e-mail, and that is {other}: give "
-                f"{task.claim} one in spec.email",
-            ) from error
-        if other not in (None, task.claim):
-            raise fail(
-                Reason.EMAIL_CONFLICT,
-                f"the e-mail of {task.claim} belongs to user {other} in lldap: change one of "
-                "the two; to swap two addresses, give one of the users a temporary one first",
-            ) from error
+        if conflict := self._find_email_conflict(task):
+            raise conflict from error
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
                 f"lldap's database takes {task.claim} or its e-mail for one that it has: choose "
                 "another username or e-mail",
             ) from error
+
+    def foresee_refusal(self, task: UserPass) -> None:
+        """Raise EmailConflict if the spec sets an e-mail address that another account has."""
+        sets_email = task.created or task.user.email != task.spec.email
+        if sets_email and not task.disabled and (conflict := self._find_email_conflict(task)):
+            raise conflict
+
+    def _find_email_conflict(self, task: UserPass) -> ReasonedError | None:
+        other = self.directory.client.find_user_by_email(task.spec.email)
+        if other in (None, task.claim):
+            return None
+        if not task.spec.email:
+            return fail(
+                Reason.EMAIL_CONFLICT,
+                f"lldap lets one user be without an e-mail, and that is {other}: give "
+                f"{task.claim} one in spec.email",
+            )
+        return fail(
+            Reason.EMAIL_CONFLICT,
+            f"the e-mail of {task.claim} belongs to user {other} in lldap: change one of "
+            "the two; to swap two addresses, give one of the users a temporary one first",
+        )
 
     def owns(self, resource: Resource) -> bool:
         """Tell whether the cache of lldap shows an account of this object."""

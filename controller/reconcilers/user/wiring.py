@@ -71,4 +71,5 @@ def build_user_reconciler(
         generated=generated,
         deletion=deletion,
         queues=parts.queues,
+        events=events,
     )

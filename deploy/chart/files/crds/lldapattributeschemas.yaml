@@ -163,6 +163,10 @@ spec:
               fieldPath: .attributeName
               reason: FieldValueInvalid
               message: 'the operator records its grants in the attribute of this name: choose another'
+            - rule: self.attributeName.lowerAscii() != 'kubernetes-password-state'
+              fieldPath: .attributeName
+              reason: FieldValueInvalid
+              message: 'the operator keeps its password record under this name: choose another'
           status:
             description: What the operator found and did; written by the operator alone.
             default:

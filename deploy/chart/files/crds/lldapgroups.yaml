@@ -122,6 +122,10 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'the operator sets kubernetes-grants: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-password-state''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets kubernetes-password-state: remove the entry'
                 nullable: true
               exactMembers:
                 description: 'true: only LldapMemberships and includeGroups decide who is in the group.

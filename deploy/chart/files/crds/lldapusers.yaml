@@ -53,6 +53,10 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       priority: 1
+    - name: GroupsReady
+      type: string
+      jsonPath: .status.conditions[?(@.type=="GroupsReady")].status
+      priority: 1
     schema:
       openAPIV3Schema:
         description: 'A user of lldap: a person or another account that can log in.'
@@ -150,6 +154,10 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'the operator sets kubernetes-grants: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-password-state''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets kubernetes-password-state: remove the entry'
                 nullable: true
               groups:
                 description: 'Names in lldap of the groups that the user is in: spec.displayName of LldapGroups
@@ -172,6 +180,7 @@ spec:
                 enum:
                 - Manage
                 - Generate
+                - GenerateOnce
                 - InitialOnly
                 - Ignore
                 default: Manage

@@ -176,4 +176,4 @@ def test_a_dry_run_says_what_would_be_done_and_reads_no_secret(bed, spec, plan):
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("True", "DryRun")
     assert f"would do: {plan}" in bed.message("LldapUser", "alice")
-    assert bed.operations() == secret_reads(bed) == []
+    assert bed.mutations() == secret_reads(bed) == []

@@ -1,0 +1,46 @@
+"""Compares a spec with what lldap was seen to have, and turns the result into the Ready condition.
+
+Nothing here does I/O. The steps of a reconcile only change lldap: whether the object is Ready is
+decided here afterwards, from what was read back.
+"""
+
+from collections.abc import Sequence
+from typing import Any, Final
+
+from controller.api.reasons import Reason
+from controller.harness import Outcome, converged, progressing
+from controller.kubernetes.conditions import ready_of, seconds_since
+from controller.reconcilers.entry.passes import EntryPass
+from lldap import Group
+
+FIRST_RETRY_SECONDS: Final = 1.0
+LAST_RETRY_SECONDS: Final = 600.0
+
+
+def compare_fields(task: EntryPass[Any]) -> list[str]:
+    """Return how the fields and attributes of a user or group differ from its spec."""
+    update = task.difference(task.entry, task.before or frozenset())
+    if not update:
+        return []
+    return [f"still to do: {update.describe(is_group=isinstance(task.entry, Group))}"]
+
+
+def conclude(
+    task: EntryPass[Any], differences: Sequence[str], reason: Reason, message: str
+) -> Outcome:
+    """Return Ready with `reason` and `message` if nothing differs, and Progressing otherwise."""
+    if not differences:
+        task.drift.repaired()
+        return converged(reason, message)
+    found = "; ".join(differences)
+    words = f"{task.words} is not in lldap as declared yet: {found}. It is tried again"
+    return progressing(Reason.PROGRESSING, words).after(_retry_seconds(task))
+
+
+def _retry_seconds(task: EntryPass[Any]) -> float:
+    """Wait as long as the difference has lasted, so that a lasting one does not flood lldap."""
+    ready = ready_of(task.resource.recorded)
+    if ready.get("reason") != Reason.PROGRESSING:
+        return FIRST_RETRY_SECONDS
+    lasted = seconds_since(ready.get("lastTransitionTime"), lambda: task.declarations.now)
+    return min(max(lasted, FIRST_RETRY_SECONDS), LAST_RETRY_SECONDS)

@@ -1,0 +1,59 @@
+"""Compares an LldapUser with the account that lldap was seen to have. Nothing here does I/O."""
+
+from dataclasses import dataclass
+
+from controller.access.plan import AccessPlan
+from controller.access.specs import has_disabled_address, named_groups
+from controller.ownership.entries import name_of
+from controller.ownership.passwordverdict import PasswordStanding, judge_password
+from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.entry.comparison import compare_fields
+from controller.reconcilers.entry.passes import UserPass
+
+_PASSWORD_DIFFERENCES = {
+    PasswordStanding.DUE: "its password is not set and tested",
+    PasswordStanding.NOT_REVOKED: "its password may still work",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UserDifferences:
+    """Says how an account differs from its LldapUser. Groups are given by name."""
+
+    account: list[str]
+    """Differences in fields, attributes and password, in words."""
+    password_note: str
+    """What else people should know about the password. It does not make a user unready."""
+    surplus_groups: list[str]
+    """Groups that the account is in although it has to leave them."""
+    missing_groups: list[str]
+    """Groups of spec.groups that the account was not given. They do not make a user unready."""
+
+    @property
+    def not_ready(self) -> list[str]:
+        """Return the differences that keep the user from being Ready, in words."""
+        surplus = [f"it is still in {list_names(self.surplus_groups)}"]
+        return self.account + (surplus if self.surplus_groups else [])
+
+
+def compare_user(task: UserPass, access: AccessPlan) -> UserDifferences:
+    """Return how the account, as it was read last, differs from the spec."""
+    account, groups = compare_fields(task), task.declarations.groups(access.account.group_ids)
+    password = judge_password(task.resource, task.user, disabled=bool(task.disabled))
+    if difference := _PASSWORD_DIFFERENCES.get(password.standing):
+        account.append(difference)
+    if task.disabled:
+        if not has_disabled_address(task.user):
+            account.append('"Forgot password" still reaches its e-mail address')
+        surplus, missing = groups, []
+    else:
+        leaving = {name_of(each.group) for each in access.leave}
+        surplus = [each for each in groups if name_of(each) in leaving]
+        named, joined = named_groups(task.resource), access.joined_groups
+        missing = [name for key, name in named.items() if key not in joined]
+    return UserDifferences(
+        account=account,
+        password_note=password.note,
+        surplus_groups=[each.display_name for each in surplus],
+        missing_groups=missing,
+    )

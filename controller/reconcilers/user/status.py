@@ -1,0 +1,105 @@
+"""Turns the comparison of an LldapUser with lldap into its conditions and warnings."""
+
+from collections.abc import Sequence
+
+from controller.access.privileges import protecting_groups
+from controller.access.specs import named_groups
+from controller.api.ignored import find_ignored_user_fields
+from controller.api.names import GROUPS_READY
+from controller.api.reasons import Reason
+from controller.harness import Outcome, ReasonedError
+from controller.kubernetes.conditions import ready_of, remove_condition, set_condition
+from controller.kubernetes.resource import Resource
+from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.entry.comparison import conclude
+from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.user.comparison import UserDifferences
+from controller.telemetry.events import EventReason, EventRecorder
+
+MISSING = "GroupsMissing"
+
+
+def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
+    """Return the Ready condition of a user whose reconcile met no error."""
+    if task.disabled:
+        expired = task.disabled is Reason.EXPIRED
+        state = f"expired at {task.resource.spec['expiresAt']}" if expired else "is disabled"
+        undo = "Set a later spec.expiresAt" if expired else "Remove spec.disabled"
+        first = (
+            f"{task.words} {state}: it is in no group, and its password no longer works. SSH keys, "
+            f"passkeys and open LDAP connections are not affected. {undo} to enable the account"
+        )
+    elif differences.missing_groups:
+        first = (
+            f"{task.words} is in lldap, but was not added to "
+            f"{list_names(differences.missing_groups)}: the condition GroupsReady says why"
+        )
+    else:
+        first = f"{task.words} is in lldap as declared"
+    ignored = find_ignored_user_fields(task.resource.spec).values()
+    message = ". ".join(filter(None, (first, *notes, *ignored)))
+    return conclude(task, differences.not_ready, task.disabled or Reason.VERIFIED, message)
+
+
+def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> None:
+    """Set the condition GroupsReady, which only a user with spec.groups has.
+
+    `differences` is None while the object has no account.
+    """
+    resource = task.resource
+    named = named_groups(resource)
+    if not named:
+        remove_condition(resource, GROUPS_READY)
+        return
+    status, reason, message = "True", str(Reason.VERIFIED), "it is in all groups of spec.groups"
+    if differences is None:
+        status, reason = "False", MISSING
+        message = f"not granted: {list_names(named.values())}. See the condition Ready"
+    elif task.disabled and differences.surplus_groups:
+        status, reason = "False", Reason.PROGRESSING
+        message = f"still in {list_names(differences.surplus_groups)}. See the condition Ready"
+    elif task.disabled:
+        reason, message = task.disabled, "a disabled or expired user is in none of spec.groups"
+    elif missing := differences.missing_groups:
+        status, reason = "False", MISSING
+        message = f"not granted: {list_names(missing)}. {_why_missing(task, min(missing))}"
+    set_condition(
+        resource, GROUPS_READY, status, reason, message, now=lambda: task.declarations.now
+    )
+
+
+def _why_missing(task: UserPass, group: str) -> str:
+    try:
+        resolve(task.declarations, task.resource, task.resource.spec["username"], group)
+    except ReasonedError as error:
+        return error.message
+    return "See the condition Ready"
+
+
+def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
+    """Send a Warning for each field without an effect, once for each version of the spec."""
+    if resource.recorded.get("observedGeneration") != resource.generation:
+        for message in find_ignored_user_fields(resource.spec).values():
+            events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
+
+
+def warn_of_blocked_expiry(task: UserPass, events: EventRecorder) -> str:
+    """Send a Warning if the account is protected from its future expiry, and return the text.
+
+    The text goes into the Ready message, which also keeps the Warning from being sent again.
+    """
+    resource = task.resource
+    if task.disabled or not resource.spec.get("expiresAt"):
+        return ""
+    groups = protecting_groups(task.declarations, resource.namespace, task.user)
+    if not groups:
+        return ""
+    text = (
+        f"spec.expiresAt will not disable {task.words}, which is in {', '.join(groups)}: remove "
+        f"the user from that group in lldap, or add {resource.namespace} to "
+        "spec.allowedNamespaces of the built-in group's object"
+    )
+    if text not in ready_of(resource.recorded).get("message", ""):
+        events.warning(resource, EventReason.EXPIRY_BLOCKED, text)
+    return text

@@ -1,0 +1,124 @@
+"""The conditions say what was seen in lldap, and a dry run says what the real reconcile does."""
+
+import datetime
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION
+from tests.support import accounts
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+DRY_RUN = {DRY_RUN_ANNOTATION: "true"}
+
+
+@pytest.fixture
+def bed():
+    bed = Bed()
+    bed.settle()
+    return bed
+
+
+def warnings(bed, reason):
+    return [note for _, kind, said, note in bed.events.seen if (kind, said) == ("Warning", reason)]
+
+
+def groups_ready(bed):
+    conditions = bed.get("LldapUser", "alice")["status"]["conditions"]
+    return next((each["status"], each["reason"]) for each in conditions if "Groups" in each["type"])
+
+
+def test_a_user_without_its_groups_is_ready_and_the_message_names_them(bed):
+    bed.group("family", "team-b")
+    bed.user("alice", groups=["family"])
+    bed.run(3)
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")
+    assert "was not added to family" in bed.message("LldapUser", "alice")
+    assert groups_ready(bed) == ("False", "GroupsMissing")
+    bed.group("family", "team-b", allowedNamespaces=["team-a"])
+    bed.run(3)
+    assert bed.message("LldapUser", "alice").startswith("user alice is in lldap as declared")
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "call"),
+    [("LldapUser", "alice", "update_user"), ("LldapGroup", "staff", "update_group")],
+)
+def test_an_update_that_lldap_accepts_and_drops_is_not_verified(bed, monkeypatch, kind, name, call):
+    bed.user("alice")
+    bed.group("staff")
+    bed.settle()
+    sent = []
+    monkeypatch.setattr(f"lldap.Client.{call}", lambda *_, **fields: sent.append(fields))
+    bed.merge(kind, name, {"spec": {"displayName": "Another"}})
+    bed.run(120, step=2)
+    assert bed.ready(kind, name) == ("False", "Progressing")
+    assert "still to do" in bed.message(kind, name)
+    assert len(sent) <= 10, "the retries back off"
+    monkeypatch.undo()
+    bed.run(130, step=10)
+    assert bed.ready(kind, name) == ("True", "Verified")
+
+
+def test_a_user_that_stays_in_a_group_is_not_called_disabled(bed):
+    bed.group("staff")
+    bed.user("alice", groups=["staff"])
+    bed.run(3)
+    bed.lldap.hooks.append(accounts.refused("removeUserFromGroup", "the database is locked"))
+    bed.user("alice", groups=["staff"], disabled=True)
+    bed.run(3)
+    assert bed.ready("LldapUser", "alice")[0] == "False"
+    assert groups_ready(bed) == ("False", "Progressing")
+
+
+def test_an_expiry_that_cannot_happen_is_announced_once(bed):
+    bed.user("alice")
+    bed.settle()
+    Directory(bed).add("alice", "lldap_admin")
+    accounts.resync(bed)
+    tomorrow = bed.clock.now() + datetime.timedelta(days=1)
+    bed.user("alice", expiresAt=tomorrow.strftime("%Y-%m-%dT%H:%M:%SZ"))
+    accounts.resync(bed, 2)
+    (warning,) = warnings(bed, "ExpiryBlocked")
+    assert "will not disable user alice, which is in lldap_admin" in warning
+    assert warning in bed.message("LldapUser", "alice")
+    Directory(bed).remove("alice", "lldap_admin")
+    accounts.resync(bed)
+    assert "expiresAt" not in bed.message("LldapUser", "alice")
+
+
+def test_a_secret_template_without_generate_is_reported_before_the_secret_exists(bed):
+    template = {"annotations": {"copier.example.org/to": "wiki"}}
+    accounts.with_password(bed, secretTemplate=template)
+    bed.run(30, step=10)
+    (warning,) = warnings(bed, "FieldIgnored")
+    assert "spec.secretTemplate has no effect with passwordPolicy Manage" in warning
+    bed.secret("pw", "typed by a person")
+    bed.run(3)
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")
+    assert "spec.secretTemplate has no effect" in bed.message("LldapUser", "alice")
+
+
+def test_a_dry_run_sees_an_account_that_was_made_since_the_last_resync(bed):
+    Directory(bed).make_user("alice")
+    bed.user("alice", annotations=DRY_RUN)
+    bed.settle()
+    assert "would do: take over user alice" in bed.message("LldapUser", "alice")
+    assert bed.mutations() == []
+
+
+def test_a_dry_run_sees_a_group_that_was_given_since_the_last_resync(bed):
+    bed.user("alice")
+    bed.group("payroll")
+    bed.settle()
+    Directory(bed).add("alice", "payroll")
+    bed.user("alice", disabled=True, annotations=DRY_RUN)
+    bed.settle()
+    assert "take alice out of payroll" in bed.message("LldapUser", "alice")
+
+
+def test_a_dry_run_foresees_an_email_conflict(bed):
+    Directory(bed).make_user("bob")
+    bed.user("alice", email="bob@by-hand.example", annotations=DRY_RUN)
+    bed.settle()
+    assert "it would fail: EmailConflict" in bed.message("LldapUser", "alice")
