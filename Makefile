@@ -56,6 +56,9 @@ envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's ca
 tools: ## helm (by micromamba, conda or Go), promtool and libfaketime (by apt), into the user's cache
 	@$(PYTHON) -m tests.tools.helm; helm=$$?; $(PYTHON) -m tests.tools debian && exit $$helm
 
+databases: ## Debian's PostgreSQL and MariaDB, for tests/reallldap with LLDAP_DATABASES (needs root)
+	@test -x /usr/sbin/mariadbd && ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends postgresql mariadb-server-core; }
+
 machines: ## the demo on each Python that is promised, installed in each way, and the quick tests; PYTHONS=
 	@$(PYTHON) -m tests.machines
 

@@ -368,12 +368,20 @@ def names(bed):
     group = "mutation($n: String!) {createGroup(name: $n) {displayName}}"
     for name in ("cost_center", "cost-center", "1abc", "größe", "a" * 64, "mail-alias", "A b", ""):
         yield f"attribute {name}", taken(admin.ask(query, n=name))
-    for name in ("Ärzte", "ÄRZTE", "İstanbul", "istanbul", "i\u0307stanbul", "Straße", "STRASSE"):
+    for name in ("Ärzte", "ÄRZTE", "İstanbul", "i\u0307stanbul", "Straße", "STRASSE"):
         yield f"group {name}", taken(admin.ask(group, n=name))
     for name in ("Änne", "änne", "ÄNNE", "kelvin", "\u212aelvin", "a b"):
         email = f"{name}@example.org".replace(" ", "-")
         yield f"user {name}", taken(admin.make_user(name, email))
     yield "directory", stood(bed)
+
+
+def accents(bed):
+    """To lldap, names that differ by an accent are two names. To MariaDB they are one."""
+    admin = LldapAdmin(bed)
+    query = "mutation($n: String!) {createGroup(name: $n) {displayName}}"
+    for name in ("İstanbul", "istanbul"):
+        yield f"group {name}", taken(admin.ask(query, n=name))
 
 
 def object_classes(bed):
@@ -543,6 +551,7 @@ CASES = {
         examples,
         limits,
         names,
+        accents,
         object_classes,
         groups_of_users,
         filters,

@@ -8,7 +8,7 @@ from informers import ApiClientTransport, RestClient
 from lldap.opaque import Argon2, Version
 from tests.reallldap.bed import LldapAdmin, RealLldap
 from tests.reallldap.ldap import Ldap, binds
-from tests.reallldap.servers import running_lldap
+from tests.reallldap.servers import LldapProcess
 from tests.support.bed import NAMESPACES
 from tests.support.envtest import end_namespace, wait_until
 from tests.support.installed import OWN_NAMESPACE, roles
@@ -25,7 +25,8 @@ class Installation(Kubectl):
     def __init__(self, stack, plane, version, folder):
         self._stack, self._folder = stack, folder
         self._speaks = Version.V4_0 if version == "opaque4" else Version.V0_7
-        url, self.ldap_port = stack.enter_context(running_lldap(version))
+        self.server = LldapProcess(version, stack)
+        url, self.ldap_port = self.server.url, self.server.ldap_port
         self.lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
         self.by_hand = LldapAdmin(self)
         self.ldap = stack.enter_context(closing(Ldap(self.ldap_port)))

@@ -11,7 +11,7 @@ import pytest
 
 from tests.reallldap.installation import Installation
 from tests.reallldap.ldap import Ldap
-from tests.reallldap.servers import VERSIONS, needs_servers
+from tests.reallldap.servers import SERVERS, needs_servers
 from tests.support.envtest import wait_until
 from tests.support.installed import OWN_NAMESPACE
 from tests.support.lldap_session import log_in
@@ -24,7 +24,7 @@ FIRST, OWN = "the first password", "a password of one's own"
 PROMISED_SECONDS = 5.0
 
 
-@pytest.fixture(scope="module", params=VERSIONS or ["none"])
+@pytest.fixture(scope="module", params=SERVERS or ["none"])
 def site(request, installed_plane, tmp_path_factory):
     with ExitStack() as stack:
         site = Installation(stack, installed_plane, request.param, tmp_path_factory.mktemp("site"))

@@ -2,23 +2,18 @@
 
 import json
 import os
-import subprocess
 from contextlib import ExitStack, closing
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import pytest
 
 from lldap import AccountState, Client, Credentials, HttpTransport, Session, SystemClock
 from lldap.opaque import Argon2, ClientV07, ClientV40, Version
 from lldap.passwords import OwnCredentials, Passwords
-from sandbox.controlplane import free_ports
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.transport import InProcessTransport
 from tests.reallldap.bed import RealLldap
-from tests.reallldap.servers import FOLDER, VERSIONS, answers
+from tests.reallldap.servers import SERVERS, LldapProcess
 from tests.support import lldap_session
-from tests.support.envtest import wait_until
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
 
 PASSWORD = "grüne Wiese 42"
@@ -27,17 +22,14 @@ PASSWORD = "grüne Wiese 42"
 class Server:
     """An lldap that can be restarted, and the operator's clients of it."""
 
-    def __init__(self, version, folder, stack):
-        self.version = version
-        if version == "sandbox":
+    def __init__(self, name, stack):
+        self.version = name.partition("+")[0]
+        if name == "sandbox":
             self.lldap, self.stretch = new_lldap(), cheap_stretching
             transport, self.restart = InProcessTransport(self.lldap), self.lldap.restart
         else:
-            ports = [str(port) for port in free_ports(2)]
-            self._url = url = f"http://127.0.0.1:{ports[0]}"
-            self._command = [FOLDER / "run", version, folder, *ports]
-            self._running = stack.enter_context(ExitStack())
-            self.restart()
+            process = LldapProcess(name, stack)
+            url, self.restart = process.url, process.restart
             self.lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
             self.stretch = Argon2(permits=1)
             transport = stack.enter_context(closing(HttpTransport(url, clock=SystemClock())))
@@ -45,13 +37,6 @@ class Server:
         session = Session(transport, own, clock=SystemClock(), call_seconds=60.0)
         clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
         self.client, self.passwords = Client(session), Passwords(session, own, clients)
-
-    def restart(self):
-        self._running.close()
-        process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
-        self._running.enter_context(process)
-        self._running.callback(process.kill)
-        wait_until(lambda: answers(self._url), "lldap answers")
 
     def new_admin(self, name):
         """Token and refresh token of its login."""
@@ -69,11 +54,10 @@ class Server:
         return lldap_session.Session(self.lldap, token).rights()
 
 
-@pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in VERSIONS)])
+@pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in SERVERS)])
 def server(request):
-    memory = "/dev/shm" if Path("/dev/shm").is_dir() else None  # where SQLite waits for no disk
-    with TemporaryDirectory(dir=memory) as folder, ExitStack() as stack:
-        yield Server(request.param, folder, stack)
+    with ExitStack() as stack:
+        yield Server(request.param, stack)
 
 
 def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(server):

@@ -1,0 +1,95 @@
+"""Throw-away PostgreSQL and MariaDB servers on loopback, from Debian's packages.
+
+`make databases` installs them. Each function yields the URL of an empty database for lldap.
+"""
+
+import os
+import shutil
+import socket
+import subprocess
+from contextlib import contextmanager
+from pathlib import Path
+
+from sandbox.controlplane import free_ports
+from tests.support.envtest import wait_until
+
+# Neither server runs as root.
+ACCOUNT = {"user": "nobody", "group": "nogroup", "extra_groups": []} if os.geteuid() == 0 else {}
+
+
+def _program(name):
+    folders = [*sorted(Path("/usr/lib/postgresql").glob("*/bin"), reverse=True), "/usr/sbin"]
+    found = shutil.which(name, path=os.pathsep.join([*map(str, folders), os.environ["PATH"]]))
+    assert found, f"LLDAP_DATABASES needs the program {name}: run `make databases`"
+    return found
+
+
+def _data_folder(*levels):
+    for each in levels:
+        each.mkdir()
+        if ACCOUNT:
+            shutil.chown(each, ACCOUNT["user"])
+
+
+@contextmanager
+def _serving(command, folder, is_ready):
+    log = folder / "database.log"
+    with (
+        log.open("wb") as output,
+        subprocess.Popen(command, stdout=output, stderr=output, cwd=folder, **ACCOUNT) as server,
+    ):
+        try:
+            wait_until(lambda: server.poll() is not None or is_ready(), f"{command[0]} starts", 120)
+            assert server.poll() is None, log.read_text()
+            yield
+        finally:
+            server.terminate()
+
+
+@contextmanager
+def sqlite(folder):
+    yield f"sqlite://{folder}/users.db?mode=rwc"
+
+
+@contextmanager
+def postgresql(folder):
+    data, (port,) = folder / "postgresql", free_ports(1)
+    _data_folder(data)
+    options = ["--username=lldap", "--auth=trust", "--encoding=UTF8", "--locale=C.UTF-8"]
+    initdb = [_program("initdb"), "--no-sync", *options, data]
+    subprocess.run(initdb, stdout=subprocess.DEVNULL, cwd=folder, check=True, **ACCOUNT)
+    address = ["-h", "127.0.0.1", "-p", str(port)]
+    ready = [_program("pg_isready"), "--quiet", "--username=lldap", *address]
+    command = [_program("postgres"), "-D", data, "-F", "-k", "", *address]
+    with _serving(command, folder, lambda: subprocess.run(ready, check=False).returncode == 0):
+        yield f"postgres://lldap@127.0.0.1:{port}/postgres"
+
+
+@contextmanager
+def mariadb(folder):
+    """The collation is the default of Debian's MariaDB 10.11. It ignores case and accents."""
+    data, (port,) = folder / "mariadb", free_ports(1)
+    _data_folder(data, data / "lldap")  # To MariaDB, a folder is a database.
+    command = [
+        _program("mariadbd"),
+        "--no-defaults",
+        f"--datadir={data}",
+        f"--socket={data}/socket",
+        "--bind-address=127.0.0.1",
+        f"--port={port}",
+        "--skip-grant-tables",
+        "--skip-name-resolve",
+        "--character-set-server=utf8mb4",
+        "--collation-server=utf8mb4_general_ci",
+        "--innodb-log-file-size=8M",
+    ]
+    with _serving(command, folder, lambda: _listens(port)):
+        yield f"mysql://root@127.0.0.1:{port}/lldap"
+
+
+def _listens(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+DATABASES = {each.__name__: each for each in (sqlite, postgresql, mariadb)}
