@@ -10,7 +10,7 @@ from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.plan.command import add_plan, connect_sources, run_plan
 from controller.commands.release import add_release, run_release
 from controller.commands.validate.command import add_validate, run_validate
-from controller.configuration.config import add_flags, load, require_own_namespace
+from controller.configuration.config import add_flags
 
 
 def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -72,7 +72,6 @@ def run_tool(
         case "validate":
             return run_validate(arguments, os.environ, sys.stdin.buffer, say)
         case "plan":
-            config = load(os.environ, vars(arguments), detected)
-            require_own_namespace(os.environ, vars(arguments))
-            return run_plan(arguments, connect_sources(config), sys.stdin.buffer, say, complain)
+            sources = connect_sources(os.environ, vars(arguments), detected)
+            return run_plan(arguments, sources, sys.stdin.buffer, say, complain)
     return run_migration(arguments, os.environ, sys.stdout, sys.stderr)

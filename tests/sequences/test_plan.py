@@ -15,7 +15,7 @@ from tests.sequences.access.player import RESYNC_SECONDS, Player
 from tests.support.bed import NAMESPACES
 from tests.support.manifestfiles import group, membership, schema, user
 from tests.support.migration import apply_object
-from tests.support.planning import plan
+from tests.support.planning import foreseen, happened, observe, plan
 
 COUNT = int(os.environ.get("SEQUENCES", "12"))
 IN_FILES = {"create", "edit", "rest", "delete", "rename_object"}
@@ -61,54 +61,6 @@ class Repository:
             (f["kind"], f["metadata"]["name"], f["metadata"]["namespace"])
             for f in self.files.values()
         }
-
-
-def observe(bed):
-    """Each user's uuid, groups, password and whether it is disabled; each group's uuid."""
-    with bed.lldap.database() as store:
-        groups = {
-            (row.columns["display_name"], row.columns["uuid"]): set(row.links)
-            for row in store.state.groups.rows.values()
-        }
-        users = {
-            (name, row.columns["uuid"]): (
-                {key for key, members in groups.items() if name in members},
-                store.password(name),
-                row.columns["mail"].endswith(".invalid"),
-            )
-            for name, row in store.state.users.rows.items()
-        }
-    return users | dict.fromkeys(groups, NOTHING)
-
-
-NOTHING = (frozenset(), None, False)
-
-
-def happened(before, after):
-    yield from ((name, "delete") for name, _ in before.keys() - after.keys())
-    yield from ((name, "create") for name, _ in after.keys() - before.keys())
-    for key, (groups, password, disabled) in after.items():
-        had, old_password, was_disabled = before.get(key, NOTHING)
-        yield from ((key[0], "joins", name) for name, _ in groups - had)
-        yield from ((key[0], "leaves", name) for name, _ in had - groups)
-        if disabled != was_disabled:
-            yield key[0], "disable" if disabled else "enable"
-        if password != old_password and not disabled:
-            yield key[0], "set the password"
-
-
-def foreseen(said):
-    for each in (each for each in said["changes"] if each["type"] in {"user", "group"}):
-        words = {each["action"], *each["steps"]} & {
-            "create",
-            "delete",
-            "disable",
-            "enable",
-            "set the password",
-        }
-        yield from ((each["name"], word) for word in words)
-        for verb in ("joins", "leaves"):
-            yield from ((each["name"], verb, change["group"]) for change in each[verb])
 
 
 def plan_and_apply(player, repository, applied):

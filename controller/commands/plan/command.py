@@ -2,25 +2,30 @@
 
 import argparse
 import logging
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
-from typing import BinaryIO, Final, NoReturn
+from typing import Any, BinaryIO, Final, NoReturn
 
 from controller.commands.connections import api_server, lldap_server, opaque_clients
-from controller.commands.plan.formats import FORMATS
+from controller.commands.plan.formats import FORMATS, format_errors
 from controller.commands.plan.planning import make_plan
+from controller.commands.plan.pruning import Scope
+from controller.commands.plan.result import Plan
+from controller.commands.plan.selector import parse_selector
 from controller.commands.plan.simulation import MAX_ROUNDS, Sources, UnsettledError
-from controller.commands.validate.findings import Findings
-from controller.commands.validate.loading import add_path_arguments, load_objects
+from controller.commands.validate.arguments import Inputs, add_input_arguments
+from controller.commands.validate.findings import Findings, Level
+from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
 from controller.commands.validate.secrets import check_secrets
 from controller.commands.words import printable
 from controller.configuration.config import (
     VARIABLES,
-    Config,
     ConfigError,
     CredentialsError,
     add_flags,
+    load,
+    require_own_namespace,
 )
 from controller.configuration.rules import Rules
 from controller.configuration.values import read_hash_key
@@ -40,11 +45,19 @@ _LOG = logging.getLogger("controller.commands.plan")
 
 def add_plan(parser: argparse.ArgumentParser) -> None:
     """Add the arguments for `run_plan`."""
-    add_path_arguments(parser)
+    add_input_arguments(parser)
     parser.add_argument(
         "--prune",
         action="store_true",
-        help="Count objects of the files' namespaces that the files lack as deleted.",
+        help="Count objects that the files lack as deleted: those that --selector matches, or "
+        "else those in the files' namespaces and in --namespace.",
+    )
+    parser.add_argument(
+        "-l",
+        "--selector",
+        type=parse_selector,
+        help="Apply and prune only objects with these labels, as kubectl apply does. "
+        "Example: kustomize.toolkit.fluxcd.io/name=people.",
     )
     parser.add_argument("-o", "--output", choices=FORMATS, default="text", help="Default: text.")
     of_lldap = [name for name in VARIABLES if name.startswith("lldap_")]
@@ -58,35 +71,58 @@ def run_plan(
     say: Callable[[str], None],
     complain: Callable[[str], None],
 ) -> int:
-    """Run the command; the exit code."""
-    findings, plan = Findings(), None
+    """Run the command and return its exit code."""
+    findings, errors, plan = Findings(), [], None
     try:
-        loaded = load_objects(arguments.paths, arguments.namespace, stdin, findings)
-        check_objects(loaded, findings)
-        check_secrets(loaded, findings)
-        if not findings.count_mistakes():
-            with _only_errors_logged(), connecting as sources:
-                plan = make_plan(sources, loaded, findings, prune=arguments.prune)
+        plan = _check_and_plan(arguments, connecting, stdin, findings)
     except (ConfigError, CredentialsError) as error:
-        complain(str(error))
+        errors.append(str(error))
     except (ApiFailure, LldapError, ReasonedError) as error:
         server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
-        complain(printable(f"{server} cannot be read: {error}. lldap-operator doctor says more"))
+        advice = "" if "doctor" in str(error) else ". lldap-operator doctor says more"
+        errors.append(printable(f"{server} cannot be read: {error}{advice}"))
     except UnsettledError:
-        complain(f"the changes do not end within {MAX_ROUNDS} rounds: plan them in smaller steps")
+        errors.append(f"the changes do not end within {MAX_ROUNDS} rounds: plan fewer at a time")
     except Exception:  # noqa: BLE001 - Python's own exit code, 1, would mean changes
         _LOG.exception("the plan failed")
-    for finding in findings.all():
-        complain(str(finding))
+        errors.append("plan failed with an internal error: standard error has the traceback")
+    # The plan says in its own words what could not be checked.
+    remarks = [str(each) for each in findings.all() if each.level is not Level.NOT_CHECKED]
+    for line in (*errors, *remarks):
+        complain(line)
     if plan is None:
+        if report := format_errors(arguments.output, [*errors, *remarks]):
+            say(report)
         return ERROR
+    if arguments.output != "text":
+        plan.warnings.extend(each.replace(Level.WARNING.value, "", 1) for each in remarks)
     say(FORMATS[arguments.output](plan))
     return CHANGES if plan.has_changes else NOTHING_TO_DO
 
 
+def _check_and_plan(
+    arguments: argparse.Namespace,
+    connecting: AbstractContextManager[Sources],
+    stdin: BinaryIO,
+    findings: Findings,
+) -> Plan | None:
+    scope = Scope(arguments.prune, arguments.selector, arguments.namespace)
+    loaded = load_objects(Inputs.of(arguments), stdin, findings, may_be_empty=scope.is_explicit)
+    check_objects(loaded, findings)
+    check_secrets(loaded, findings)
+    if findings.count() or loaded.needs_build:
+        return None
+    with _only_errors_logged(), connecting as sources:
+        return make_plan(sources, loaded, findings, scope)
+
+
 @contextmanager
-def connect_sources(config: Config) -> Iterator[Sources]:
-    """The cluster and the lldap of a configuration, for reading. Raises ConfigError, ApiFailure."""
+def connect_sources(
+    environ: Mapping[str, str], flags: Mapping[str, Any], detected: Mapping[str, str]
+) -> Iterator[Sources]:
+    """Connect to the cluster and to lldap, for reading only. Raises ConfigError, ApiFailure."""
+    config = load(environ, flags, detected)
+    require_own_namespace(environ, flags)
     clock, key_file = SystemClock(), config.lldap_password_hash_key_file
     with (
         api_server(config.kubeconfig, config.call_seconds, clock) as rest,
@@ -107,13 +143,13 @@ def connect_sources(config: Config) -> Iterator[Sources]:
 
 
 def refuse_write(_seconds: float) -> NoReturn:
-    """Stops a request before it is sent."""
+    """Stop a request that would write, before it is sent."""
     raise RuntimeError("plan writes nothing")
 
 
 @contextmanager
 def _only_errors_logged() -> Iterator[None]:
-    """The operator would log as done what is only planned."""
+    """Silence the operator, which would log as done what is only planned."""
     logging.disable(logging.WARNING)
     try:
         yield

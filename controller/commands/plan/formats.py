@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import asdict
 from typing import Final
 
@@ -15,20 +15,33 @@ _NAME_WIDTHS: Final = (8, 30)
 
 
 def as_text(plan: Plan) -> str:
-    """One line for each user, group and attribute."""
+    """Format the plan with one line for each user, group and attribute."""
     return "\n".join([*map(printable, _lines(plan)), _summary(plan)])
 
 
 def as_markdown(plan: Plan) -> str:
-    """The same in a code block, where nothing becomes a link, a mention or HTML."""
-    text = "\n".join(map(printable, _lines(plan)))
+    """Format the plan as a comment for a pull request."""
+    return _comment(_summary(plan), _lines(plan))
+
+
+def format_errors(output: str, errors: Sequence[str]) -> str | None:
+    """Format why there is no plan. Text needs nothing: standard error is on the same screen."""
+    if output == "json":
+        return json.dumps({"errors": errors}, indent=2)
+    lines = (line for error in errors for line in error.splitlines())
+    return _comment("no plan could be made", lines) if output == "markdown" else None
+
+
+def _comment(headline: str, lines: Iterable[str]) -> str:
+    """Put the lines into a code block, where nothing becomes a link, a mention or HTML."""
+    text = "\n".join(map(printable, lines))
     fence = "`" * (max(map(len, re.findall("``+", text)), default=2) + 1)
     block = f"\n\n{fence}diff\n{text}\n{fence}" if text else ""
-    return f"**lldap: {_summary(plan)}**{block}"
+    return f"**lldap: {headline}**{block}"
 
 
 def as_json(plan: Plan) -> str:
-    """All of it, in ASCII."""
+    """Format the whole plan as JSON, in ASCII."""
     summary = {action.value: plan.count(action) for action in Action}
     return json.dumps({**asdict(plan), "summary": summary}, indent=2)
 
@@ -78,4 +91,8 @@ def _shown(value: object) -> str:
 def _summary(plan: Plan) -> str:
     counts = ", ".join(f"{plan.count(action)} to {action}" for action in Action)
     blocked = f", {len(plan.blocked)} blocked" if plan.blocked else ""
-    return (counts if plan.has_changes else "nothing to do") + blocked
+    if plan.has_changes:
+        return counts + blocked
+    if plan.unknown:
+        return f"no known changes{blocked}, {len(plan.unknown)} unknown"
+    return f"nothing to do{blocked}"

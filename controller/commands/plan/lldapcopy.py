@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import TypeVar
 
+from controller.commands.plan.secrets import STAND_IN
 from controller.process.clock import Clock
 from lldap import (
     Attributes,
@@ -213,13 +214,17 @@ class PasswordsCopy(Passwords):
 
     def has_password(self, username: str, password: bytes) -> bool:
         """See Passwords."""
+        if password == STAND_IN:
+            return True
         known = self._passwords.get(self._lldap.user(username).uuid)
         return self._real.has_password(username, password) if known is None else known == password
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
         """See Passwords."""
         is_new = self.was_set(self._lldap.user(username))
-        return not is_new and self._real.is_misregistered(username, password)
+        return (
+            not is_new and password != STAND_IN and self._real.is_misregistered(username, password)
+        )
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
         """Whether they could be ended."""

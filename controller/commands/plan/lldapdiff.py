@@ -7,7 +7,6 @@ from controller.access.grants import Source, parse_grants, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
-from controller.ownership.entries import is_reserved
 from controller.ownership.mark import Mark, mark_of
 from controller.reconcilers.entry.passes import USER_FIELDS
 from lldap import Group, Target, User
@@ -20,7 +19,7 @@ _E = TypeVar("_E", User, Group)
 def diff_lldap(
     before: Picture, after: Picture, sets_password: Callable[[User], bool]
 ) -> Iterator[Entry]:
-    """The entries that differ."""
+    """Yield an entry for each user, group and attribute; it is empty if nothing differs."""
     for old, new in _pairs(before.users.values(), after.users.values()):
         if new is not None:
             entry = _user_entry(old, new, sets_password=sets_password(new))
@@ -56,6 +55,8 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
     was_disabled = old is not None and has_disabled_address(old)
     if old is None:
         entry.action, entry.steps = Action.CREATE, ["create"]
+        if not disabled:
+            entry.fields.append(FieldChange("email", None, new.email))
     else:
         entry.steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.USER)]
         for name, python in USER_FIELDS.items():
@@ -76,7 +77,6 @@ def _group_entry(old: Group | None, new: Group) -> Entry:
     entry = Entry("group", new.display_name, steps=steps)
     if old.display_name != new.display_name:
         entry.fields.append(FieldChange("displayName", old.display_name, new.display_name))
-        entry.privileged = is_reserved(new.display_name)
     return entry
 
 
@@ -116,7 +116,3 @@ def _groups_of(picture: Picture, user: User | None) -> dict[int, GroupChange]:
 def _add_groups(entry: Entry, old: dict[int, GroupChange], new: dict[int, GroupChange]) -> None:
     entry.joins = [each for group_id, each in new.items() if group_id not in old]
     entry.leaves = [each for group_id, each in old.items() if group_id not in new]
-    # Whoever has the password or the mailbox of an account has its rights.
-    opens_login = "set the password" in entry.steps or any(f.field == "email" for f in entry.fields)
-    groups = new.values() if opens_login else entry.joins
-    entry.privileged = any(is_reserved(each.group) for each in groups)

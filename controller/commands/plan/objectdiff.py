@@ -1,4 +1,4 @@
-"""What changes in the objects and does not show in lldap yet, and which of them are blocked."""
+"""Finds the changes of objects that do not show in lldap yet, and the blocked objects."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -16,36 +16,43 @@ from controller.api import (
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.commands.plan.result import Blocked, Entry, FieldChange
-from controller.commands.plan.staging import ObjectId, Staging
+from controller.commands.plan.staging import Staging
 from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Object, Resource
-from controller.ownership.entries import claim_of, is_reserved
+from controller.ownership.entries import claim_of
 
-# Those that decide who has access later. They are told of a new object too.
+# These fields decide who has access later, so they are shown for a new object too.
 _ACCESS: Final = ("expiresAt", "exactMembers", "allowedNamespaces", "includeGroups")
 _POLICIES: Final = ("deletionPolicy", "passwordPolicy", "passwordSecretRef", "secretTemplate")
 _ANNOTATIONS: Final = (PAUSED_ANNOTATION, DRY_RUN_ANNOTATION, SUCCESSOR_ANNOTATION)
-_AS_DECLARED: Final = {Reason.VERIFIED, Reason.BUILT_IN, Reason.DISABLED, Reason.EXPIRED}
+AS_DECLARED: Final = {Reason.VERIFIED, Reason.BUILT_IN, Reason.DISABLED, Reason.EXPIRED}
 _OF_SECRETS: Final = {Reason.SECRET_NOT_FOUND, Reason.SECRET_KEY_NOT_FOUND}
 
 
 def diff_objects(staging: Staging) -> Iterator[Entry]:
-    """Changes of the fields that say what happens later."""
+    """Yield the changes of the fields that say what happens later."""
     for kind, key in sorted({*staging.declared, *staging.pruned}):
         old, new = staging.before.get((kind, key)), staging.cluster.objects[kind].get(key)
         if new is None:
             continue
-        entry, suffix = _subject(Resource(new))
+        entry, suffix = subject_of(Resource(new))
         was, now = _settings(old) if old else {}, _settings(new)
         for name in now if old else _ACCESS:
             if was.get(name) != now[name]:
                 entry.fields.append(FieldChange(name + suffix, was.get(name), now[name]))
-        opened = set(now["allowedNamespaces"] or ()) - set(was.get("allowedNamespaces") or ())
-        entry.privileged = bool(opened) and is_reserved(entry.name)
+        if old and kind == LLDAP_USER.kind and _hides_email(old, new):
+            entry.fields.insert(0, FieldChange("email", old["spec"]["email"], new["spec"]["email"]))
         yield entry
 
 
-def _subject(resource: Resource) -> tuple[Entry, str]:
+def _hides_email(old: Object, new: Object) -> bool:
+    """Return whether the e-mail address changes while lldap has that of a disabled account."""
+    is_disabled = any(state_of(each)[0] in {Reason.DISABLED, Reason.EXPIRED} for each in (old, new))
+    return is_disabled and old["spec"]["email"] != new["spec"]["email"]
+
+
+def subject_of(resource: Resource) -> tuple[Entry, str]:
+    """Return an empty entry for what an object stands for, and a suffix for its fields' names."""
     spec = resource.spec
     if resource.kind == LLDAP_USER.kind:
         return Entry("user", claim_of(resource)), ""
@@ -63,27 +70,20 @@ def _settings(obj: Object) -> Object:
     return {name: sorted(each) if isinstance(each, list) else each for name, each in found.items()}
 
 
-def is_changed(staging: Staging, object_id: ObjectId) -> bool:
-    """Whether the files create, change or prune the object."""
-    old, new = staging.before.get(object_id), staging.declared.get(object_id)
-    differs = new is not None and (old is None or old["spec"] != new["spec"])
-    return differs or object_id in staging.pruned
-
-
 def find_blocked(staging: Staging) -> Iterator[Blocked]:
-    """Objects of the files that end up not as declared, and others to which that is new."""
+    """Yield the files' objects that would not be as declared, and others that newly would not."""
     for kind in KINDS:
         for key, obj in sorted(staging.cluster.objects[kind.kind].items()):
             resource, object_id = Resource(obj), (kind.kind, key)
-            reason, message = _state(obj)
+            reason, message = state_of(obj)
             if (
                 not reason
-                or reason in _AS_DECLARED
-                or (reason in _OF_SECRETS and staging.why_unknown(resource))
+                or reason in AS_DECLARED
+                or (reason in _OF_SECRETS and staging.secrets.why_unknown(resource))
             ):
                 continue
             old = staging.before.get(object_id)
-            is_new = old is None or _state(old)[0] != reason or is_changed(staging, object_id)
+            is_new = old is None or state_of(old)[0] != reason or staging.is_changed(object_id)
             if kind is LLDAP_MEMBERSHIP and is_view(resource) and resource.owners:
                 object_id = LLDAP_USER.kind, f"{resource.namespace}/{resource.owners[0]['name']}"
                 message = message.replace(key, "spec.groups")
@@ -91,6 +91,7 @@ def find_blocked(staging: Staging) -> Iterator[Blocked]:
                 yield Blocked(" ".join(object_id), reason, message, is_new)
 
 
-def _state(obj: Object) -> tuple[str, str]:
+def state_of(obj: Object) -> tuple[str, str]:
+    """Return the reason and the message of the Ready condition."""
     ready = ready_of(Resource(obj).recorded)
     return ready.get("reason", ""), ready.get("message", "")

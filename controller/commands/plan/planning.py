@@ -1,14 +1,19 @@
-"""From files and sources to a plan."""
+"""Makes a plan from the files, the cluster and lldap."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
-from controller.api import LLDAP_USER
+from controller.api import KINDS, LLDAP_USER
+from controller.api.reasons import Reason
 from controller.commands.plan.lldapdiff import diff_lldap
-from controller.commands.plan.objectdiff import diff_objects, find_blocked, is_changed
+from controller.commands.plan.objectdiff import diff_objects, find_blocked
+from controller.commands.plan.privileges import is_privileged, prolonged_privileges
+from controller.commands.plan.pruning import Scope
 from controller.commands.plan.result import Action, Entry, Plan
 from controller.commands.plan.simulation import PlanClock, Simulation, Sources
 from controller.commands.plan.staging import Staging
+from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import Loaded
 from controller.kubernetes.resource import Resource
@@ -16,59 +21,103 @@ from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
 
 
-def make_plan(sources: Sources, loaded: Loaded, findings: Findings, *, prune: bool) -> Plan | None:
-    """None if the API server would refuse a change; `findings` then say which.
+def make_plan(sources: Sources, loaded: Loaded, findings: Findings, scope: Scope) -> Plan | None:
+    """Return the plan, or None if the API server would refuse a change; `findings` say which.
 
     Raises what Staging and Simulation raise.
     """
+    staging, plan = _simulate(sources, loaded, findings, scope)
+    if plan is not None and (recovered := find_recovered(staging)):
+        unchanged, baseline = _simulate(sources, Loaded(), Findings(), Scope())
+        stuck = recovered & find_recovered(unchanged)
+        if stuck and baseline is not None:
+            return without_stuck(plan, baseline, [staging.before[each] for each in sorted(stuck)])
+    return plan
+
+
+def _simulate(
+    sources: Sources, loaded: Loaded, findings: Findings, scope: Scope
+) -> tuple[Staging, Plan | None]:
     clock = PlanClock(sources.now)
     staging = Staging(sources.rest, sources.rules, clock, findings)
-    staging.stage(loaded, prune=prune)
-    if findings.count_mistakes():
-        return None
+    staging.stage(loaded, scope)
+    if findings.count():
+        return staging, None
     simulation = Simulation(sources, staging.cluster, clock)
-    simulation.run()
-    if staging.failure is not None:
-        raise staging.failure
+    try:
+        simulation.run()
+    finally:
+        if staging.secrets.failure is not None:  # It is the cause of whatever failed after it.
+            raise staging.secrets.failure
 
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
-    unseen = {claim_of(user): why for user in users if (why := staging.why_unknown(user))}
-    in_lldap = diff_lldap(
-        simulation.before,
-        simulation.lldap.picture,
-        lambda user: simulation.passwords.was_set(user) and user.id not in unseen,
-    )
-    return Plan(
-        changes=_merged([*filter(None, in_lldap), *filter(None, diff_objects(staging))]),
+    unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
+    plan = Plan(
+        changes=_find_changes(staging, simulation, unseen),
         blocked=list(find_blocked(staging)),
-        warnings=sorted(simulation.warnings),
-        unknown=list(_unknowns(sources, staging, unseen)),
+        warnings=sorted(simulation.warnings | staging.warnings),
+        unknown=list(_unknowns(sources, loaded, staging, unseen)),
     )
+    return staging, _with_doubtful_dependencies(plan) if staging.left_out else plan
 
 
-def _merged(entries: Iterable[Entry]) -> list[Entry]:
-    """One entry for each name, but for one that is deleted and created again."""
+def _find_changes(staging: Staging, simulation: Simulation, unseen: dict[str, str]) -> list[Entry]:
+    before, after = simulation.before, simulation.lldap.picture
+    objects = (each for kind in KINDS for each in staging.cluster.objects[kind.kind].values())
+    changes = _merged(
+        *diff_lldap(
+            before, after, lambda u: simulation.passwords.was_set(u) and u.id not in unseen
+        ),
+        *diff_objects(staging),
+        *prolonged_privileges(before, after, staging.before.values(), objects),
+    )
+    for entry in changes:
+        entry.privileged |= entry.action is not Action.DELETE and is_privileged(entry, after)
+    order = list(Action)
+    return sorted(changes, key=lambda e: (order.index(e.action), e.privileged, e.type, e.name))
+
+
+def _merged(*entries: Entry) -> list[Entry]:
+    """Return one entry for each name, or two if it is deleted and created again."""
     found: dict[tuple[str, str, bool], Entry] = {}
-    for entry in entries:
+    for entry in filter(None, entries):
         first = found.setdefault((entry.type, entry.name, entry.action is Action.DELETE), entry)
         if first is not entry:
-            first.fields += entry.fields
+            shown = {each.field for each in first.fields}
+            first.fields += [each for each in entry.fields if each.field not in shown]
             first.privileged |= entry.privileged
-    order = list(Action)
-    return sorted(
-        found.values(), key=lambda e: (order.index(e.action), e.privileged, e.type, e.name)
+    return list(found.values())
+
+
+def _with_doubtful_dependencies(plan: Plan) -> Plan:
+    """Turn a missing dependency into an unknown: a manifest that was left out may supply it."""
+    waiting = [e for e in plan.blocked if e.new and e.reason == Reason.DEPENDENCY_NOT_READY]
+    why = "a manifest that cannot be planned may declare what it needs"
+    return replace(
+        plan,
+        blocked=[each for each in plan.blocked if each not in waiting],
+        unknown=[*plan.unknown, *(f"whether {e.object} is blocked: {why}" for e in waiting)],
     )
 
 
-def _unknowns(sources: Sources, staging: Staging, unseen: dict[str, str]) -> Iterator[str]:
-    yield from sorted(staging.notes)
+def _unknowns(
+    sources: Sources, loaded: Loaded, staging: Staging, unseen: dict[str, str]
+) -> Iterator[str]:
+    for file in loaded.skipped:
+        yield f"what {file} declares: only .yaml, .yml and .json files are read"
+    yield from staging.unknowns()
+    yield from _unknown_passwords(unseen.items())
+    yield from refusals_to_retry(staging)
+    is_signed = any(Resource(each).recorded.get("seal") for each in staging.before.values())
+    if is_signed and sources.hash_key is None:
+        yield "what only a signed status records: LLDAP_PASSWORD_HASH_KEY_FILE is not set"
+    if any(map(staging.is_changed, (*staging.declared, *staging.pruned))):
+        yield "whether the cluster's Roles and admission policies allow all of it"
+
+
+def _unknown_passwords(reasons: Iterable[tuple[str, str]]) -> Iterator[str]:
     users = defaultdict(list)
-    for user, why in unseen.items():
+    for user, why in reasons:
         users[why].append(user)
     for why, names in sorted(users.items()):
-        yield f"whether the password of {list_names(names)} changes: {why}"
-    is_sealed = any(Resource(each).recorded.get("seal") for each in staging.before.values())
-    if is_sealed and sources.hash_key is None:
-        yield "what only a signed status records: LLDAP_PASSWORD_HASH_KEY_FILE is not set"
-    if any(is_changed(staging, each) for each in (*staging.declared, *staging.pruned)):
-        yield "whether the cluster's Roles and admission policies allow all of it"
+        yield f"whether the password of {list_names(sorted(names))} changes: {why}"

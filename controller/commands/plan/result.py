@@ -37,7 +37,7 @@ class Entry:
     name: str
     action: Action = Action.CHANGE
     privileged: bool = False
-    """It gives rights in lldap, or the means to get them."""
+    """Privileges in lldap grow or last longer, or somebody else can log in with them."""
     steps: list[str] = field(default_factory=list)
     fields: list[FieldChange] = field(default_factory=list)
     joins: list[GroupChange] = field(default_factory=list)

@@ -21,12 +21,15 @@ MAX_VALUES: Final = 5_000_000
 MAX_EXPANSION: Final = 100  # times the size of the document
 
 _LOADER: Final = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_SEPARATOR: Final = re.compile(r"(?<=[\r\n])(?=\ufeff?---(?:\s|\Z))")
+_BEFORE_SEPARATOR: Final = re.compile(r"(?<=\n)(?=---)")
+_SEPARATOR: Final = re.compile(r"---(.*)\n?")
+_BYTE_ORDER_MARK: Final = "\ufeff"
 _JSON_BEGINS: Final = re.compile(r"\s*(?=[{\[])")
 _JSON_STRING: Final = re.compile(r'("(?:[^"\\]++|\\.)*+")(?:(\s*+):)?')
 _TAG: Final = "tag:yaml.org,2002:"
 _RESOLVED_TAGS: Final = {_TAG + name for name in ("null", "bool", "int", "float")}
 _TOO_DEEP: Final = f"it is nested more than {MAX_DEPTH} levels deep"
+_OWN_LINE: Final = "write --- on a line of its own: only a comment may follow it"
 _TEMPLATE: Final = "this is a template: give the output of the tool that fills it in"
 
 
@@ -45,7 +48,7 @@ class Items(list[Any]):
 
 
 class UnreadableError(Exception):
-    """Says what to correct, and quotes no value. `line` is 0 if it concerns the whole file."""
+    """A file cannot be read. The message quotes no value; `line` is 0 for the whole file."""
 
     def __init__(self, line: int, message: str) -> None:
         super().__init__(message)
@@ -65,20 +68,56 @@ class Document:
 
 
 def read_documents(text: str) -> Iterator[Document]:
-    """All documents; one with an error does not stop the others. Raises UnreadableError."""
+    """Yield all documents; an error in one does not stop the others. Raises UnreadableError."""
+    if _estimate_values(text) > MAX_VALUES:
+        raise _too_many_values()
     json_values = _split_json(text)
-    line, values_left = 1, MAX_VALUES
-    for part in json_values or _SEPARATOR.split(text):
+    line, values_left, follows_text = 1, MAX_VALUES, False
+    for part in json_values or _BEFORE_SEPARATOR.split(text):
         document = Document(part, line, is_json=bool(json_values))
-        builder = _Builder(document, values_left)
         try:
-            document.value = builder.build()
+            source = _as_yaml(part) if json_values else _cut_separator(document, follows_text)
+            builder = _Builder(document, source, values_left)
+            try:
+                document.value = builder.build()
+            finally:
+                values_left = builder.values_left
         except UnreadableError as error:
             if not error.line:
                 raise
             document.error = error
         yield document
-        line, values_left = line + part.count("\n"), builder.values_left
+        line += part.count("\n")
+        follows_text = not follows_text or not _SEPARATOR.fullmatch(part)
+
+
+def _estimate_values(text: str) -> int:
+    """Count keys and values by their punctuation, which is a hundred times faster than parsing."""
+    in_brackets = sum(map(text.count, ",[{"))
+    keys = max(text.count(": ") + text.count(":\n"), text.count('":'))
+    return keys + max(keys, in_brackets, text.count("- "))
+
+
+def _too_many_values() -> UnreadableError:
+    return UnreadableError(0, f"it has more than {MAX_VALUES:,} keys and values: split it")
+
+
+def _cut_separator(document: Document, follows_text: bool) -> str:
+    """Return the text that kubectl gives its YAML parser, with the same line numbers.
+
+    kubectl splits at every line that begins with `---`, and drops that line if text came before
+    it. Only then is a byte order mark on the next line the start of a text, and so allowed.
+    """
+    text = document.text
+    separator = _SEPARATOR.match(text)
+    if separator and separator[1].strip()[:1] not in {"", "#"}:
+        raise UnreadableError(document.line, _OWN_LINE)
+    if separator and follows_text:
+        text = "\n" + text[separator.end() :].removeprefix(_BYTE_ORDER_MARK)
+    if (mark := text.find(f"\n{_BYTE_ORDER_MARK}")) >= 0:
+        why = "an invisible byte order mark begins this line, and kubectl refuses it: remove it"
+        raise UnreadableError(document.line + text.count("\n", 0, mark + 1), why)
+    return text
 
 
 def _split_json(text: str) -> list[str]:
@@ -106,10 +145,10 @@ def _as_yaml(text: str) -> str:
 class _Builder:
     """Builds the value of one document."""
 
-    def __init__(self, document: Document, values_left: int) -> None:
+    def __init__(self, document: Document, text: str, values_left: int) -> None:
         self.values_left = values_left
         self._document = document
-        self._text = _as_yaml(document.text) if document.is_json else document.text
+        self._text = text
         self._events: Iterator[Any] = yaml.parse(self._text, _LOADER)
         self._anchors: dict[str, tuple[object, int, int]] = {}  # value, size and levels
         self._size = 0  # in characters, as if aliases were written out
@@ -126,7 +165,8 @@ class _Builder:
             why = "a control character is here: remove it, and save the file as UTF-8"
             raise UnreadableError(line, why) from None
         if len(values) > 1:
-            raise UnreadableError(self._document.line, "write --- on a line of its own")
+            why = "kubectl applies only the first object here: write --- and a newline between them"
+            raise UnreadableError(self._document.line, why)
         return values[0] if values else None
 
     def _line(self, event: yaml.Event) -> int:
@@ -136,7 +176,7 @@ class _Builder:
     def _value(self, event: Any, depth: int) -> object:  # noqa: ANN401 - PyYAML's events are untyped
         self.values_left -= 1
         if self.values_left < 0:
-            raise UnreadableError(0, f"it has more than {MAX_VALUES:,} keys and values: split it")
+            raise _too_many_values()
         if isinstance(event, yaml.AliasEvent):
             return self._alias(event, depth)
         if event.anchor is None:

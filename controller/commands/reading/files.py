@@ -1,9 +1,10 @@
 """Files and folders of manifests, and the objects in them."""
 
 import os
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import Any, BinaryIO, Final
 
 from controller.commands.reading.documents import Fields, UnreadableError
 from controller.configuration.values import decoded
@@ -12,8 +13,10 @@ MAX_MANIFEST_BYTES: Final = 64 * 2**20
 SUFFIXES: Final = (".yaml", ".yml", ".json")
 
 
-def walk_files(folder: Path) -> Iterator[Path]:
-    """All that is below a folder and not hidden, in a fixed order. Raises OSError."""
+def walk_files(
+    folder: Path, is_excluded: Callable[[Path], bool] = lambda _: False
+) -> Iterator[Path]:
+    """Yield the files below a folder that are not hidden, in a fixed order. Raises OSError."""
     waiting, seen = [folder], set()
     while waiting:
         current = waiting.pop()
@@ -21,14 +24,15 @@ def walk_files(folder: Path) -> Iterator[Path]:
         if real in seen:  # links may lead in a circle
             continue
         seen.add(real)
-        paths = sorted(path for path in current.iterdir() if not path.name.startswith("."))
+        visible = (path for path in current.iterdir() if not path.name.startswith("."))
+        paths = sorted(path for path in visible if not is_excluded(path))
         waiting += reversed([path for path in paths if path.is_dir()])
         # A link that leads nowhere is given too: reading it says so. A FIFO would never end.
         yield from (path for path in paths if path.is_file() or not path.exists())
 
 
 def read_bytes(source: Path | BinaryIO) -> bytes:
-    """The content of a file or stream. Raises UnreadableError."""
+    """Read a file or stream. Raises UnreadableError."""
     try:
         if isinstance(source, Path):
             with source.open("rb") as file:
@@ -43,8 +47,23 @@ def read_bytes(source: Path | BinaryIO) -> bytes:
     return bytes(content)
 
 
+def contains(file: Path, pattern: re.Pattern[str]) -> bool:
+    """Search a file of any size and encoding for a short ASCII pattern. Raises UnreadableError."""
+    try:
+        with file.open("rb") as stream:
+            tail = ""
+            while block := stream.read(2**20):
+                text = tail + block.replace(b"\0", b"").decode("latin-1")  # UTF-16 has NULs.
+                if pattern.search(text):
+                    return True
+                tail = text[-1024:]
+    except OSError as error:
+        raise UnreadableError(0, f"it cannot be read ({error.strerror})") from None
+    return False
+
+
 def decode_text(content: bytes) -> str:
-    """Text of UTF-8 or UTF-16. Raises UnreadableError."""
+    """Decode UTF-8 or UTF-16. Raises UnreadableError."""
     try:
         return decoded(content)
     except UnicodeDecodeError as error:
@@ -53,16 +72,33 @@ def decode_text(content: bytes) -> str:
 
 
 def objects_in(value: object) -> Iterator[Fields]:
-    """The value of a document, or the items of a List, however its kind is spelt."""
+    """Yield the object of a document, or the items of a List, however its kind is spelt."""
     if not isinstance(value, Fields):
         return
-    if isinstance(value.get("items"), list) and "spec" not in value:
+    if is_list(value) and isinstance(value["items"], list):
         for item in value["items"]:
             yield from objects_in(item)
     else:
         yield value
 
 
+def is_list(body: Fields) -> bool:
+    """Return whether kubectl applies the items of a mapping instead of the mapping itself."""
+    return "items" in body and ("spec" not in body or str(body.get("kind")).endswith("List"))
+
+
+def mapping_in(fields: dict[str, Any], name: str) -> dict[str, Any]:
+    """Return a field that should be a mapping, or an empty mapping if it is not one."""
+    value = fields.get(name)
+    return value if isinstance(value, dict) else {}
+
+
+def list_in(fields: dict[str, Any], name: str) -> list[Any]:
+    """Return a field that should be a list, or an empty list if it is not one."""
+    value = fields.get(name)
+    return value if isinstance(value, list) else []
+
+
 def is_encrypted(body: Fields) -> bool:
-    """Whether SOPS has encrypted values of the object."""
+    """Return whether SOPS has encrypted values of the object."""
     return isinstance(body.get("sops"), dict)

@@ -31,6 +31,7 @@ _ANYWHERE: Final = {
     _REFERENCES: (r"<path:[^<>#]{1,500}#[^<>]{1,200}>", r"<SOPS:\w{1,200}:PLACEHOLDER>"),
     _ENCRYPTED: (
         r"ENC\[(?:AES256_GCM|PKCS7|GPG|KMS),",  # SOPS, eyaml
+        r"\A(?:\*\*SOPS\*\*|KipTT1BTKio=)\Z",  # the mask of `flux build`, also in base64
         r"\$ANSIBLE_VAULT;",
         r"-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)-----",
         r"\A(?:age-encryption\.org/v1|\x00GITCRYPT|EJ\[1:|vault:v[0-9]+:|U2FsdGVkX1|\{cipher\})",
@@ -55,7 +56,12 @@ _PATTERNS: Final = {
 _EXAMINED: Final = 8192  # characters: more than a password has, less than a picture
 
 
+def is_encrypted_text(text: str) -> bool:
+    """Return whether `text` is encrypted, or a mask that hides an encrypted value."""
+    return describe_placeholder(text) == _ENCRYPTED
+
+
 def describe_placeholder(text: str) -> str | None:
-    """What stands in `text` instead of a value, in words that do not quote it."""
+    """Say what stands in `text` instead of a value, in words that do not quote it."""
     start = text[:_EXAMINED].strip()
     return next((what for what, pattern in _PATTERNS.items() if pattern.search(start)), None)

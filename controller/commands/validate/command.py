@@ -5,8 +5,10 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import BinaryIO
 
-from controller.commands.validate.findings import Findings
-from controller.commands.validate.loading import add_path_arguments, load_objects
+from controller.api import INSTANCE_LABEL
+from controller.commands.validate.arguments import Inputs, add_input_arguments
+from controller.commands.validate.findings import Findings, Level
+from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
 from controller.commands.validate.references import References
 from controller.commands.validate.secrets import check_secrets
@@ -19,7 +21,7 @@ _HOME = "lldap_virtual_group_namespace"
 
 def add_validate(parser: argparse.ArgumentParser) -> None:
     """Add the arguments for `run_validate`."""
-    add_path_arguments(parser)
+    add_input_arguments(parser)
     parser.add_argument(
         "--allow-external",
         action="store_true",
@@ -39,21 +41,24 @@ def run_validate(
     stdin: BinaryIO,
     say: Callable[[str], None],
 ) -> int:
-    """Run the command; the exit code. Raises ConfigError."""
+    """Run the command and return its exit code. Raises ConfigError."""
     is_given = arguments.lldap_virtual_group_namespace or environ.get(_HOME.upper())
     home = load_some([_HOME], environ, vars(arguments), {})[_HOME] if is_given else None
     findings = Findings()
-    loaded = load_objects(arguments.paths, arguments.namespace, stdin, findings)
-    instances = defaultdict(list)
+    loaded = load_objects(Inputs.of(arguments), stdin, findings)
+    instances, unread = defaultdict(list), list(loaded.unread)
     for each in check_objects(loaded, findings):
         instances[instance_of(each.resource.raw)].append(each)
-    allow_external = arguments.allow_external or not loaded.is_complete
+        if each.unknown.get(f"metadata.labels.{INSTANCE_LABEL}"):
+            unread.append(each.file)  # The object may belong to any instance.
     for objects in instances.values():
-        References(objects, findings, home=home, allow_external=allow_external).check()
+        References(
+            objects, findings, home=home, allow_external=arguments.allow_external, unread=unread
+        ).check()
     check_secrets(loaded, findings)
 
-    found, mistakes = findings.all(), findings.count_mistakes()
-    counts = {"object": len(loaded.objects), "mistake": mistakes, "warning": len(found) - mistakes}
+    found, mistakes, warnings = findings.all(), findings.count(), findings.count(Level.WARNING)
+    counts = {"object": len(loaded.objects), "mistake": mistakes, "warning": warnings}
     summary = ", ".join(counted(number, thing) for thing, number in counts.items())
     say("\n".join([*map(str, found), summary]))
     return 1 if mistakes else 0

@@ -1,184 +1,233 @@
-"""From the paths of a command line to the objects of our kinds, and the Secrets beside them."""
+"""Reads the inputs of a command: the objects of our kinds, and the Secrets that they name."""
 
-import argparse
+import io
 import os
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, BinaryIO, Final
+from typing import BinaryIO, Final
 
-from controller.api import API_VERSION, GROUP, KINDS
-from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
-from controller.commands.reading.files import (
-    SUFFIXES,
-    decode_text,
-    is_encrypted,
-    objects_in,
-    read_bytes,
-    walk_files,
+from controller.api import KINDS
+from controller.commands.reading.documents import UnreadableError
+from controller.commands.reading.files import SUFFIXES, contains, mapping_in, walk_files
+from controller.commands.reading.kustomize import build_kustomization
+from controller.commands.validate.arguments import Inputs
+from controller.commands.validate.findings import FileObject, Findings, Level
+from controller.commands.validate.kustomizations import (
+    FLUX_GROUP,
+    KUSTOMIZATION_NAMES,
+    Kustomization,
+    Kustomizations,
 )
-from controller.commands.validate.findings import FileObject, Findings, nearest
-from controller.configuration import values
-from controller.kubernetes.resource import Resource
+from controller.commands.validate.manifests import (
+    OUR_KINDS,
+    SECRET_KINDS,
+    Manifests,
+    read_manifests,
+)
 
 KINDS_BY_NAME: Final = {kind.kind: kind for kind in KINDS}
 
 _STDIN: Final = "<stdin>"
-_TEMPLATES: Final = {
-    "kustomization": "Kustomize is not run: to check what it builds, pipe that in and give -",
-    "chart": "Helm is not run: to check what it renders, pipe that in and give -",
-}
-
-
-def add_path_arguments(parser: argparse.ArgumentParser) -> None:
-    """The arguments that say which manifests are meant."""
-    parser.add_argument(
-        "paths",
-        nargs="+",
-        metavar="PATH",
-        help=f"A file, a folder (all {', '.join(SUFFIXES)} below it), or - for standard input.",
-    )
-    parser.add_argument(
-        "-n",
-        "--namespace",
-        type=values.namespace,
-        default="default",
-        metavar="NAME",
-        help="Namespace of objects that name none. Default: default.",
-    )
+_RELEVANT: Final = re.compile(
+    f"{OUR_KINDS.pattern}|{SECRET_KINDS.pattern}|{re.escape(FLUX_GROUP)}v", OUR_KINDS.flags
+)
+_TEMPLATE: Final = re.compile(r"\{\{")
 
 
 @dataclass(slots=True)
 class Loaded:
-    """What the files hold. Secrets are by `namespace/name`."""
+    """What the inputs hold. Secrets are by `namespace/name`."""
 
     objects: list[FileObject] = field(default_factory=list)
     secrets: dict[str, FileObject] = field(default_factory=dict)
-    encrypted_secrets: set[str] = field(default_factory=set)
-    is_complete: bool = True
-    """False if something could not be read: it may declare what seems to be missing."""
+    hidden_secrets: dict[str, str] = field(default_factory=dict)
+    """The Secrets whose values the inputs do not show, each with the reason."""
+    unread: list[str] = field(default_factory=list)
+    """The files that may declare further objects, but were not read or not understood."""
+    skipped: list[str] = field(default_factory=list)
+    """The files that name our kinds and that kubectl does not read, such as `people.yaml.j2`."""
+    needs_build: bool = False
+    """Whether Kustomize may change, add or leave out one of the objects."""
 
 
 def load_objects(
-    paths: Sequence[str], namespace: str, stdin: BinaryIO, findings: Findings
+    inputs: Inputs, stdin: BinaryIO, findings: Findings, *, may_be_empty: bool = False
 ) -> Loaded:
-    """Read all; what cannot be read is a mistake, and so is finding no object."""
-    loader = _Loader(namespace, findings)
-    files = {
-        os.path.realpath(file): file for path in paths if path != "-" for file in loader.files(path)
-    }
-    for file in files.values():
-        loader.read(str(file), file)
-    if "-" in paths:
-        loader.read(_STDIN, stdin)
-    if loader.loaded.is_complete and not loader.loaded.objects:
+    """Read all inputs. Finding no object is a mistake, unless they `may_be_empty`."""
+    loader = _Loader(inputs, findings)
+    loader.read_files()
+    for folder in inputs.kustomize:
+        loader.read_build(folder)
+    if "-" in inputs.paths:
+        loader.add(read_manifests(_STDIN, stdin, inputs.namespace))
+    loaded = loader.finish()
+    if not (loaded.objects or may_be_empty or loaded.needs_build or findings.count()):
         why = f"there is no object of the kinds {', '.join(KINDS_BY_NAME)}: give your manifests"
-        findings.add(" ".join(_STDIN if path == "-" else path for path in paths), 0, why)
-    return loader.loaded
+        names = (_STDIN if path == "-" else path for path in (*inputs.paths, *inputs.kustomize))
+        findings.add(" ".join(names), 0, why)
+    return loaded
 
 
 class _Loader:
-    def __init__(self, namespace: str, findings: Findings) -> None:
-        self.loaded = Loaded()
-        self._namespace = namespace
+    """Decides which files are ours, and collects what they hold."""
+
+    def __init__(self, inputs: Inputs, findings: Findings) -> None:
+        self._loaded = Loaded()
+        self._inputs = inputs
         self._findings = findings
+        self._by_real_path: dict[Path, Manifests] = {}
+        self._unreadable_secrets: list[tuple[str, str]] = []
 
-    def files(self, path: str) -> Iterator[Path]:
-        try:
-            if not Path(path).is_dir():
-                yield Path(path)
-                return
-            for file in walk_files(Path(path)):
-                if file.suffix.lower() in SUFFIXES:
-                    yield file
-                if why := _remark_on(file):
-                    self._findings.add(str(file), 0, why, is_warning=True)
-        except OSError as error:
-            self._unreadable(str(error.filename), 0, f"it cannot be read ({error.strerror})")
+    def read_files(self) -> None:
+        """Read the files and folders, except patches and the files of other programs."""
+        kustomizations, files = Kustomizations(self._objects_in), {}
+        listed = self._list_files()
+        for real, file in listed.items():
+            if file.name in KUSTOMIZATION_NAMES:
+                kustomizations.add_file(file)
+            else:
+                files[real] = self._by_real_path[real] = self._read_file(file)
+        with_objects = [real for real, manifests in files.items() if manifests.objects]
+        for manifests in files.values():
+            for spec in manifests.flux_kustomizations:
+                kustomizations.add_flux(Path(manifests.name), spec, with_objects)
+        for patch in kustomizations.patch_files():
+            files.pop(patch, None)
+        if changing := kustomizations.mark_changes({r: m.objects for r, m in files.items()}):
+            self._ask_for_build(changing)
+        for manifests in files.values():
+            self.add(manifests)
+        if any(m.objects for real, m in self._by_real_path.items() if real not in listed):
+            self._loaded.unread += [each.file for each in changing[:1]]
 
-    def read(self, name: str, source: Path | BinaryIO) -> None:
+    def read_build(self, folder: str) -> None:
+        """Read what Kustomize builds of a folder."""
+        name = f"<kustomize {folder}>"
         try:
-            for document in read_documents(decode_text(read_bytes(source))):
-                self._read_document(name, document)
+            built = io.BytesIO(build_kustomization(folder))
         except UnreadableError as error:
-            self._unreadable(name, error.line, str(error))
+            self._unreadable(folder, 0, str(error))
+        else:
+            self.add(read_manifests(name, built, self._inputs.namespace))
+
+    def add(self, manifests: Manifests) -> None:
+        """Add what a file or stream holds, and report what is wrong with its form."""
+        self._loaded.objects += manifests.objects
+        self._loaded.secrets |= manifests.secrets
+        self._loaded.hidden_secrets |= manifests.hidden_secrets
+        self._unreadable_secrets += [(manifests.name, text) for text in manifests.broken_secrets]
+        for line, why in manifests.errors:
+            self._unreadable(manifests.name, line, why)
+
+    def finish(self) -> Loaded:
+        """Report the fields that cannot be checked, and return all that was read."""
+        loaded = self._loaded
+        for each in loaded.objects:
+            for path, variables in each.unknown.items():
+                if variables:
+                    self._findings.not_checked(each, path, f"it has the variable {variables}")
+            if self._unreadable_secrets:
+                self._find_unreadable_secret(each)
+        return loaded
+
+    def _find_unreadable_secret(self, user: FileObject) -> None:
+        name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
+        key = f"{user.resource.namespace}/{name}"
+        if not name or key in self._loaded.secrets:
+            return
+        named = re.compile(rf"name[\"']?:\s*[\"']?{re.escape(str(name))}(?![\w.-])")
+        for file, text in self._unreadable_secrets:
+            if named.search(text):
+                self._loaded.hidden_secrets[key] = (
+                    f"{file} may hold the Secret, and is not valid YAML"
+                )
+
+    def _list_files(self) -> dict[Path, Path]:
+        """Return each file once, by its real path."""
+        given = (Path(path) for path in self._inputs.paths if path != "-")
+        files = (
+            file
+            for path in given
+            if not self._inputs.is_excluded(path)
+            for file in self._walk(path)
+        )
+        return {Path(os.path.realpath(file)): file for file in files}
+
+    def _walk(self, path: Path) -> Iterator[Path]:
+        try:
+            if not path.is_dir():
+                yield path
+                return
+            for file in walk_files(path, self._inputs.is_excluded):
+                if file.suffix.lower() in SUFFIXES or file.name in KUSTOMIZATION_NAMES:
+                    yield file
+                elif any(suffix.lower() in SUFFIXES for suffix in file.suffixes):
+                    self._warn_of_suffix(file)
+        except OSError as error:
+            why = f"it cannot be read ({error.strerror}): mend that, or give --exclude"
+            self._unreadable(str(error.filename), 0, why)
+
+    def _warn_of_suffix(self, file: Path) -> None:
+        try:
+            is_ours = contains(file, OUR_KINDS)
+        except UnreadableError:
+            is_ours = True
+        if is_ours:
+            why = f"it is not read, since its name ends in {file.suffix}: rename or --exclude it"
+            self._findings.add(str(file), 0, why, Level.WARNING)
+            self._loaded.skipped.append(str(file))
+
+    def _read_file(self, file: Path) -> Manifests:
+        name, namespace = str(file), self._inputs.namespace
+        if not file.is_file():  # A pipe, as in <(helm template), can be read only once.
+            return read_manifests(name, file, namespace)
+        try:
+            if not contains(file, _RELEVANT):
+                return Manifests(name)
+            is_ours = contains(file, OUR_KINDS)
+            if is_ours and (chart := _chart_of(file)) and contains(file, _TEMPLATE):
+                why = (
+                    "the templates of this chart declare our kinds: pipe the output of helm "
+                    "template into this command with the path -, or give --exclude"
+                )
+                return Manifests(str(chart), errors=[(0, why)])
+        except UnreadableError as error:
+            return Manifests(name, errors=[(0, f"{error}: mend that, or give --exclude")])
+        manifests = read_manifests(name, file, namespace)
+        if not is_ours and not manifests.objects:
+            manifests.errors.clear()
+        return manifests
+
+    def _objects_in(self, real: Path) -> Sequence[FileObject]:
+        if real not in self._by_real_path:
+            if self._inputs.is_excluded(real):
+                return ()
+            self._by_real_path[real] = self._read_file(real)
+        return self._by_real_path[real].objects
+
+    def _ask_for_build(self, changing: list[Kustomization]) -> None:
+        first = min(changing, key=lambda each: not each.is_flux)
+        others = f" and {len(changing) - 1} more" if len(changing) > 1 else ""
+        advice = (
+            "-k does not apply a Flux Kustomization: pipe the output of flux build kustomization in"
+            if first.is_flux
+            else f"Give -k with the folder that you apply, such as -k {Path(first.file).parent}"
+        )
+        why = (
+            f"this kustomization{others} may change, add or leave out lldap objects, and what "
+            f"would change is not checked. {advice}"
+        )
+        self._findings.add(first.file, 0, why, Level.WARNING)
+        self._loaded.needs_build = True
 
     def _unreadable(self, file: str, line: int, why: str) -> None:
-        self.loaded.is_complete = False
+        self._loaded.unread.append(file)
         self._findings.add(file, line, why)
 
-    def _read_document(self, file: str, document: Document) -> None:
-        if document.error is not None:
-            self._unreadable(file, document.error.line, str(document.error))
-            return
-        if GROUP in document.text:
-            for line, key in document.repeated_keys:
-                self._unreadable(
-                    file, line, f"{key} is there twice: keep one, or write --- between objects"
-                )
-        if _hides_objects(document.value):
-            why = "this is no object: write each one as a mapping, with --- between them"
-            self._unreadable(file, document.line, why)
-        for body in objects_in(document.value):
-            self._read_object(FileObject(file, body, _resource(body, self._namespace)))
 
-    def _read_object(self, found: FileObject) -> None:
-        body, resource = found.body, found.resource
-        if resource.kind == "SealedSecret" or (resource.kind == "Secret" and is_encrypted(body)):
-            self.loaded.encrypted_secrets.add(resource.key)
-        elif resource.kind == "Secret":
-            self.loaded.secrets[resource.key] = found
-        elif not _seems_ours(body):
-            return
-        elif is_encrypted(body):
-            why = f"{found} is encrypted: pipe the output of sops --decrypt in"
-            self._unreadable(found.file, found.line_of("sops"), why)
-        elif resource.kind in KINDS_BY_NAME:
-            self.loaded.objects.append(found)
-        else:
-            meant = nearest(resource.kind, KINDS_BY_NAME) or " or ".join(KINDS_BY_NAME)
-            self._unreadable(
-                found.file, found.line_of("kind"), f"{resource.key}: write kind: {meant}"
-            )
-
-
-def _remark_on(file: Path) -> str | None:
-    if file.suffix.lower() in SUFFIXES:
-        return _TEMPLATES.get(file.stem.lower())
-    seems_one = any(suffix.lower() in SUFFIXES for suffix in file.suffixes)
-    return f"it is not read, since its name ends in {file.suffix}" if seems_one else None
-
-
-def _seems_ours(body: Fields) -> bool:
-    """Also with a mistake in apiVersion or kind, or in the name of either."""
-    return str(body.get("kind")).lower() in {kind.singular for kind in KINDS} or any(
-        isinstance(value, str) and value.strip().startswith(f"{GROUP}/v") for value in body.values()
-    )
-
-
-def _hides_objects(value: object) -> bool:
-    """Whether it has our objects in a form that kubectl does not take."""
-    if isinstance(value, list):
-        return any(
-            isinstance(item, Fields) and "spec" in item and _seems_ours(item) for item in value
-        )
-    return isinstance(value, str) and API_VERSION in value
-
-
-def _resource(body: Fields, namespace: str) -> Resource:
-    given = mapping_in(body, "metadata")
-    metadata: dict[str, Any] = {
-        "name": str(given.get("name") or "?"),
-        "namespace": str(given.get("namespace") or namespace),
-    }
-    for name in ("labels", "annotations"):
-        if texts := mapping_in(given, name):
-            metadata[name] = {key: str(text or "") for key, text in texts.items()}
-    head = {"apiVersion": body.get("apiVersion"), "kind": body.get("kind")}
-    return Resource({**head, "metadata": metadata, "spec": mapping_in(body, "spec")})
-
-
-def mapping_in(fields: dict[str, Any], name: str) -> dict[str, Any]:
-    """A field that should be a mapping; empty if it is none."""
-    value = fields.get(name)
-    return value if isinstance(value, dict) else {}
+def _chart_of(file: Path) -> Path | None:
+    """Return the folder of the Helm chart whose template the file is."""
+    charts = (folder.parent for folder in file.parents if folder.name == "templates")
+    return next((chart for chart in charts if (chart / "Chart.yaml").is_file()), None)

@@ -10,8 +10,9 @@ from controller.api import API_VERSION, GROUP, INSTANCE_LABEL
 from controller.api.fields import Array, Object, Type
 from controller.api.names import METADATA
 from controller.api.specs import find_violations
+from controller.commands.reading.files import mapping_in
 from controller.commands.validate.findings import FileObject, Findings, nearest
-from controller.commands.validate.loading import KINDS_BY_NAME, Loaded, mapping_in
+from controller.commands.validate.loading import KINDS_BY_NAME, Loaded
 from controller.configuration import values
 
 MAX_STORED_BYTES: Final = 1536 * 2**10  # etcd's default
@@ -39,17 +40,23 @@ Problems = Iterator[tuple[str, str]]
 
 
 def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
-    """Check each object by itself; all but those that repeat an earlier one's name."""
+    """Check each object by itself, and return all but those that would replace another."""
     seen: dict[str, FileObject] = {}
+    distinct = []
     for each in loaded.objects:
+        misspelt = _report_unknown_fields(each, findings)
         for path, message in _problems(each):
-            findings.mistake(each, path, message)
+            if path not in misspelt:
+                findings.mistake(each, path, message)
         _warn_of_misspelt_keys(each, findings)
-        first = seen.setdefault(str(each), each)
-        if first is not each:
+        is_named = each.knows("metadata.name", "metadata.namespace")
+        first = seen.setdefault(str(each), each) if is_named else each
+        if first is each:
+            distinct.append(each)
+        else:
             why = f"it would replace {first.where('metadata.name')}: rename or remove one"
             findings.mistake(each, "metadata.name", why)
-    return list(seen.values())
+    return distinct
 
 
 def _problems(found: FileObject) -> Problems:
@@ -57,6 +64,15 @@ def _problems(found: FileObject) -> Problems:
     if body.get("apiVersion") != API_VERSION:
         yield "apiVersion", f"write {API_VERSION}"
     yield from _metadata_problems(mapping_in(body, "metadata"))
+    for error in find_violations(kind.spec, body.get("spec"), "spec"):
+        yield error.field, error.reason
+    if len(orjson.dumps(body)) > MAX_STORED_BYTES:
+        yield "spec", f"Kubernetes stores at most {MAX_STORED_BYTES:,} bytes: use a smaller picture"
+
+
+def _report_unknown_fields(found: FileObject, findings: Findings) -> set[str]:
+    """Report unknown fields, which no tool mends, and return the paths that were meant."""
+    body, kind = found.body, KINDS_BY_NAME[found.resource.kind]
     unknown = [
         *_unknown_keys(body, _TOP, ""),
         *_unknown_keys(mapping_in(body, "metadata"), _METADATA, "metadata."),
@@ -70,12 +86,9 @@ def _problems(found: FileObject) -> Problems:
         advice = f"write {meant}" if meant else f"write one of {', '.join(known)}"
         if not meant and any(name == each.name for each in kind.spec.fields):
             advice = "it belongs right below spec"
-        yield prefix + name, f"unknown field: {_ELSEWHERE.get(prefix + name, advice)}"
-    for error in find_violations(kind.spec, body.get("spec"), "spec"):
-        if error.field not in misspelt:
-            yield error.field, error.reason
-    if len(orjson.dumps(body)) > MAX_STORED_BYTES:
-        yield "spec", f"Kubernetes stores at most {MAX_STORED_BYTES:,} bytes: use a smaller picture"
+        path = prefix + name
+        findings.report(found, path, f"unknown field: {_ELSEWHERE.get(path, advice)}")
+    return misspelt
 
 
 _Unknown = Iterator[tuple[str, str, Collection[str]]]

@@ -1,4 +1,4 @@
-"""What the objects of one instance say of each other, by the operator's own rules."""
+"""Checks what the objects of one instance say about each other, by the operator's own rules."""
 
 import contextlib
 import itertools
@@ -21,8 +21,9 @@ from controller.api import (
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.commands.reading.files import mapping_in
+from controller.commands.reading.variables import may_become
 from controller.commands.validate.findings import FileObject, Findings
-from controller.commands.validate.loading import mapping_in
 from controller.commands.words import quoted
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import Resource, instance_of
@@ -48,7 +49,7 @@ class References:
     """The checks of one instance's objects.
 
     `home` is the namespace of the built-in groups, if it is known. With `allow_external`, a name
-    that no object declares is no mistake.
+    that no object declares is no mistake. Nor is it if a file in `unread` may declare it.
     """
 
     def __init__(
@@ -58,26 +59,35 @@ class References:
         *,
         home: str | None,
         allow_external: bool,
+        unread: Sequence[str],
     ) -> None:
+        self._unread = unread
         self._findings = findings
         self._allow_external = allow_external
         self._instance = instance_of(objects[0].resource.raw)
         self._objects = {
             kind: [o for o in objects if o.resource.kind == kind.kind] for kind in KINDS
         }
+        self._unnamed = {
+            kind: [o for o in found if not o.knows(f"spec.{_NAMED_BY[kind]}")]
+            for kind, found in self._objects.items()
+        }
         self._claims = {kind: self._index_claims(kind) for kind in KINDS}
         self._groups = self._claims[LLDAP_GROUP]
         built_in = (
-            o.resource.namespace for key, o in self._groups.items() if self._is_virtual(key, o)
+            each.resource.namespace
+            for key, each in self._groups.items()
+            if self._is_virtual(key, each) and each.knows("metadata.namespace")
         )
         self._home = home or next(built_in, _DEFAULT_HOME)
         self._shapes = {attribute_claim(Target.USER, _AVATAR.name): _AVATAR}
         for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
-            with contextlib.suppress(InvalidSpec):  # it is reported as that
-                self._shapes[claim] = shape_of(AttributeSchemaSpec.parse(each.resource.raw))
+            with contextlib.suppress(InvalidSpec):  # It is reported as that.
+                if each.knows("spec"):
+                    self._shapes[claim] = shape_of(AttributeSchemaSpec.parse(each.resource.raw))
 
     def check(self) -> None:
-        """Report all."""
+        """Report all mistakes and warnings."""
         self._check_addresses()
         self._check_generated_secrets()
         for user in self._objects[LLDAP_USER]:
@@ -100,7 +110,7 @@ class References:
         for each in self._objects[kind]:
             for claim in targets_of(kind)(each.resource.raw):
                 first = claims.setdefault(claim, each)
-                if first is not each:
+                if _clash(first, each, path):
                     report = (
                         self._findings.warning
                         if _is_transfer(first, each)
@@ -113,10 +123,8 @@ class References:
         owners: dict[str, FileObject] = {}
         for user in self._claims[LLDAP_USER].values():
             email = user.resource.spec.get("email")
-            if (
-                isinstance(email, str)
-                and (first := owners.setdefault(email_key(email), user)) is not user
-            ):
+            first = owners.setdefault(email_key(email), user) if isinstance(email, str) else user
+            if _clash(first, user, "spec.email"):
                 why = f"{first.where('spec.email')} has this address too: give each its own"
                 self._findings.mistake(user, "spec.email", why)
 
@@ -127,7 +135,7 @@ class References:
             name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
             if name and user.resource.spec.get("passwordPolicy") == PasswordPolicy.GENERATE:
                 first = owners.setdefault(f"{user.resource.namespace}/{name}", user)
-                if first is not user:
+                if _clash(first, user, f"{path}.name", "metadata.namespace"):
                     why = f"{first.where(path)} generates this Secret too: give each its own"
                     self._findings.mistake(user, path, why)
 
@@ -137,8 +145,11 @@ class References:
         self, kind: Kind, claim: str, at: FileObject, path: str, name: str
     ) -> FileObject | None:
         claims, field = self._claims[kind], _NAMED_BY[kind]
-        if claim in claims or self._allow_external:
+        if claim in claims or self._allow_external or not at.knows(path):
             return claims.get(claim)
+        if source := self._find_possible_source(kind, name):
+            self._findings.not_checked(at, path, f"the {kind.kind} may come from {source}")
+            return None
         meant = self._findings.nearest(name, self._spellings(kind, claim))
         advice = (
             f"write {quoted(meant)}, or add one" if meant else "add one, or give --allow-external"
@@ -148,6 +159,14 @@ class References:
             at, path, f"no {kind.kind} has the {field} {quoted(name)}{target}: {advice}"
         )
         return None
+
+    def _find_possible_source(self, kind: Kind, name: str) -> str | None:
+        """Return a file that may declare the name once a tool has filled it in or built it."""
+        field = _NAMED_BY[kind]
+        for each in self._unnamed[kind]:
+            if not each.knows("spec") or may_become(str(each.resource.spec.get(field)), name):
+                return each.file
+        return next(iter(self._unread), None)
 
     def _spellings(self, kind: Kind, missing: str) -> Iterator[tuple[str, str]]:
         """What people may write, and what they should: metadata.name is a common mistake."""
@@ -159,19 +178,21 @@ class References:
             yield from ((name, name) for name in BUILT_IN_GROUPS)
 
     def _find_group(self, at: FileObject, path: str, name: str) -> Resource | None:
+        """Return the group of that name, if it is known which namespaces it allows."""
         key = group_key(name)
-        if key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external:
+        is_bare = key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external
+        if is_bare and not self._find_possible_source(LLDAP_GROUP, name):
             metadata = {"namespace": self._home, "name": virtual_name(self._instance, key)}
             return Resource(
                 {"kind": LLDAP_GROUP.kind, "metadata": metadata, "spec": {"displayName": key}}
             )
         found = self._find(LLDAP_GROUP, key, at, path, name)
-        return found.resource if found else None
+        return found.resource if found and _knows_namespaces(found) else None
 
     # --- groups ------------------------------------------------------------------------------
 
     def _check_joining(self, at: FileObject, path: str, name: str) -> None:
-        if group := self._find_group(at, path, name):
+        if (group := self._find_group(at, path, name)) and at.knows("metadata.namespace"):
             self._check_allowed(at, path, group, at.resource.namespace)
 
     def _check_allowed(self, at: FileObject, path: str, group: Resource, namespace: str) -> None:
@@ -200,11 +221,13 @@ class References:
             self._findings.warning(membership, path, why)
             return
         user = self._find(LLDAP_USER, key, membership, path, user_name)
-        if user and user.resource.namespace != namespace:
+        is_placed = user and all(each.knows("metadata.namespace") for each in (user, membership))
+        if user and is_placed and user.resource.namespace != namespace:
             why = f"{user.where('')} is in another namespace: move the membership there"
             self._findings.mistake(membership, path, why)
         elif (
             user
+            and user.knows("spec.groups")
             and spec.get("expiresAt")
             and group_key(str(group_name)) in named_groups(user.resource)
         ):
@@ -222,7 +245,8 @@ class References:
         if problem := member_of_problem(key):
             self._findings.warning(group, "spec.displayName", problem)
         if is_built_in(key):
-            if not self._is_virtual(key, group) or group.resource.namespace != self._home:
+            is_away = group.knows("metadata.namespace") and group.resource.namespace != self._home
+            if is_away or not self._is_virtual(key, group):
                 right = f"{self._home}/{virtual_name(self._instance, key.strip())}"
                 self._findings.mistake(
                     group, "metadata.name", f"the object of this built-in group is {right}"
@@ -232,14 +256,14 @@ class References:
                     group, f"spec.{field}", "a built-in group has none: remove it"
                 )
         for path, name in _entries(group, "includeGroups", str):
-            if included := self._find_group(group, path, name):
+            if (included := self._find_group(group, path, name)) and _knows_namespaces(group):
                 self._check_allowed(group, path, group.resource, included.namespace)
 
     def _check_nesting(self) -> None:
         graph = {
             key: list(map(group_key, names))
             for key, group in self._groups.items()
-            if (names := included_groups(group.resource))
+            if (names := included_groups(group.resource)) and group.knows("spec")
         }
         for key in graph:
             nesting = nesting_below(key, lambda name: graph.get(name, ()))
@@ -265,7 +289,7 @@ class References:
             claim = attribute_claim(target, name)
             if claim not in self._shapes:
                 self._find(LLDAP_ATTRIBUTE_SCHEMA, claim, at, f"{path}.name", name)
-            elif texts == entry.get("value"):
+            elif texts == entry.get("value") and not _has_unknown(at, path):
                 try:
                     parse(self._shapes[claim], texts)
                 except InvalidValue as error:
@@ -280,11 +304,26 @@ class References:
 
 
 def _entries(found: FileObject, field: str, entry_type: type) -> Iterator[tuple[str, Any]]:
-    """Path and value of those entries of a list in the spec that have the right type."""
+    """Yield path and value of those entries of a list in the spec that have the right type."""
     entries = found.resource.spec.get(field)
     for index, entry in enumerate(entries if isinstance(entries, list) else ()):
         if isinstance(entry, entry_type):
             yield f"spec.{field}[{index}]", entry
+
+
+def _has_unknown(found: FileObject, path: str) -> bool:
+    """Return whether a field, or anything below it, is filled in or changed later."""
+    return not found.knows(path) or any(each.startswith(path) for each in found.unknown)
+
+
+def _knows_namespaces(group: FileObject) -> bool:
+    return group.knows("metadata.namespace") and not _has_unknown(group, "spec.allowedNamespaces")
+
+
+def _clash(first: FileObject, second: FileObject, *paths: str) -> bool:
+    """Return whether two objects certainly have these fields, and get to the same cluster."""
+    is_known = first is not second and first.knows(*paths) and second.knows(*paths)
+    return is_known and first.is_applied_with(second)
 
 
 def _is_transfer(*both: FileObject) -> bool:

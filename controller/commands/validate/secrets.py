@@ -1,23 +1,31 @@
-"""The passwords in Secrets that stand in plain text beside their users."""
+"""Checks the passwords of the Secrets that the inputs hold in plain text."""
 
 import base64
+from typing import Final
 
 from controller.api import PasswordPolicy
-from controller.commands.reading.placeholders import describe_placeholder
+from controller.commands.reading.files import mapping_in
+from controller.commands.reading.placeholders import describe_placeholder, is_encrypted_text
+from controller.commands.reading.variables import is_substituted, variables_in
 from controller.commands.validate.findings import FileObject, Findings
-from controller.commands.validate.loading import Loaded, mapping_in
+from controller.commands.validate.loading import Loaded
+from controller.commands.validate.manifests import ENCRYPTED
+from controller.kubernetes.resource import Resource
 from lldap.passwords import PasswordRejected, check_password, password_warnings
+
+_READ_POLICIES: Final = (None, PasswordPolicy.MANAGE, PasswordPolicy.INITIAL_ONLY)
+_SOURCE_PATHS: Final = ("spec.passwordSecretRef.name", "spec.passwordSecretRef.key")
 
 
 def secret_value(secret: FileObject, key: str) -> bytes | None:
-    """What the API server would store. Raises ValueError, which quotes nothing."""
+    """Return what the API server would store. Raises ValueError, which quotes nothing."""
     is_plain = key in mapping_in(secret.body, "stringData")
     text = mapping_in(secret.body, "stringData" if is_plain else "data").get(key)
     if text is None:
         return None
     if not isinstance(text, str):
         raise ValueError("must be text: put it in quotes")  # noqa: TRY004 - a mistake in a file
-    if is_plain or describe_placeholder(text):
+    if is_plain or variables_in(text) or describe_placeholder(text):
         return text.encode()
     try:
         return base64.b64decode(text.replace("\n", "").replace("\r", ""), validate=True)
@@ -25,20 +33,36 @@ def secret_value(secret: FileObject, key: str) -> bytes | None:
         raise ValueError("is not base64: encode it, or write it below stringData") from None
 
 
+def why_filled_in_later(secret: FileObject, key: str) -> str | None:
+    """Say why the value that a tool will store is not the one in the file, if that is evident."""
+    written = (mapping_in(secret.body, "data") | mapping_in(secret.body, "stringData")).get(key)
+    if variables_in(written) and is_substituted(secret.body):
+        return "the Secret has a variable"
+    return ENCRYPTED if isinstance(written, str) and is_encrypted_text(written) else None
+
+
+def password_source(user: Resource) -> tuple[str, str] | None:
+    """Return `namespace/name` and key of the Secret from which the operator reads a password."""
+    reference, policy = mapping_in(user.spec, "passwordSecretRef"), user.spec.get("passwordPolicy")
+    if not reference.get("name") or policy not in _READ_POLICIES:
+        return None
+    return f"{user.namespace}/{reference['name']}", str(reference.get("key") or "password")
+
+
 def check_secrets(loaded: Loaded, findings: Findings) -> None:
-    """A Secret that the files lack is no mistake: most are kept elsewhere."""
+    """Check each user's password. A missing Secret is no mistake: most are kept elsewhere."""
     for user in loaded.objects:
-        spec, namespace = user.resource.spec, user.resource.namespace
-        reference = mapping_in(spec, "passwordSecretRef")
-        secret = loaded.secrets.get(f"{namespace}/{reference.get('name')}")
-        if secret and spec.get("passwordPolicy") not in (
-            PasswordPolicy.IGNORE,
-            PasswordPolicy.GENERATE,
-        ):
-            _check_secret(user, secret, str(reference.get("key") or "password"), findings)
+        name, key = password_source(user.resource) or ("", "")
+        if name in loaded.secrets and user.knows(*_SOURCE_PATHS):
+            _check_secret(user, loaded.secrets[name], key, findings)
+        elif name in loaded.hidden_secrets:
+            findings.not_checked(user, "spec.passwordSecretRef", loaded.hidden_secrets[name])
 
 
 def _check_secret(user: FileObject, secret: FileObject, key: str, findings: Findings) -> None:
+    if why := why_filled_in_later(secret, key):
+        findings.not_checked(user, "spec.passwordSecretRef", why)
+        return
     path = f"stringData.{key}" if key in mapping_in(secret.body, "stringData") else f"data.{key}"
     try:
         value = secret_value(secret, key)

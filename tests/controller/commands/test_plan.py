@@ -5,12 +5,10 @@ import json
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
-from informers import PatchType
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
-from tests.support.migration import apply_object
-from tests.support.planning import plan
+from tests.support.planning import apply, lines, plan
 
 ADMINS = group(
     "default--lldap-admin", "lldap-system", displayName="lldap_admin", allowedNamespaces=["team-a"]
@@ -21,18 +19,6 @@ GENERATED = user("app", passwordPolicy="Generate", passwordSecretRef={"name": "a
 
 def password(text):
     return secret("ida", stringData={"password": text})
-
-
-def apply(bed, objects):
-    for each in objects:
-        apply_object(bed, each | {"metadata": {"namespace": bed.home} | each["metadata"]})
-    bed.run(3)
-
-
-def lines(bed, objects, *flags, **options):
-    """Without columns, and without the line that all plans with changes have."""
-    text = plan(bed, objects, *flags, **options)[1]
-    return [" ".join(line.split()) for line in text.splitlines() if "admission" not in line]
 
 
 def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
@@ -49,10 +35,14 @@ def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
     code, text = plan(bed, files, "--prune")
     assert code == 1
     assert text.splitlines() == [
-        "+ dana      create; joins family, media (through family)",
+        "+ dana      create; email: dana@example.org; joins family, media (through family)",
         "~ alice     email: alice@old.example → alice@example.org",
         "! bob       joins lldap_admin",
         "- carol     delete the account",
+        (
+            "unknown: whether the objects of namespace team-b would be pruned: the files have no "
+            "object there. Give --selector without --namespace to say which objects the files own"
+        ),
         "unknown: whether the cluster's Roles and admission policies allow all of it",
         "1 to create, 2 to change, 1 to delete",
     ]
@@ -111,7 +101,7 @@ CHANGES = {
         [MANAGED, password("S3cr3t one")],
         [MANAGED, password("S3cr3t two")],
     ),
-    "+ app create; set the password": ([], [GENERATED]),
+    "+ app create; set the password; email: app@example.org": ([], [GENERATED]),
     "- app delete the account": ([GENERATED], [CREW]),
     "0 to create, 0 to change, 0 to delete, 1 blocked": (
         [],
@@ -132,32 +122,6 @@ def test_a_paused_object_is_not_deleted(bed):
     apply(bed, [CREW, user("ida")])
     bed.annotate("LldapUser", "ida", "paused", "true")
     assert lines(bed, [CREW], "--prune")[-1] == "0 to create, 0 to change, 0 to delete, 1 blocked"
-
-
-@pytest.mark.parametrize(
-    ("creator", "patcher", "is_certain"),
-    [
-        ("kubectl-create", "kubectl-patch", False),
-        ("kubectl-client-side-apply", "kubectl-patch", True),
-        ("helm", "kubectl-patch", True),
-        (None, "kubectl-patch", True),
-        (None, "kubectl-client-side-apply", False),
-    ],
-)
-def test_a_removal_that_applying_may_not_make_is_unknown(bed, creator, patcher, is_certain):
-    apply(bed, [CREW] if creator else [CREW, IDA])
-    path = bed.path("LldapUser", bed.home)
-    if creator:
-        bed.admin.post(path, IDA, query=[("fieldManager", creator)])
-    name = {"spec": {"firstName": "Ida"}}
-    bed.admin.patch(f"{path}/ida", name, content_type=PatchType.MERGE, field_manager=patcher)
-    bed.settle()
-    doubt = "unknown: whether LldapUser team-a/ida loses what the file takes out of spec.groups:"
-    for without in (user("ida"), user("ida", groups=[])):
-        found = lines(bed, [CREW, without])
-        assert found[0] == "~ ida leaves crew"
-        assert any(line.startswith(doubt) for line in found) is not is_certain
-    assert plan(bed, [CREW, IDA]) == (0, "nothing to do")
 
 
 def test_what_somebody_patched_in_stays_and_what_left_the_file_goes(bed):
@@ -184,7 +148,7 @@ def test_it_says_what_it_cannot_know(bed):
     ):
         unknown, summary = lines(bed, [MANAGED, *files], **options)
         assert says in unknown
-        assert summary == "nothing to do"
+        assert summary == "no known changes, 1 unknown"
 
 
 def test_a_mistake_or_an_outage_gives_no_plan(bed):
@@ -205,9 +169,13 @@ def test_a_mistake_or_an_outage_gives_no_plan(bed):
         ("the cluster cannot be read", [MANAGED], {"answer": refusing("/secrets/", 500)}),
         ("lldap cannot be read", [MANAGED, password("another one")], {}),
     ):
-        code, text = plan(bed, files, "--prune", **options)
+        code, text = plan(bed, files, **options)
         assert (code, len(text.splitlines())) == (2, 1)
         assert says in text
+        comment = plan(bed, files, "--output=markdown", **options)[1].partition("**lldap: ")[2]
+        assert comment == f"no plan could be made**\n\n```diff\n{text}\n```"
+        report = plan(bed, files, "--output=json", **options)[1].removeprefix(text)
+        assert json.loads(report) == {"errors": [text]}
 
 
 def test_names_stay_text(bed):

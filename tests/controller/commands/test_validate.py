@@ -102,7 +102,7 @@ WARNINGS = {
     ],
     "keep one": [user("a", None, {"annotations": {SUCCESSOR_ANNOTATION: "b/a"}}), user("a", "b")],
     "has no key password": [WITH_SECRET, secret("s", stringData={"pw": "S3cr3t"})],
-    "holds a placeholder": [WITH_SECRET, secret("s", stringData={"password": "${S3cr3t}"})],
+    "holds a placeholder": [WITH_SECRET, secret("s", stringData={"password": "{{ .S3cr3t }}"})],
     "newline": [WITH_SECRET, secret("s", stringData={"password": "S3cr3t and more\n"})],
 }
 
@@ -122,7 +122,7 @@ def test_it_is_found_and_no_secret_is_quoted(says):
         [group("default--lldap-admin", "security", **ADMINS), user("a", groups=["lldap_admin"])],
         [user("a", "lldap-operator", groups=["lldap_admin"])],
         [user("a"), user("a", "other", {"labels": {INSTANCE_LABEL: "second"}})],
-        [WITH_SECRET, secret("s", data={"password": "ENC[…]"}, sops={}), {"kind": "Pod"}, {"a": 1}],
+        [WITH_SECRET, secret("t", data={"password": "ENC[…]"}, sops={}), {"kind": "Pod"}, {"a": 1}],
         chain(8),
         "".join(documents(40)),
     ],

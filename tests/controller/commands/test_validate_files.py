@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from controller.api import KINDS
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
+from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import load_objects
 from tests.controller.api.test_api_specs import json as any_value
@@ -28,7 +29,7 @@ FORMS = {
         "username: ida", "<<: {username: *id}"
     ),
     "List": yaml.safe_dump(LIST),
-    "list": yaml.safe_dump(LIST | {"kind": "list"}),
+    "byte order mark after ---": TEXT.replace("---\n", "---\n\ufeff"),
     "JSON": json.dumps(LIST, indent="\t", separators=(",", "\n:")),
     "JSON lines": "\n".join(map(json.dumps, OBJECTS)),
 }
@@ -37,7 +38,7 @@ FORMS = {
 @pytest.mark.parametrize("form", FORMS)
 def test_each_form_gives_the_same_objects(form):
     findings = Findings()
-    loaded = load_objects(["-"], "default", stream_of(FORMS[form]), findings)
+    loaded = load_objects(Inputs(["-"]), stream_of(FORMS[form]), findings)
     assert ([each.body for each in loaded.objects], findings.all()) == (OBJECTS, [])
 
 
@@ -71,12 +72,17 @@ def test_a_broken_document_hides_no_mistake_of_the_next_and_causes_none():
     assert "no valid YAML" in lines[0]
     assert lines[1:] == [
         "<stdin>:14: LldapUser default/ida: spec.eMail: unknown field: write email",
+        (
+            "<stdin>:16: not checked: LldapUser default/ida: spec.groups[0]: the LldapGroup may "
+            "come from <stdin>"
+        ),
         "1 object, 2 mistakes, 0 warnings",
     ]
 
 
 def test_size_and_number_of_values_have_limits(tmp_path, monkeypatch):
     with (tmp_path / "large.yaml").open("wb") as file:
+        file.write(TEXT.encode())
         file.truncate(MAX_MANIFEST_BYTES + 1)
     assert "more than 64 MiB" in validate(paths=[tmp_path])[1][0]
     monkeypatch.setattr("controller.commands.reading.documents.MAX_VALUES", 25)
@@ -91,7 +97,10 @@ def test_a_folder_is_read_to_any_depth_and_each_file_once(tmp_path):
     os.mkfifo(tmp_path / "pipe.yaml")
     assert validate(paths=[tmp_path, tmp_path / "a", tmp_path / "gone"])[1] == [
         f"{tmp_path}/gone: it cannot be read (No such file or directory)",
-        f"{tmp_path}/people.yaml.txt: warning: it is not read, since its name ends in .txt",
+        (
+            f"{tmp_path}/people.yaml.txt: warning: it is not read, since its name ends in .txt: "
+            "rename or --exclude it"
+        ),
         "2 objects, 1 mistake, 1 warning",
     ]
 

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
@@ -62,8 +63,8 @@ def cases():
 
 def passes(text):
     findings = Findings()
-    check_objects(load_objects(["-"], "default", stream_of(text), findings), findings)
-    return not findings.count_mistakes()
+    check_objects(load_objects(Inputs(["-"]), stream_of(text), findings), findings)
+    return not findings.count()
 
 
 def test_the_verdicts_are_those_of_the_server(crds):

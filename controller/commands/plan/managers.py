@@ -1,0 +1,175 @@
+"""Reads from an object's metadata which tool applies it, and for which application."""
+
+import enum
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Final
+
+from controller.api import FIELD_MANAGER
+from controller.commands.reading.files import mapping_in
+from controller.kubernetes.resource import Object
+
+FLUX: Final = "kustomize.toolkit.fluxcd.io"
+LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+# Tools add these labels when they apply, so the files need not have them.
+TOOL_LABELS: Final = frozenset(
+    {
+        f"{FLUX}/name",
+        f"{FLUX}/namespace",
+        "helm.toolkit.fluxcd.io/name",
+        "helm.toolkit.fluxcd.io/namespace",
+        "app.kubernetes.io/instance",
+        "app.kubernetes.io/managed-by",
+        "argocd.argoproj.io/instance",
+        "applyset.kubernetes.io/part-of",
+    }
+)
+
+_FLUX_MANAGER: Final = "kustomize-controller"
+_ARGO_CD_MANAGER: Final = "argocd-controller"
+_HELM_MANAGERS: Final = ("helm", "helm-controller")
+_CLIENT_SIDE_MANAGER: Final = "kubectl-client-side-apply"
+_TAKEN_OVER_BY_FLUX: Final = ("kubectl", "before-first-apply")
+
+
+class Method(enum.Enum):
+    """The ways in which tools turn a manifest into a change."""
+
+    SERVER_SIDE = enum.auto()
+    FLUX = enum.auto()
+    CLIENT_SIDE = enum.auto()
+    HELM_3 = enum.auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Applier:
+    """A tool that may apply an object. `entry` is its entry of managedFields, if it has one."""
+
+    method: Method
+    entry: Object | None = None
+
+    @property
+    def manager(self) -> str:
+        """The name of its field manager, or an empty text."""
+        return self.entry["manager"] if self.entry else ""
+
+
+def field_managers(live: Object) -> list[Object]:
+    """Return the entries of managedFields, without those of the status."""
+    entries = live["metadata"].get("managedFields") or ()
+    return [entry for entry in entries if not entry.get("subresource")]
+
+
+def fields_of(entry: Object) -> Object:
+    """Return the fields that a manager owns, in the form of fieldsV1."""
+    return mapping_in(entry, "fieldsV1")
+
+
+def last_applied(live: Object) -> Object:
+    """Return the manifest of the last client-side apply, or an empty mapping."""
+    with suppress(ValueError, RecursionError):
+        found = json.loads(mapping_in(live["metadata"], "annotations").get(LAST_APPLIED, ""))
+        if isinstance(found, dict):
+            return found
+    return {}
+
+
+def setting_of(obj: Object, key: str) -> str:
+    """Return an annotation or label in lower case; Flux takes its settings from either."""
+    metadata = obj["metadata"]
+    found = mapping_in(metadata, "annotations").get(key) or mapping_in(metadata, "labels").get(key)
+    return str(found or "").lower()
+
+
+def is_taken_over_by_flux(entry: Object) -> bool:
+    """Return whether Flux makes a manager's fields its own, and so removes them."""
+    return str(entry["manager"]).startswith(_TAKEN_OVER_BY_FLUX)
+
+
+def find_appliers(live: Object) -> list[Applier]:
+    """Return the tools that have applied the object; `kubectl create` and `patch` are none."""
+    entries = [each for each in field_managers(live) if each["manager"] != FIELD_MANAGER]
+    if any(each["manager"] == _FLUX_MANAGER for each in entries):
+        entries = [each for each in entries if not is_taken_over_by_flux(each)]
+    found = [Applier(method, each) for each in entries if (method := _method_of(each))]
+    return found if found or not last_applied(live) else [Applier(Method.CLIENT_SIDE)]
+
+
+def _method_of(entry: Object) -> Method | None:
+    manager, fields = entry["manager"], fields_of(entry)
+    if entry["operation"] == "Apply" and fields.keys() & {"f:spec", "f:data", "f:stringData"}:
+        return Method.FLUX if manager == _FLUX_MANAGER else Method.SERVER_SIDE
+    annotations = mapping_in(mapping_in(fields, "f:metadata"), "f:annotations")
+    if manager == _CLIENT_SIDE_MANAGER or f"f:{LAST_APPLIED}" in annotations:
+        return Method.CLIENT_SIDE
+    return Method.HELM_3 if manager in _HELM_MANAGERS else None
+
+
+def likeliest_appliers(live: Object, manifest: Object) -> list[Applier]:
+    """Return the appliers that have written most of the manifest's spec; all ways, if none has."""
+    appliers = find_appliers(live)
+    if len(appliers) < 2:
+        return appliers or [Applier(m) for m in Method if m is not Method.HELM_3]
+    wanted = set(_leaves(manifest["spec"]))
+
+    def count_shared(applier: Applier) -> int:
+        if applier.method is Method.CLIENT_SIDE:
+            return len(wanted.intersection(_leaves(mapping_in(last_applied(live), "spec"))))
+        owned = mapping_in(fields_of(applier.entry or {}), "f:spec")
+        return sum(
+            f"f:{name}" in owned and (key is None or key in owned_entries(owned[f"f:{name}"]))
+            for name, key in wanted
+        )
+
+    most = max(map(count_shared, appliers))
+    return [each for each in appliers if count_shared(each) == most]
+
+
+def _leaves(spec: Object) -> Iterator[tuple[str, str | None]]:
+    for name, value in spec.items():
+        keys = map(entry_key, value) if isinstance(value, list) else [None]
+        yield from ((name, key) for key in keys)
+
+
+def entry_key(entry: object) -> str:
+    """Return what identifies an entry of a list: its name, or else its value."""
+    return str(entry.get("name") if isinstance(entry, dict) else entry)
+
+
+def owned_entries(owned: Object) -> set[str]:
+    """Return the keys of the entries of a list that fieldsV1 names."""
+    return {entry_key(json.loads(key[2:])) for key in owned if key != "."}
+
+
+def application_of(live: Object) -> str:
+    """Name the Flux Kustomization, Argo CD Application or Helm release that an object is from."""
+    labels, notes = (mapping_in(live["metadata"], name) for name in ("labels", "annotations"))
+    if name := labels.get(f"{FLUX}/name"):
+        return f"Flux Kustomization {labels.get(f'{FLUX}/namespace')}/{name}"
+    if name := str(notes.get("argocd.argoproj.io/tracking-id", "")).partition(":")[0]:
+        return f"Argo CD Application {name}"
+    if name := notes.get("meta.helm.sh/release-name"):
+        return f"Helm release {notes.get('meta.helm.sh/release-namespace')}/{name}"
+    if any(each["manager"] == _ARGO_CD_MANAGER for each in field_managers(live)):
+        name = labels.get("argocd.argoproj.io/instance") or labels.get("app.kubernetes.io/instance")
+        return f"Argo CD Application {name}"
+    return ""
+
+
+def is_left_alone_by_flux(obj: Object) -> bool:
+    """Return whether an object tells Flux neither to apply nor to prune it."""
+    settings = setting_of(obj, f"{FLUX}/reconcile"), setting_of(obj, f"{FLUX}/ssa")
+    return settings[0] == "disabled" or settings[1] == "ignore"
+
+
+def is_protected_from_pruning(live: Object) -> bool:
+    """Return whether an object tells the tool that applies it not to prune it."""
+    tool = application_of(live).partition(" ")[0]
+    if tool == "Flux":
+        return setting_of(live, f"{FLUX}/prune") == "disabled" or is_left_alone_by_flux(live)
+    if tool == "Argo":
+        options = mapping_in(live["metadata"], "annotations").get("argocd.argoproj.io/sync-options")
+        return "Prune=false" in map(str.strip, str(options).split(","))
+    return tool == "Helm" and setting_of(live, "helm.sh/resource-policy") == "keep"

@@ -1,0 +1,115 @@
+"""Marks the changes that make privileges grow or last longer, or change who can use them."""
+
+import datetime
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from controller.access.specs import group_name_of, named_groups, user_id_of
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
+from controller.api.shared import parse_expiry
+from controller.commands.plan.result import Entry, FieldChange
+from controller.kubernetes.resource import Object, Resource
+from controller.ownership.entries import claim_of, is_reserved
+from lldap.names import group_key
+from lldap.picture import Picture
+
+_NEVER: Final = datetime.datetime.max.replace(tzinfo=datetime.UTC)
+# Whoever has the password or the mailbox of an account has its privileges, and so has whoever
+# controls its object. Other steps and fields count unless they are known to be harmless.
+_HARMLESS_STEPS: Final = re.compile(
+    r"disable|remove attribute .*|set attribute (?!.*(?:key|pass|cert|otp|mail)).*"
+)
+_HARMLESS_FIELDS: Final = ("displayName", "firstName", "lastName", "expiresAt", "includeGroups")
+_HOLDING_BACK: Final = ("paused", "dry-run")
+
+
+def privileged_groups(picture: Picture, user_id: str) -> dict[str, str]:
+    """Return the `lldap_…` groups of an account: each name, by the name as lldap compares it."""
+    names = (
+        picture.groups[each].display_name for each in picture.group_ids_by_user.get(user_id, ())
+    )
+    return {group_key(name): name for name in names if is_reserved(name)}
+
+
+def is_privileged(entry: Entry, after: Picture) -> bool:
+    """Return whether a reviewer has to look at the entry."""
+    if entry.type == "group":
+        return is_reserved(entry.name) and any(map(_opens_group, entry.fields))
+    groups = privileged_groups(after, entry.name) if entry.type == "user" else {}
+    return bool(groups) and (
+        any(is_reserved(each.group) for each in entry.joins)
+        or not all(map(_HARMLESS_STEPS.fullmatch, entry.steps))
+        or any(_opens_account(each, groups) for each in entry.fields)
+    )
+
+
+def _opens_group(change: FieldChange) -> bool:
+    if change.field == "allowedNamespaces":
+        old, new = (each if isinstance(each, list) else [] for each in (change.old, change.new))
+        return not set(new) <= set(old)
+    if change.field == "exactMembers":
+        return not change.new
+    return change.field == "displayName" or _prolongs(change.field, change)
+
+
+def _opens_account(change: FieldChange, groups: dict[str, str]) -> bool:
+    name, _, group = change.field.partition(" in ")
+    if group and group_key(group) not in groups:
+        return False
+    if name in {"deletionPolicy", *_HOLDING_BACK}:
+        return _prolongs(name, change)
+    return name not in _HARMLESS_FIELDS
+
+
+def _prolongs(name: str, change: FieldChange) -> bool:
+    """Return whether access may outlast its object or its expiry after the change."""
+    if name == "deletionPolicy":
+        return change.new != DeletionPolicy.DELETE
+    return name in _HOLDING_BACK and change.new is not None
+
+
+def prolonged_privileges(
+    before: Picture, after: Picture, old: Iterable[Object], new: Iterable[Object]
+) -> Iterator[Entry]:
+    """Yield the accounts that stay in a privileged group for longer than they would have.
+
+    The end is compared, not a field, because a membership that expires can also be replaced by
+    another membership or by a name in spec.groups.
+    """
+    users = [each for each in after.users if privileged_groups(after, each)]
+    was, now = _Ends(old, users), _Ends(new, users)
+    for user in users:
+        had = privileged_groups(before, user)
+        for key, name in privileged_groups(after, user).items():
+            ends = was.of(user, key), now.of(user, key)
+            if key in had and _time(ends[1]) > _time(ends[0]):
+                of_user = ends == (was.users.get(user), now.users.get(user))
+                change = FieldChange("expiresAt" if of_user else f"expiresAt in {name}", *ends)
+                yield Entry("user", user, privileged=True, fields=[change])
+
+
+class _Ends:
+    """When some accounts and their memberships expire. None means never."""
+
+    def __init__(self, objects: Iterable[Object], users: Iterable[str]) -> None:
+        self.users: dict[str, str | None] = dict.fromkeys(users)
+        self._reasons: dict[tuple[str, str], list[str | None]] = defaultdict(list)
+        for each in map(Resource, objects):
+            expiry = each.spec.get("expiresAt")
+            if each.kind == LLDAP_MEMBERSHIP.kind and not each.owners:
+                self._reasons[user_id_of(each), group_key(group_name_of(each))].append(expiry)
+            elif each.kind == LLDAP_USER.kind and (user := claim_of(each)) in self.users:
+                self.users[user] = expiry
+                for group in named_groups(each):
+                    self._reasons[user, group].append(None)
+
+    def of(self, user: str, group: str) -> str | None:
+        """Return when the account leaves the group."""
+        last = max(self._reasons.get((user, group), [None]), key=_time)
+        return min(last, self.users[user], key=_time)
+
+
+def _time(expiry: str | None) -> datetime.datetime:
+    return parse_expiry(expiry) or _NEVER

@@ -1,0 +1,143 @@
+"""Puts the Secrets of the cluster and of the files into the copy, as far as they can be known."""
+
+import base64
+import secrets
+from collections import defaultdict
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from typing import Final
+
+from controller.api import PasswordPolicy
+from controller.commands.connections import pages
+from controller.commands.plan.clustercopy import SECRET, ClusterCopy, merge_patch
+from controller.commands.plan.pruning import Scope
+from controller.commands.reading.files import mapping_in
+from controller.commands.reading.placeholders import describe_placeholder
+from controller.commands.reading.variables import may_become, variables_in
+from controller.commands.validate.findings import FileObject
+from controller.commands.validate.loading import Loaded
+from controller.commands.validate.secrets import password_source, secret_value, why_filled_in_later
+from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import Object, Resource
+from controller.process.clock import Clock
+from informers import ApiFailure, ListWatch, RestClient, StatusError, StatusKind
+
+STAND_IN: Final = secrets.token_urlsafe(24).encode()
+"""Takes the place of a password that cannot be seen, so that the operator goes on as it would."""
+
+_MAY_NOT_READ: Final = "you may not read the Secret"
+
+
+class StagedSecrets:
+    """The Secrets of a plan. The value of a Secret is read only when the operator asks for it."""
+
+    def __init__(self, rest: RestClient, clock: Clock) -> None:
+        self.cluster = ClusterCopy(clock, self._read)
+        self.failure: ApiFailure | None = None
+        """The error of a read for the operator, which would only put it into a status."""
+        self._rest = rest
+        self._unknown: dict[str, str] = {}  # The reason by key, by namespace, or by "" for all.
+        self._password_keys: dict[str, set[str]] = defaultdict(set)
+
+    def load(self, namespace: str) -> None:
+        """Copy the metadata of the Secrets of a namespace, or of all for an empty name."""
+        scope = f"/namespaces/{namespace}" if namespace else ""
+        try:
+            for page in pages(ListWatch(self._rest, f"/api/v1{scope}/secrets", metadata_only=True)):
+                for item in page.items:
+                    self.cluster.load({"kind": SECRET, "metadata": item["metadata"]})
+        except StatusError as error:
+            if error.kind is not StatusKind.FORBIDDEN:
+                raise
+            self._unknown[namespace] = _MAY_NOT_READ
+
+    def hide(self, user: Resource, why: str) -> None:
+        """Note that the password of a user cannot be known."""
+        if key := _secret_key_of(user):
+            self._unknown[key] = why
+
+    def why_unknown(self, user: Resource) -> str | None:
+        """Say why the password that an object names cannot be seen; None if it can."""
+        key = _secret_key_of(user)
+        return None if key is None else self._why_unknown(key)
+
+    def apply(
+        self,
+        users: Iterable[Resource],
+        loaded: Loaded,
+        scope: Scope,
+        prunes: Callable[[Resource], bool],
+    ) -> list[str]:
+        """Apply and prune the Secrets that the users read, and return the keys of the pruned."""
+        for name, key in filter(None, map(password_source, users)):
+            self._password_keys[name].add(key)
+        files = {k: each for k, each in loaded.secrets.items() if scope.applies(each.resource.raw)}
+        unnamed = [key for key in (*files, *loaded.hidden_secrets) if variables_in(key)]
+        stored, pruned = self.cluster.objects[SECRET], []
+        for key in self._password_keys:
+            if key in loaded.hidden_secrets:
+                self._unknown[key] = loaded.hidden_secrets[key]
+            elif key in files:
+                self._apply(key, files[key])
+            elif any(may_become(template, key) for template in unnamed):
+                self._unknown[key] = "a Secret's name or namespace has a variable"
+            elif key in stored and not self._why_unknown(key) and prunes(Resource(stored[key])):
+                self.cluster.delete(stored[key])
+                pruned.append(key)
+            if key not in stored and self._why_unknown(key):
+                self.cluster.put(self._stand_in(key))
+        return pruned
+
+    def _apply(self, key: str, secret: FileObject) -> None:
+        data, needed = {}, self._password_keys[key]
+        for name in needed:
+            with suppress(ValueError):  # `check_secrets` reports it.
+                value = secret_value(secret, name)
+                if why := why_filled_in_later(secret, name) or _why_placeholder(value):
+                    self._unknown[key] = why
+                    return
+                if value is not None:
+                    data[name] = base64.b64encode(value).decode()
+        if data:
+            patch = {"kind": SECRET, "metadata": secret.resource.metadata, "data": data}
+            self.cluster.put(merge_patch(self.cluster.get(SECRET, key) or {}, patch))
+        if data.keys() == needed and self._unknown.get(key, _MAY_NOT_READ) == _MAY_NOT_READ:
+            self._unknown[key] = ""
+
+    def _why_unknown(self, key: str) -> str | None:
+        if key in self._unknown:
+            return self._unknown[key] or None
+        return self._unknown.get(key.partition("/")[0]) or self._unknown.get("")
+
+    def _stand_in(self, key: str) -> Object:
+        namespace, name = key.split("/", 1)
+        data = dict.fromkeys(self._password_keys[key], base64.b64encode(STAND_IN).decode())
+        listed = self.cluster.objects[SECRET].get(key, {})
+        metadata = listed.get("metadata") or {"namespace": namespace, "name": name}
+        return {"kind": SECRET, "metadata": metadata, "data": data}
+
+    def _read(self, key: str) -> Object | None:
+        try:
+            return {"kind": SECRET, "data": {}, **Kube(self._rest).secret(*key.split("/"))}
+        except ApiFailure as error:
+            kind = error.kind if isinstance(error, StatusError) else None
+            if kind is StatusKind.FORBIDDEN:
+                self._unknown.setdefault(key, _MAY_NOT_READ)
+                if key in self._password_keys:
+                    return self._stand_in(key)
+            elif kind is not StatusKind.NOT_FOUND:
+                self.failure = error
+        del self.cluster.objects[SECRET][key]
+        return None
+
+
+def _secret_key_of(user: Resource) -> str | None:
+    """Return `namespace/name` of the Secret that has the password, if the object uses one."""
+    name = mapping_in(user.spec, "passwordSecretRef").get("name")
+    is_used = name and user.spec.get("passwordPolicy") != PasswordPolicy.IGNORE
+    return f"{user.namespace}/{name}" if is_used else None
+
+
+def _why_placeholder(value: bytes | None) -> str | None:
+    what = describe_placeholder(value.decode(errors="replace")) if value else None
+    return what and f"the Secret holds {what}"

@@ -1,0 +1,69 @@
+"""Replaces the variables of a manifest in a way that adds no change to the plan.
+
+A field with a variable keeps the value that the cluster has. A new object does without the field.
+"""
+
+from typing import Any, Final
+
+from controller.api import INSTANCE_LABEL
+from controller.commands.plan.managers import entry_key
+from controller.commands.reading.files import mapping_in
+from controller.commands.reading.variables import find_variables, may_become, variables_in
+from controller.commands.validate.findings import FileObject
+from controller.kubernetes.resource import Object, Resource
+
+# If the present value of one of these does not fit the text, the field changes whatever the
+# variable is. Nothing else depends on them, so the plan can show the text as the file has it.
+_FREE_TEXTS: Final = {"LldapUser": ("email", "displayName", "firstName", "lastName")}
+_IDENTITY: Final = ("metadata.name", "metadata.namespace", f"metadata.labels.{INSTANCE_LABEL}")
+
+
+def is_identified(file: FileObject) -> bool:
+    """Return whether it is known which object of the cluster a manifest stands for."""
+    return file.knows(*_IDENTITY)
+
+
+def may_stand_for(file: FileObject, live: Resource) -> bool:
+    """Return whether a manifest may be that of an object, once its variables are filled in."""
+    return file.resource.kind == live.kind and may_become(file.resource.key, live.key)
+
+
+def without_variables(file: FileObject, live: Object | None) -> Object:
+    """Return the manifest with the cluster's values in the place of its variables."""
+    manifest = file.resource.raw
+    if not file.unknown:
+        return manifest
+    live = live or {}
+    filled: Object = _filled(manifest, live)
+    spec, old = manifest["spec"], mapping_in(live, "spec")
+    for name in _FREE_TEXTS.get(file.resource.kind, ()):
+        if variables_in(spec.get(name)) and not may_become(spec[name], old.get(name)):
+            filled["spec"][name] = spec[name]
+    reference = mapping_in(filled["spec"], "passwordSecretRef")
+    if "passwordSecretRef" in spec and "name" not in reference:
+        filled["spec"]["passwordSecretRef"] = reference | {"name": "unknown"}
+    return filled
+
+
+def _filled(value: Any, live: Any) -> Any:  # noqa: ANN401 - any part of an object
+    if isinstance(value, dict):
+        old = live if isinstance(live, dict) else {}
+        filled = {key: old[key] for key in old if _matches_any(list(value), key)}
+        for key, each in value.items():
+            if not variables_in(key) and (new := _filled(each, old.get(key))) is not None:
+                filled[key] = new
+        return filled
+    if isinstance(value, list):
+        unknown = [entry_key(each) for each in value if any(find_variables(each, ""))]
+        known = [each for each in value if not any(find_variables(each, ""))]
+        return known + [
+            each
+            for each in live or ()
+            if entry_key(each) not in map(entry_key, known)
+            and any(may_become(template, entry_key(each)) for template in unknown)
+        ]
+    return live if variables_in(value) else value
+
+
+def _matches_any(templates: list[str], text: str) -> bool:
+    return any(variables_in(each) and may_become(each, text) for each in templates)

@@ -1,0 +1,44 @@
+"""Runs Kustomize for `-k`."""
+
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Final
+
+from controller.commands.reading.documents import UnreadableError
+
+BUILD_SECONDS: Final = 300
+
+_PROGRAMS: Final = {"kubectl": "kustomize", "kustomize": "build"}
+
+
+def build_kustomization(folder: str) -> bytes:
+    """Return what `kubectl kustomize` or `kustomize build` prints. Raises UnreadableError."""
+    if not Path(folder).is_dir():
+        raise UnreadableError(0, "-k needs a folder with a kustomization.yaml")
+    program = next(filter(shutil.which, _PROGRAMS), None)
+    if program is None:
+        why = (
+            "-k needs kubectl or kustomize on PATH. Install one of them, or build the folder "
+            "elsewhere and pipe the output into this command with the path -"
+        )
+        raise UnreadableError(0, why)
+    name = f"{program} {_PROGRAMS[program]}"
+    try:
+        # An absolute path cannot be taken for a flag or for the URL of a repository.
+        built = subprocess.run(  # noqa: S603 - no shell
+            [program, _PROGRAMS[program], str(Path(folder).absolute())],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=BUILD_SECONDS,
+            check=False,
+        )
+    except subprocess.TimeoutExpired:
+        raise UnreadableError(0, f"{name} did not finish within {BUILD_SECONDS} s") from None
+    except OSError as error:
+        raise UnreadableError(0, f"{name} cannot be started ({error.strerror})") from None
+    if built.returncode:
+        # Kustomize quotes the manifest that it cannot parse, which may be a Secret.
+        why = f"{name} failed with exit code {built.returncode}: run it on this folder to see why"
+        raise UnreadableError(0, why)
+    return built.stdout
