@@ -1,5 +1,6 @@
-"""Who belongs in which group, and why. Nothing here calls lldap or the API server.
+"""Decides who belongs in which group, and why. Nothing here calls lldap or the API server.
 
-`decision.decide` is the one function that says it, from `declarations`, which people wrote, and
-`grants`, which the operator recorded. docs/reference/access.md has its rules in words.
+`gather` builds the `facts` about one account. Each of the `sources` answers for its own reasons,
+`decision` joins the answers, and `plan` says what has to change. docs/reference/access.md has the
+rules in words, and tests/controller/access has them as tables.
 """

@@ -1,207 +1,194 @@
-"""Whether an account belongs in a group, and why."""
+"""Joins the answers of the sources into one verdict on an account in a group."""
 
-from collections.abc import Iterator
 from dataclasses import replace
-from typing import NamedTuple
+from functools import partial
 
-from controller.access.declarations import Account, Declarations
-from controller.access.direct import DirectRules
+from controller.access.facts import AccountFacts, GroupFacts
 from controller.access.grants import Grant, Source
-from controller.access.privileges import gives_rights, may_write
-from controller.access.specs import allows, has_expired, included_groups, is_exact
-from controller.access.verdict import Cause, Decision, Verdict
-from controller.access.views import is_view
-from controller.api.group import MAX_INCLUDE_DEPTH
-from controller.kubernetes.resource import Resource, in_dry_run
-from controller.ownership.entries import claim_of, is_built_in
-from controller.ownership.mark import Mark, mark_of
-from lldap import Group
-from lldap.names import group_key
+from controller.access.sources import include, membership, spec_groups
+from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact, spares
+from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 
 
-def decide(declared: Declarations, account: Account, group: Group) -> Decision:
-    """The one function that decides memberships.
-
-    It does no I/O. Its cost follows the account's objects and the groups that `group` includes.
-    """
-    if account.user.id == declared.rules.own_user:
-        return Decision(group, Verdict.IGNORE)
-    rules = DirectRules(declared, account, group)
-    owner, grant = account.active_owner, rules.grant
-    if account.disabled and owner and (grant or may_write(declared, owner.namespace, account.user)):
-        decision = Decision(group, Verdict.LEAVE, Cause.DISABLED, owner)
+def decide(account: AccountFacts, group: GroupFacts) -> Decision:
+    """Decide whether the account belongs in the group. Nothing else decides that."""
+    recorded = (*group.reasons, *group.foreign_reasons)
+    if account.is_own_account:
+        return Decision(group.group, Verdict.IGNORE, reasons=recorded)
+    if account.is_disabled and account.is_active and (recorded or not account.is_protected):
+        decision = Decision(group.group, Verdict.LEAVE, Cause.DISABLED, account.owner)
     else:
-        decision = _with_included_groups(declared, account, rules.decide(), grant)
-    if decision.verdict is Verdict.JOIN and account.disabled:
-        return replace(decision, verdict=Verdict.KEEP, grant=grant)
-    if decision.verdict is Verdict.LEAVE and _is_protected(declared, group, grant):
-        return replace(decision, verdict=Verdict.IGNORE, cause=Cause.PROTECTED)
+        included = include.answer(account, group, partial(_passes_up, account))
+        decision = _join(account, group, included)
+    if decision.verdict is Verdict.JOIN and (obstacle := _obstacle(account, group)):
+        return replace(decision, verdict=Verdict.KEEP, cause=obstacle, reasons=recorded)
+    if decision.verdict is Verdict.LEAVE and _is_out_of_reach(account, group):
+        kept = (decision.reasons or recorded) if group.is_member else ()
+        return replace(decision, verdict=Verdict.IGNORE, cause=Cause.PROTECTED, reasons=kept)
     return decision
 
 
-def is_stranger(declared: Declarations, account: Account, decision: Decision) -> bool:
-    """Whether exactMembers of the group takes the account out."""
-    group, user = decision.group, account.user
-    owner = declared.active_owner(group)
-    if owner is None or not is_exact(owner) or decision.is_declared:
+def _join(account: AccountFacts, group: GroupFacts, included: Answer | None) -> Decision:
+    """The account joins if one reason asks, and leaves when the last reason has ended."""
+    direct = (*membership.answers(account, group), spec_groups.answer(account, group))
+    answers = [_ask_group_owner(account, group, each) for each in direct if each is not None]
+    answers += [Answer(State.HOLDS, Cause.FOREIGN, None, each) for each in group.foreign_reasons]
+    if included is not None:
+        answers.append(_weigh_inclusion(group, included, answers))
+    answers = _without_superseded(answers)
+    standing = [each for each in answers if each.state is not State.ENDED]
+    # An ended reason stays in the record until another one is recorded. Else a member that only
+    # waits for admission or a finalizer could pass for one that was added in lldap.
+    reasons = _reasons(standing) or _reasons(answers)
+    if not standing and answers:
+        first = min(answers, key=lambda each: each.cause is not Cause.NOT_ALLOWED)
+        return Decision(group.group, Verdict.LEAVE, first.cause, first.source, reasons, (*answers,))
+    is_stranger = _is_stranger(account, group, standing)
+    if is_stranger and group.is_overdue:
+        return Decision(group.group, Verdict.LEAVE, Cause.NOT_EXACT, group.owner)
+    verdict, main = _strongest(standing)
+    leaves_soon = is_stranger or (bool(standing) and all(each.ends_soon for each in standing))
+    return Decision(
+        group.group,
+        verdict,
+        main.cause,
+        main.source,
+        reasons,
+        (*standing,),
+        main.through,
+        leaves_soon,
+    )
+
+
+def _strongest(standing: list[Answer]) -> tuple[Verdict, Answer]:
+    for each in standing:
+        if each.state is State.ASKS:
+            return Verdict.JOIN, each
+    for each in sorted(standing, key=lambda each: not each.is_declared):
+        if each.is_declared or each.cause is Cause.UNADMITTED:
+            return Verdict.KEEP, each
+    return Verdict.IGNORE, Answer(State.HOLDS, Cause.NONE)
+
+
+def _reasons(answers: list[Answer]) -> tuple[Grant, ...]:
+    return tuple(dict.fromkeys(each.reason for each in answers if each.reason is not None))
+
+
+def _without_superseded(answers: list[Answer]) -> list[Answer]:
+    """Once a name or a membership is recorded, removing that alone takes the member out."""
+    if len(answers) < 2:
+        return answers
+    states = {
+        each.state
+        for each in answers
+        if each.cause in {Cause.GROUPS, Cause.MEMBERSHIP} and each.reason and not each.gives_way
+    }
+    return [
+        each
+        for each in answers
+        if not (each.gives_way and states)
+        and not (each.cause is Cause.LEFT_BEHIND and State.ASKS in states)
+    ]
+
+
+def _weigh_inclusion(group: GroupFacts, included: Answer, others: list[Answer]) -> Answer:
+    if included.state is State.HOLDS and any(each.cause is Cause.NOT_ALLOWED for each in others):
+        # Else a namespace could stay in by deleting the object of its own, included group.
+        return included._replace(state=State.ENDED, cause=Cause.NOT_INCLUDED)
+    is_recorded = group.reasons or any(each.reason or each.state is State.ENDED for each in others)
+    if group.is_member and not is_recorded:
+        # A member that was added in lldap stays when it leaves the included group.
+        return included._replace(reason=None)
+    return included
+
+
+# --- what the group's object says --------------------------------------------------------------
+
+
+def _ask_group_owner(account: AccountFacts, group: GroupFacts, answer: Answer) -> Answer:
+    """End a reason whose namespace the group's present owner does not allow."""
+    owner, namespace = group.owner, answer.namespace
+    if owner is None or not (namespace and group.is_active) or allows(owner, namespace):
+        return answer
+    reason = answer.reason or group.granted_to(namespace)
+    has_moved = reason is not None and not reason.shared and reason.namespace == namespace
+    if reason is not None and has_moved:
+        if group.is_built_in or owner.namespace in account.claimed_from:
+            return answer  # See _is_out_of_reach; or the account is about to follow the group.
+        if reason.author is None and group.keeps_old_members:
+            return answer._replace(is_outdated=True)
+    if group.is_built_in and group.is_member and account.owner is None and not group.is_overdue:
+        # A new install takes no rights from the accounts that the last one left. Once the list is
+        # written, their LldapUsers have a minute to arrive.
+        is_blank = owner.generation == 1 and ALLOWED_NAMESPACES not in owner.spec
+        return answer._replace(ends_soon=not is_blank)
+    if group.new_for_seconds and (has_moved or group.is_built_in):
+        return answer._replace(cause=Cause.RESTORING, valid_seconds=group.new_for_seconds)
+    return Answer(State.ENDED, Cause.NOT_ALLOWED, owner, answer.reason)
+
+
+def _is_stranger(account: AccountFacts, group: GroupFacts, standing: list[Answer]) -> bool:
+    """Tell whether exactMembers of the group takes the account out."""
+    owner = group.owner
+    if owner is None or not (group.is_member and group.is_active and is_exact(owner)):
         return False
-    # A written membership spares even an account that has no LldapUser, such as lldap's admin.
-    listed = declared.memberships(user.id, group.display_name)
+    is_only_included = all(each.cause is Cause.INCLUDED and each.reason for each in standing)
+
+    def counts(answer: Answer) -> bool:
+        if answer.cause is not Cause.INCLUDED:
+            return answer.is_declared
+        # An inclusion that only keeps members protects none that came in another way.
+        protects = answer.state is State.ASKS or answer.is_outdated or is_only_included
+        return protects and not account.is_disabled
+
     return not (
-        user.id == declared.rules.own_user
-        or any(spares(declared, each, owner) for each in listed)
-        or (gives_rights(group) and _is_managed_elsewhere(declared, account))
-    )
-
-
-def spares(declared: Declarations, membership: Resource, group: Resource) -> bool:
-    """Whether the membership keeps exactMembers of the group from taking its user out."""
-    return membership.namespace == group.namespace and not (
-        is_view(membership) or in_dry_run(membership) or has_expired(membership, declared.now)
-    )
-
-
-def _is_managed_elsewhere(declared: Declarations, account: Account) -> bool:
-    """Whether its objects are in another cluster, or in a namespace that is not watched."""
-    mark, rules = mark_of(account.user.attributes), declared.rules
-    if not isinstance(mark, Mark):
-        return False
-    if mark.cluster == rules.cluster:
-        return not rules.watches(mark.namespace)
-    return mark.cluster not in rules.dead_clusters
-
-
-def _is_protected(declared: Declarations, group: Group, grant: Grant | None) -> bool:
-    """Whether the group has become a built-in one, out of reach of the namespace that granted."""
-    if grant is None or grant.shared or not is_built_in(group.display_name):
-        return False
-    owner = declared.owner(group)
-    return not (
-        declared.rules.hands_out_rights(grant.namespace)
-        or (owner is not None and allows(owner, grant.namespace))
-    )
-
-
-# --- included groups ---------------------------------------------------------------------------
-
-
-class _Included(NamedTuple):
-    """A group under the name by which it is included. Unless it `adds`, it only keeps members."""
-
-    group: Group
-    name: str
-    adds: bool
-    above: Group | None = None
-    """The nearest group on the way down that adds, and that the account is in."""
-
-
-def _with_included_groups(
-    declared: Declarations, account: Account, direct: Decision, grant: Grant | None
-) -> Decision:
-    group, is_member = direct.group, direct.group.id in account.group_ids
-    if direct.verdict is Verdict.JOIN or (direct.is_declared and is_member):
-        return direct
-    owner = declared.active_owner(group)
-    was_included = grant is not None and grant.source is Source.INCLUDE
-    if owner is None:
-        return (
-            Decision(group, Verdict.KEEP, Cause.INCLUDED, None, grant) if was_included else direct
+        any(map(counts, standing))
+        # A written membership spares even an account that has no LldapUser, such as lldap's admin.
+        or any(
+            spares(m.resource, owner, group.group) for m in group.memberships if not m.has_expired
         )
-    found = _find_included(declared, account, group)
-    if found is None or not (is_member or found[1].adds):
-        # A name in spec.groups that waits for admission takes over in a moment, or is refused.
-        ends = was_included and direct.verdict is not Verdict.KEEP
-        return Decision(group, Verdict.LEAVE, Cause.NOT_INCLUDED, owner) if ends else direct
-    first, last = found
-    if direct.cause is Cause.NOT_ALLOWED and not last.adds:
-        return direct  # else a namespace could stay in by deleting the object of its own group
-    record = direct.grant  # a member that was there before stays when it leaves the included group
-    if was_included or not is_member or direct.verdict is Verdict.LEAVE:
-        record = Grant(
-            source=Source.INCLUDE,
-            group_id=group.id,
-            group_uuid=group.uuid,
-            given=True,
-            namespace=owner.namespace,
-            by=str(first.group.id),
-            name=first.name,
-        )
-    elif not last.adds:
-        return direct
-    verdict = Verdict.JOIN if last.adds else Verdict.KEEP
-    return Decision(group, verdict, Cause.INCLUDED, owner, record, last.group)
+        or (group.is_built_in and account.is_managed_elsewhere)
+        or account.is_untouchable
+    )
 
 
-def _find_included(
-    declared: Declarations, account: Account, top: Group
-) -> tuple[_Included, _Included] | None:
-    """The first and the last step down to a group of which the account is a direct member.
+# --- what holds a change back ------------------------------------------------------------------
 
-    A membership that came by inclusion does not count, so a cycle keeps nobody in by itself.
+
+def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
+    """Return what keeps the account from joining. It takes no member out."""
+    if account.is_disabled:
+        return Cause.DISABLED
+    if group.is_member:
+        return None
+    if group.is_built_in and account.is_from_other_namespace:
+        return Cause.OTHER_NAMESPACE
+    return account.joining_blocked
+
+
+def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:
+    """Tell whether the group is built in, and was granted by a namespace that had it as its own.
+
+    That is so after a change of LLDAP_VIRTUAL_GROUP_NAMESPACE, which must not remove the admins.
     """
-    level = [(each, each) for each in _children(declared, account, top)]
-    seen, keeping = {top.id}, None
-    for _ in range(MAX_INCLUDE_DEPTH):
-        below = []
-        for first, last in sorted(level, key=lambda way: not way[1].adds):
-            if last.group.id in seen:
-                continue
-            seen.add(last.group.id)
-            verdict = _passed_up(declared, account, last.group)
-            if verdict is Verdict.JOIN and last.adds:
-                return first, last
-            if verdict is Verdict.JOIN and last.above:  # whom that one keeps, it passes up
-                return first, last._replace(group=last.above, adds=True)
-            if verdict is not None:
-                keeping = keeping or (first, last._replace(adds=False))
-            is_member = last.group.id in account.group_ids
-            above = last.group if last.adds and is_member else last.above
-            below += [
-                (first, child._replace(adds=child.adds and last.adds, above=above))
-                for child in _children(declared, account, last.group)
-                # Nobody is kept through a group that it neither is in nor will join.
-                if is_member or (child.adds and not account.disabled)
-            ]
-        if not below:
-            break
-        level = below
-    return keeping
+    return group.is_built_in and any(
+        not each.shared
+        and each.namespace != account.rights_namespace
+        and not (group.owner and allows(group.owner, each.namespace))
+        for each in group.reasons
+    )
 
 
-def _children(declared: Declarations, account: Account, parent: Group) -> Iterator[_Included]:
-    owner, grant = declared.active_owner(parent), account.grant(parent)
-    if owner is None:
-        return
-    was_included = grant is not None and grant.source is Source.INCLUDE and grant.by.isdecimal()
-    former = declared.mirror.group(int(grant.by)) if grant and was_included else None
-    for name in included_groups(owner):
-        group = declared.mirror.group_by_name(name)
-        adds = group is not None and not owner.deleting
-        if group is None and grant and former and _is_renamed(declared, former, grant, name):
-            group = former
-        if group is None:
-            continue
-        child = declared.owner(group)
-        if child is None:
-            yield _Included(group, name, adds and declared.is_open_to_all(group))
-        elif allows(owner, child.namespace):
-            yield _Included(group, name, adds)
-
-
-def _is_renamed(declared: Declarations, group: Group, grant: Grant, name: str) -> bool:
-    """Whether `name` is the one that the included group had, or is about to get."""
-    owner = declared.owner(group)
-    return group_key(name) in {group_key(grant.name), owner and claim_of(owner)}
-
-
-def _passed_up(declared: Declarations, account: Account, group: Group) -> Verdict | None:
-    """What the account's direct membership of `group` means for groups that include it."""
-    direct = DirectRules(declared, account, group).decide()
+def _passes_up(account: AccountFacts, group: GroupFacts) -> State | None:
+    """Say what the account's own place in `group` means for the groups that include it."""
+    # The inclusions of an active group are left out here, because the caller follows them itself.
+    kept = None if group.is_active else include.answer(account, group, lambda _: None)
+    direct = _join(account, group, kept)
     if direct.verdict is Verdict.JOIN:
-        return Verdict.JOIN
-    waits = Verdict.KEEP if direct.cause is Cause.UNADMITTED else None
-    if direct.verdict is Verdict.LEAVE or group.id not in account.group_ids:
+        return State.ASKS
+    waits = State.HOLDS if direct.cause is Cause.UNADMITTED else None
+    if direct.verdict is Verdict.LEAVE or not group.is_member:
         return waits
-    if direct.grant and direct.grant.source is Source.INCLUDE and declared.active_owner(group):
+    if group.is_active and group.reason_of(Source.INCLUDE) and not direct.reasons:
         return waits
-    return Verdict.KEEP if is_stranger(declared, account, direct) else Verdict.JOIN
+    return State.HOLDS if direct.leaves_soon else State.ASKS

@@ -1,4 +1,4 @@
-"""What people declared and what lldap has, looked up by user or group."""
+"""Looks up what people declared and what lldap has, by user or group."""
 
 import datetime
 from collections.abc import Iterable, Mapping
@@ -6,13 +6,14 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from controller.access.edge import Edge
-from controller.access.grants import Grant, GrantRecords
+from controller.access.grants import Author, GrantRecord
+from controller.access.recovery import GrantRecords
 from controller.access.specs import allows, disabled_reason, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.configuration.rules import Rules
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.conditions import seconds_since
-from controller.kubernetes.resource import Resource, in_dry_run, is_paused
+from controller.kubernetes.resource import Resource, is_suspended
 from controller.ownership.entries import (
     Entry,
     claim_of,
@@ -32,7 +33,7 @@ RESTORE_SECONDS = 60.0  # for objects that are applied or restored one after the
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Account:
-    """One account, its LldapUser, and what is recorded for it."""
+    """Holds one account, its LldapUser, and what is recorded for it."""
 
     user: User
     owner: Resource | None
@@ -42,19 +43,14 @@ class Account:
     """spec.groups of the active owner; see `named_groups`."""
     disabled: bool
     group_ids: frozenset[int]
-    grants: Mapping[int, Grant]
-
-    def grant(self, group: Group) -> Grant | None:
-        """What is recorded for this very group."""
-        found = self.grants.get(group.id)
-        return found if found is not None and found.group_uuid == group.uuid else None
+    record: GrantRecord
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Declarations:
-    """A reading of the informers and the mirror at the time `now`. Any thread.
+    """Reads the caches of Kubernetes and lldap at the time `now`. It is thread-safe.
 
-    An object counts for an account or group only if the mark in lldap says that it owns it. What a
+    An object counts for an account or group only if the owner attribute in lldap names it. What a
     spec or a status claims is not enough.
     """
 
@@ -72,28 +68,39 @@ class Declarations:
     retaining: bool = False
     """The subject, an LldapUser, is about to go and leave its account."""
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
-    """Views that the API server has just admitted, or refused (None), by `pair`."""
+    """Generated memberships that the API server has just admitted, or refused (None), by `pair`."""
 
     def of(self, subject: Resource, entry: Entry | None = None) -> Self:
-        """The same, for a pass over `subject`."""
+        """Return a copy for a pass over `subject`."""
         return replace(self, subject=subject, subject_entry=entry)
+
+    @property
+    def author(self) -> Author:
+        """Return the name under which this operator records its reasons."""
+        return Author(self.rules.cluster, self.rules.instance)
+
+    def is_own(self, author: Author) -> bool:
+        """Tell whether it is this operator, or its predecessor in a cluster that is gone."""
+        rules = self.rules
+        is_here = author.cluster == rules.cluster or author.cluster in rules.dead_clusters
+        return is_here and author.instance == rules.instance
 
     # --- objects ---------------------------------------------------------------------------
 
     def is_subject(self, resource: Resource | None) -> bool:
-        """Whether this object is the one that is reconciled."""
+        """Tell whether this object is the one that is reconciled."""
         return bool(resource and self.subject and resource.uid == self.subject.uid)
 
     def is_active(self, resource: Resource) -> bool:
-        """Whether its spec counts: it is neither paused nor in dry-run."""
-        return self.is_subject(resource) or not (is_paused(resource) or in_dry_run(resource))
+        """Tell whether its spec counts: it is neither paused nor in dry-run."""
+        return self.is_subject(resource) or not is_suspended(resource)
 
     def restore_seconds_left(self, resource: Resource) -> float:
-        """For how long the object is so new that the rest of a restore may still follow."""
+        """Return for how long the object is so new that the rest of a restore may still follow."""
         return max(0.0, RESTORE_SECONDS - seconds_since(resource.created, lambda: self.now))
 
     def owner(self, entry: Entry) -> Resource | None:
-        """The object of an account or group; that of a built-in group has it by its name."""
+        """Return the object of an account or group; that of a built-in group has it by its name."""
         own = self.subject_entry
         if own is not None and (own.id, own.uuid) == (entry.id, entry.uuid):
             return self.subject
@@ -105,12 +112,12 @@ class Declarations:
         return self.cache.get(LLDAP_GROUP, self.rules.virtual_group_namespace, name)
 
     def active_owner(self, entry: Entry) -> Resource | None:
-        """The owner, unless it is paused or in dry-run."""
+        """Return the owner, unless it is paused or in dry-run."""
         owner = self.owner(entry)
         return owner if owner is not None and self.is_active(owner) else None
 
     def account(self, user: User) -> Account:
-        """All that decisions need of one account."""
+        """Return the account with its LldapUser, its groups and its record."""
         owner = self.owner(user)
         active = owner if owner is not None and self.is_active(owner) else None
         return Account(
@@ -122,21 +129,21 @@ class Declarations:
                 disabled_reason(active, self.now) if active else has_disabled_address(user)
             ),
             group_ids=self.mirror.groups_of(user.id),
-            grants=self.records.read(user, owner),
+            record=self.records.read(user, owner),
         )
 
     def groups(self, group_ids: Iterable[int]) -> list[Group]:
-        """Those that exist, by id."""
+        """Return the groups with these ids that exist, sorted by id."""
         return [group for group in map(self.mirror.group, sorted(group_ids)) if group is not None]
 
     def memberships(self, user_id: str, group_name: str) -> list[Resource]:
-        """Those of all namespaces that name the two, but none whose finalizer has run."""
+        """Return all memberships that name the two, except those whose finalizer has run."""
         cached = self.cache.rivals(LLDAP_MEMBERSHIP, pair(user_id, group_name))
         found = [self.subject if self.subject and self.is_subject(m) else m for m in cached]
         return [each for each in found if not is_finalized(each)]
 
     def sealed_edge(self, membership: Resource) -> Edge | None:
-        """The edge in its status, if the seal says that this operator recorded it."""
+        """Return the user and group in its status, if this operator has signed them."""
         status = membership.recorded
         edge = Edge.recorded(status)
         if edge is None or status.get("server") != self.mirror.server_uuid:
@@ -149,13 +156,13 @@ class Declarations:
     # --- namespaces ------------------------------------------------------------------------
 
     def may_name(self, namespace: str, account: Account) -> bool:
-        """Whether an LldapMembership there may put the account into groups."""
+        """Tell whether an LldapMembership there may put the account into groups."""
         if account.owner is not None:
             return account.owner.namespace == namespace
         return self.is_open_to_all(account.user)
 
     def may_join(self, namespace: str, group: Group) -> bool:
-        """Whether users there may join the group under the name that it has in lldap."""
+        """Tell whether users there may join the group under the name that it has in lldap."""
         owner = self.owner(group)
         if owner is None:
             return self.is_open_to_all(group)
@@ -165,7 +172,7 @@ class Declarations:
         return claim_of(owner) == name_of(group) and allows(owner, namespace)
 
     def is_open_to_all(self, entry: Entry) -> bool:
-        """Whether nobody manages it, and LLDAP_ALLOW_UNMANAGED_REFERENCES lets objects name it."""
+        """Tell whether nobody manages the entry, and unmanaged references are allowed."""
         if not self.rules.allow_unmanaged_references:
             return False
         if isinstance(entry, Group) and is_built_in(entry.display_name):
@@ -178,5 +185,5 @@ class Declarations:
 
 
 def is_finalized(membership: Resource) -> bool:
-    """Whether it is deleted and only the finalizers of others hold it."""
+    """Tell whether it is deleted and only the finalizers of others hold it."""
     return membership.deleting and LLDAP_MEMBERSHIP.finalizer not in membership.finalizers

@@ -1,59 +1,74 @@
-"""The record of what the operator granted: the attribute kubernetes-grants of an account.
+"""Reads and formats the record of grants, which is the attribute kubernetes-grants of an account.
 
-It has one value for each group, with the fields of `Grant` in their order. Only the last can hold
-spaces, and `-` stands for an empty one. A value that is not understood is kept and means nothing.
+The attribute has one value for each reason, with the fields of `Grant` in their order. Values that
+begin with `author` say which operator wrote which reasons, and `revision` counts revocations. A
+value that is not understood is kept and means nothing. docs/adr/0004-grants.md has the format.
 """
 
 import enum
 import functools
+import hashlib
 import re
-import threading
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
-from typing import Final
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Final, NamedTuple, Self
 
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.kubernetes.resource import Resource
-from controller.ownership.seal import Sealer
-from lldap import AttributeSchema, AttributeType, Mirror, User
+from lldap import AttributeSchema, AttributeType, Group, User
 
 GRANTS_SHAPE: Final = AttributeSchema(GRANTS_ATTRIBUTE, AttributeType.STRING, is_list=True)
-LOGOUT_DUE: Final = "logout"  # `by` of a SESSION that nobody has tried to end yet
+LOGOUT_DUE: Final = "logout"  # This is `by` of a session note that nobody has acted on yet.
+ENDED: Final = "ended"  # This is `owner_uid` of a reason that must not outlast its LldapMembership.
 
 
 class Source(enum.StrEnum):
-    """What asked for a grant."""
+    """Says what asked for a grant."""
 
     GROUPS = "groups"
     MEMBERSHIP = "membership"
     INCLUDE = "include"
-    SESSION = "session"  # nothing any more, but a token may still have the group's rights
+    SESSION = "session"  # Nothing asks any more, but a token may still have the group's rights.
+
+
+class Author(NamedTuple):
+    """Names the operator that recorded a reason."""
+
+    cluster: str
+    instance: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Grant:
-    """One account's place in one group."""
+    """Records one reason for which an account is in a group."""
 
     source: Source
     group_id: int
     group_uuid: str
     given: bool = False
-    """The operator added the member; otherwise it found it there."""
+    """The operator added the member. Otherwise the account was in the group before."""
     shared: bool = False
-    """It rests on allowedNamespaces of the group."""
+    """The group belonged to another namespace when the reason was recorded."""
     namespace: str = ""
-    """Of the object that asked."""
+    """The namespace of the object that asked."""
     by: str = ""
     """A digest of the LldapMembership's name, or the id of the included group."""
     owner_uid: str = ""
-    """Of the LldapUser when an LldapMembership asked; empty if that one says Retain."""
+    """The uid of the LldapUser when an LldapMembership asked. It is empty with Retain."""
     name: str = ""
-    """The name that was written. It still means the group after a renaming."""
+    """The group's name as it was written. It still means the group after a renaming."""
+    author: Author | None = None
+    """It is None for a reason that an older release recorded."""
 
     @property
-    def rests_on_group(self) -> bool:
-        """Whether the spec of the group can take it back."""
-        return self.shared or self.source is Source.INCLUDE
+    def key(self) -> tuple[Source, int, str, str]:
+        """Tell this reason from the other reasons of its author."""
+        return self.source, self.group_id, self.namespace, self.by
+
+    @property
+    def has_membership(self) -> bool:
+        """Tell whether the reason belongs to an LldapMembership, and was not retained."""
+        return self.source is Source.MEMBERSHIP and bool(self.by)
 
     def __str__(self) -> str:
         flags = ("given" if self.given else "found", "shared" if self.shared else "local")
@@ -62,16 +77,58 @@ class Grant:
         return " ".join((self.source, *group, *flags, *words, f'"{self.name}"'))
 
 
+@dataclass(frozen=True, slots=True)
+class GrantRecord:
+    """Holds all that is recorded for one account. Both mappings are by the id of the group."""
+
+    reasons: Mapping[int, tuple[Grant, ...]] = field(default_factory=dict)
+    sessions: Mapping[int, Grant] = field(default_factory=dict)
+    """Notes on built-in groups that the account has left without a logout."""
+    revision: int = 0
+    """It grows when a membership's reason is erased, so an older copy has a lower one."""
+
+    def reasons_for(self, group: Group) -> tuple[Grant, ...]:
+        """Return the reasons for this very group. lldap may give its id to a later group."""
+        found = self.reasons.get(group.id)
+        return tuple(each for each in found if each.group_uuid == group.uuid) if found else ()
+
+    def all_reasons(self) -> Iterator[Grant]:
+        """Yield the reasons for all groups."""
+        for reasons in self.reasons.values():
+            yield from reasons
+
+    @property
+    def group_ids(self) -> set[int]:
+        """Return the ids of the groups for which there is a reason or a session note."""
+        return {*self.reasons, *self.sessions}
+
+    def without(self, group_ids: set[int]) -> Self:
+        """Return a copy that says nothing about these groups."""
+        return replace(
+            self,
+            reasons={key: each for key, each in self.reasons.items() if key not in group_ids},
+            sessions={key: each for key, each in self.sessions.items() if key not in group_ids},
+        )
+
+    def says_the_same(self, other: "GrantRecord") -> bool:
+        """Compare without regard to order, which two operators need not agree on."""
+        return (self.revision, self.sessions) == (other.revision, other.sessions) and (
+            self.reasons == other.reasons or set(self.all_reasons()) == set(other.all_reasons())
+        )
+
+
 _GRANT: Final = re.compile(
     rf"({'|'.join(Source)}) ([0-9]{{1,10}}) (\S+) (given|found) (shared|local) (\S+) (\S+) (\S+) "
     '"(.*)"',
     re.DOTALL,
 )
+_AUTHOR: Final = re.compile(r"author (\S+) (\S+)((?: [0-9]+:[0-9a-f]+)+)")
+_REVISION: Final = re.compile("revision ([0-9]{1,18})")
 
 
 @functools.lru_cache(maxsize=4096)
 def parse_grant(text: str) -> Grant | None:
-    """Read one value of the attribute; nothing is raised."""
+    """Read one value of the attribute. Return None if it is no reason or session note."""
     found = _GRANT.fullmatch(text)
     if found is None:
         return None
@@ -91,92 +148,63 @@ def parse_grant(text: str) -> Grant | None:
 
 
 def parse_grants(values: Iterable[str]) -> dict[int, Grant]:
-    """The grants among the values, by the id of their group."""
+    """Return the main reason for each group by its id. It is an inclusion only if nothing else."""
     return {grant.group_id: grant for grant in map(parse_grant, values) if grant is not None}
 
 
+@functools.lru_cache(maxsize=1024)
+def parse_record(values: tuple[str, ...]) -> GrantRecord:
+    """Read all values of the attribute."""
+    authors, revision = defaultdict(list), 0
+    for text in values:
+        if found := _AUTHOR.fullmatch(text):
+            for reference in found[3].split():
+                authors[reference].append(Author(found[1], found[2]))
+        elif found := _REVISION.fullmatch(text):
+            revision = int(found[1])
+    reasons: dict[int, tuple[Grant, ...]] = {}
+    sessions = {}
+    for grant in filter(None, map(parse_grant, values)):
+        if grant.source is Source.SESSION:
+            sessions[grant.group_id] = grant
+            continue
+        signed = [replace(grant, author=each) for each in authors.get(_reference(grant.key), ())]
+        reasons[grant.group_id] = (*reasons.get(grant.group_id, ()), *(signed or [grant]))
+    return GrantRecord(reasons, sessions, revision)
+
+
 def stored_values(user: User) -> tuple[str, ...]:
-    """The attribute as the account has it."""
+    """Return the attribute as the account has it."""
     return user.attributes.get(GRANTS_ATTRIBUTE, ())
 
 
-def format_grants(user: User, grants: Mapping[int, Grant]) -> tuple[str, ...]:
-    """The attribute as the account is to have it."""
-    unknown = (text for text in stored_values(user) if parse_grant(text) is None)
-    return (*(str(grant) for _, grant in sorted(grants.items())), *unknown)
+def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str, ...]:
+    """Return the values of the attribute, with those of `stored` that are not understood."""
+    reasons = sorted(record.all_reasons(), key=_position)
+    references = defaultdict(list)
+    for each in reasons:
+        if each.author is not None:
+            references[each.author].append(_reference(each.key))
+    return (
+        *dict.fromkeys(map(str, reasons)),
+        *(str(note) for key, note in sorted(record.sessions.items()) if key not in record.reasons),
+        *(" ".join(("author", *author, *refs)) for author, refs in sorted(references.items())),
+        *([f"revision {record.revision}"] if record.revision else []),
+        *(text for text in stored if not _is_understood(text)),
+    )
 
 
-class GrantRecords:
-    """Reads the grants of accounts. Any thread.
-
-    lldap lets people remove an attribute from themselves that they cannot edit. So a missing one
-    is replaced by what this process saw last, or else by the signed copy in the user's status.
-    """
-
-    def __init__(self, sealer: Sealer, instance: str) -> None:
-        self._sealer = sealer
-        self._instance = instance
-        self._last_seen: dict[str, tuple[str, ...]] = {}  # by the account's uuid
-        self._lock = threading.Lock()  # guards all below
-        self._holders: dict[int, set[str]] = {}  # user ids, by the id of the group
-        self._generation = 0  # of the mirror that they are from
-
-    def read(self, user: User, owner: Resource | None) -> dict[int, Grant]:
-        """The grants of the account, by the id of their group."""
-        values = stored_values(user)
-        if values:
-            # Not replaced: a reader without the account's lock may have an older version.
-            self._last_seen.setdefault(user.uuid, values)
-        elif user.uuid in self._last_seen:
-            values = self._last_seen.get(user.uuid, ())
-        elif owner is not None:
-            values = self._copy_in_status(user, owner)
-        return parse_grants(values)
-
-    def remember(self, user: User) -> None:
-        """The operator has written the attribute as `user` has it."""
-        self._last_seen[user.uuid] = stored_values(user)
-        with self._lock:
-            self._index_locked(user)
-
-    def holders(self, mirror: Mirror, group_id: int) -> set[str]:
-        """Who may have a grant that rests on the group. After a failure that need be no member."""
-        with self._lock:
-            if self._generation != mirror.generation:
-                self._generation, self._holders = mirror.generation, {}
-                for user in mirror.users():
-                    self._index_locked(user)
-            return set(self._holders.get(group_id, ()))
-
-    def _index_locked(self, user: User) -> None:
-        for grant in parse_grants(stored_values(user)).values():
-            if grant.rests_on_group:
-                self._holders.setdefault(grant.group_id, set()).add(user.id)
-
-    def forget(self, user: User) -> None:
-        """The account is deleted."""
-        self._last_seen.pop(user.uuid, None)
-
-    def copy_to_status(self, user: User, owner: Resource) -> None:
-        """Copy all but plain LldapMemberships, whose own statuses say the same."""
-        values = [
-            str(grant)
-            for grant in self.read(user, owner).values()
-            if grant.source is not Source.MEMBERSHIP or grant.shared
-        ]
-        seal = values and self._sealer.seal(owner.uid, self._instance, _sealed(user, values))
-        for field, value in (("grants", values), ("grantsSeal", seal)):
-            if seal:
-                owner.status[field] = value
-            else:
-                owner.status.pop(field, None)
-
-    def _copy_in_status(self, user: User, owner: Resource) -> tuple[str, ...]:
-        values, seal = owner.recorded.get("grants"), owner.recorded.get("grantsSeal")
-        if values and self._sealer.holds(seal, owner.uid, self._instance, _sealed(user, values)):
-            return tuple(values)
-        return ()
+def _position(grant: Grant) -> tuple[int, bool, bool, bool]:
+    """Sort the main reason of a group last, because older releases read only that value."""
+    is_direct, is_named = grant.source is not Source.INCLUDE, grant.source is Source.GROUPS
+    return grant.group_id, grant.has_membership, is_named, is_direct
 
 
-def _sealed(user: User, values: Iterable[str]) -> list[str]:
-    return [GRANTS_ATTRIBUTE, user.uuid, *values]
+@functools.lru_cache(maxsize=4096)
+def _reference(key: tuple[Source, int, str, str]) -> str:
+    source, group_id, namespace, by = key
+    return f"{group_id}:{hashlib.sha256(f'{source} {namespace} {by}'.encode()).hexdigest()[:6]}"
+
+
+def _is_understood(text: str) -> bool:
+    return bool(parse_grant(text) or _AUTHOR.fullmatch(text) or _REVISION.fullmatch(text))

@@ -1,43 +1,87 @@
-"""From decisions to what has to change for one account."""
+"""Turns the decisions for one account into what has to change in lldap."""
 
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from controller.access.decision import decide, is_stranger
+from controller.access.decision import decide
 from controller.access.declarations import Account, Declarations
-from controller.access.grants import LOGOUT_DUE, Grant, Source, parse_grants, stored_values
+from controller.access.facts import AccountFacts
+from controller.access.gather import gather_facts
+from controller.access.grants import (
+    LOGOUT_DUE,
+    GrantRecord,
+    Source,
+    parse_record,
+    stored_values,
+)
 from controller.access.privileges import gives_rights
-from controller.access.verdict import Cause, Decision, Verdict
+from controller.access.verdict import Cause, Decision, State, Verdict
 from controller.ownership.entries import claim_of, name_of
 from lldap import Group, User
 
 
 @dataclass(frozen=True, slots=True)
 class AccessPlan:
-    """What differs between the decisions for an account and lldap."""
+    """Holds what differs between the decisions for an account and lldap."""
 
     account: Account
+    facts: AccountFacts
     decisions: list[Decision]
     leave: list[Decision]
-    """Also where only the record is left: the account's sessions may still have to end."""
+    """This includes groups of which only the record is left, for sessions may have to end."""
     join: list[Decision]
-    """Direct memberships first."""
-    grants: dict[int, Grant]
-    """The record as it must be before anything is joined."""
+    """Direct memberships come first."""
+    record: GrantRecord
+    """This is the record as it must be before anything is joined."""
 
     @property
     def changes_record(self) -> bool:
-        """Whether the attribute has to be written."""
-        return self.grants != parse_grants(stored_values(self.account.user))
+        """Tell whether the attribute has to be written."""
+        return not self.record.says_the_same(parse_record(stored_values(self.account.user)))
 
     @property
     def joined_groups(self) -> set[str]:
-        """The names of the groups that the account is in because an object asks for it."""
+        """Return the names of the groups that the account is in because an object asks for it."""
         groups = (each.group for each in self.decisions if each.is_declared)
         return {name_of(group) for group in groups if group.id in self.account.group_ids}
 
+    @property
+    def missing(self) -> dict[str, Cause]:
+        """Return the names in spec.groups that the account is not in, with what holds it back.
+
+        The cause is NONE if the name means no group that the account may join.
+        """
+        joined = self.joined_groups
+        causes = {name_of(each.group): self.holding_back(each) for each in self.decisions}
+        named = self.account.named.items()
+        return {name: causes.get(key, Cause.NONE) for key, name in named if key not in joined}
+
+    @property
+    def extra(self) -> dict[str, Cause]:
+        """Return the groups that the account should have left and is still in, with the cause."""
+        return {
+            each.group.display_name: each.cause
+            for each in self.decisions
+            if each.verdict is Verdict.LEAVE or each.cause is Cause.PROTECTED
+            if each.group.id in self.account.group_ids
+        }
+
+    def holding_back(self, decision: Decision) -> Cause:
+        """Return what keeps the account from joining the group of one of its decisions."""
+        if name_of(decision.group) not in self.facts.groups[decision.group.id].names:
+            return Cause.FORMER_NAME
+        is_asked = any(each.state is State.ASKS for each in decision.answers)
+        is_held = is_asked and decision.verdict is Verdict.KEEP
+        return decision.cause if is_held or decision.cause is Cause.UNADMITTED else Cause.NONE
+
     def __bool__(self) -> bool:
         return bool(self.leave or self.join) or self.changes_record
+
+
+def decide_one(declared: Declarations, account: Account, group: Group) -> Decision:
+    """Decide a single group for the account."""
+    facts = gather_facts(declared, account, [group])
+    return decide(facts, facts.groups[group.id])
 
 
 def plan_access(
@@ -45,83 +89,98 @@ def plan_access(
     user: User,
     groups: Collection[Group] | None = None,
     *,
-    exact: Group | None = None,
+    overdue: Group | None = None,
 ) -> AccessPlan:
-    """Plan for `groups` and those that include them; None is all that concern the account.
+    """Plan for `groups` and those that include them, or for all that concern the account.
 
-    If the account is a stranger in `exact`, it leaves that group.
+    `overdue` is a group whose object named the account for removal a minute ago.
     """
     account = declared.account(user)
     scope = _with_including_groups(
         declared, account, _groups_of(declared, account) if groups is None else groups
     )
-    decisions = [_decide(declared, account, group, exact) for group in scope]
-    grants = dict(account.grants)
+    facts = gather_facts(declared, account, scope, overdue)
+    decisions = [decide(facts, facts.groups[group.id]) for group in scope]
+    reasons, sessions = dict(account.record.reasons), dict(account.record.sessions)
     leave: list[Decision] = []
     join: list[Decision] = []
     for decision in sorted(decisions, key=lambda each: each.cause is Cause.INCLUDED):
-        group_id, recorded = decision.group.id, account.grant(decision.group)
+        group_id = decision.group.id
         is_member = group_id in account.group_ids
-        is_granted = recorded is not None and recorded.source is not Source.SESSION
         has_left = not is_member and _is_left_over(account, decision)
         if decision.verdict is Verdict.LEAVE or has_left:
-            if is_member or is_granted or has_left:
+            if is_member or has_left or account.record.reasons_for(decision.group):
                 leave.append(decision)
             continue
         if decision.verdict is Verdict.JOIN and not is_member:
-            if not _is_due(declared, account, decision, join):
+            if (due := _due(declared, account, decision, join)) is None:
                 continue
-            join.append(decision)
-        if decision.grant is not None:
-            grants[group_id] = decision.grant
-        elif is_granted:
-            del grants[group_id]
-    return AccessPlan(account, decisions, leave, join, grants)
+            join.append(due)
+        if decision.reasons:
+            reasons[group_id] = decision.reasons
+            sessions.pop(group_id, None)
+        elif account.record.reasons_for(decision.group):
+            del reasons[group_id]
+    record = GrantRecord(reasons, sessions, account.record.revision)
+    return AccessPlan(account, facts, decisions, leave, join, record)
 
 
 def open_sessions(declared: Declarations, account: Account) -> list[Decision]:
-    """The built-in groups that the account has left without a logout."""
-    noted = {key for key, each in account.grants.items() if each.source is Source.SESSION}
-    return [Decision(group, Verdict.LEAVE) for group in declared.groups(noted - account.group_ids)]
+    """Return the built-in groups that the account has left without a logout."""
+    noted = account.record.sessions.keys() - account.group_ids
+    return [Decision(group, Verdict.LEAVE) for group in declared.groups(noted)]
 
 
-def _decide(
-    declared: Declarations, account: Account, group: Group, exact: Group | None
-) -> Decision:
-    decision = decide(declared, account, group)
-    if exact is not None and exact.id == group.id and is_stranger(declared, account, decision):
-        return Decision(group, Verdict.LEAVE, Cause.NOT_EXACT, declared.owner(group))
-    return decision
+def lost_groups(declared: Declarations, user: User) -> list[str]:
+    """Return the groups of the account that no manifest would bring back once it has left them."""
+    account = declared.account(user)
+    groups = declared.groups(account.group_ids)
+    facts = gather_facts(declared, replace(account, disabled=False, group_ids=frozenset()), groups)
+    decisions = (decide(facts, facts.groups[group.id]) for group in groups)
+    return [
+        e.group.display_name for e in decisions if e.verdict not in {Verdict.JOIN, Verdict.KEEP}
+    ]
 
 
 def _is_left_over(account: Account, decision: Decision) -> bool:
-    """Whether what is recorded for a group that the account is not in remains of a revocation."""
-    recorded = account.grant(decision.group)
-    if recorded is None:
-        return False
-    if recorded.source is Source.SESSION:
-        return recorded.by == LOGOUT_DUE
-    if decision.grant is None and gives_rights(decision.group):
-        return True  # only a revocation erases it: its sessions may still be open
+    """Tell whether what is recorded for a group that the account is not in is a revocation's."""
+    group = decision.group
+    if not account.record.reasons_for(group):
+        note = account.record.sessions.get(group.id)
+        return note is not None and (note.by, note.group_uuid) == (LOGOUT_DUE, group.uuid)
+    if not decision.reasons and gives_rights(group):
+        return True  # Only a revocation may erase it, because sessions may still be open.
     # Memory and status may still have the last grant when the operator itself has erased it.
     return decision.verdict is not Verdict.JOIN and not stored_values(account.user)
 
 
-def _is_due(
+def _due(
     declared: Declarations, account: Account, decision: Decision, joined: list[Decision]
-) -> bool:
-    """Any pass revokes. But a pass grants only what its own object asks for, and what follows."""
-    if decision.through is not None:
-        through = decision.through.id
-        return through in account.group_ids or any(each.group.id == through for each in joined)
-    return declared.is_subject(decision.source) or (
-        decision.cause is Cause.GROUPS and declared.is_subject(account.owner)
-    )
+) -> Decision | None:
+    """Return the decision as this pass carries it out, or None if another pass has to.
+
+    Any pass revokes. But a pass grants only what its own object asks for, and what follows.
+    """
+    for each in decision.answers:
+        if each.state is not State.ASKS:
+            continue
+        if each.through is not None:
+            through = each.through.id
+            is_due = through in account.group_ids or any(d.group.id == through for d in joined)
+        else:
+            is_due = declared.is_subject(each.source) or (
+                each.cause is Cause.GROUPS and declared.is_subject(account.owner)
+            )
+        if is_due and each.source is decision.source:
+            return decision
+        if is_due:
+            return replace(decision, cause=each.cause, source=each.source, through=each.through)
+    return None
 
 
 def _groups_of(declared: Declarations, account: Account) -> list[Group]:
     named = map(declared.mirror.group_by_name, account.named)
-    return [*declared.groups(account.group_ids.union(account.grants)), *filter(None, named)]
+    return [*declared.groups(account.group_ids | account.record.group_ids), *filter(None, named)]
 
 
 def _with_including_groups(
@@ -131,5 +190,5 @@ def _with_including_groups(
         return ()
     above = declared.cache.groups_above(map(name_of, groups))
     including = filter(None, (declared.mirror.group_by_name(claim_of(each)) for each in above))
-    granted = (each.group_id for each in account.grants.values() if each.source is Source.INCLUDE)
+    granted = (r.group_id for r in account.record.all_reasons() if r.source is Source.INCLUDE)
     return {each.id: each for each in (*groups, *including, *declared.groups(granted))}.values()

@@ -1,8 +1,9 @@
-"""Accounts and groups that give access which a namespace could not give itself."""
+"""Finds the accounts and groups that give access which a namespace could not give itself."""
 
 from controller.access.declarations import Account, Declarations
-from controller.access.grants import Source
+from controller.access.grants import Grant, Source
 from controller.access.specs import allows
+from controller.access.views import digest
 from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.ownership.entries import Entry, is_reserved, name_of
@@ -12,21 +13,21 @@ from lldap.names import BUILT_IN_GROUPS
 
 
 def gives_rights(group: Group) -> bool:
-    """Whether it is one of lldap's built-in groups, also the read-only one."""
+    """Tell whether it is one of lldap's built-in groups, also the read-only one."""
     return name_of(group) in BUILT_IN_GROUPS
 
 
 def privilege_gained(declared: Declarations, namespace: str, entry: Entry) -> str:
-    """Why adopting the entry would hand out access, in words; empty if it would not."""
+    """Say in words why adopting the entry would hand out access, or return an empty text."""
     if isinstance(entry, Group):
         if is_reserved(entry.display_name):
             return "has a name by which lldap gives rights"
         return "has members" if declared.mirror.has_members(entry.id) else ""
     account = declared.account(entry)
     for group in declared.groups(account.group_ids):
-        grant = account.grant(group)
-        if grant is not None and grant.source is Source.INCLUDE:
-            continue  # the included group is among the others
+        reasons = account.record.reasons_for(group)
+        if reasons and all(each.source is Source.INCLUDE for each in reasons):
+            continue  # The included group is among the others.
         if _was_granted(account, group, namespace) and _is_open(declared, namespace, group):
             continue
         if is_reserved(group.display_name):
@@ -37,12 +38,12 @@ def privilege_gained(declared: Declarations, namespace: str, entry: Entry) -> st
 
 
 def may_write(declared: Declarations, namespace: str, entry: Entry) -> bool:
-    """Whether an object there may change it: an account has no rights but from that namespace."""
+    """Tell whether an object there may change the entry, which has no rights from elsewhere."""
     return not protecting_groups(declared, namespace, entry)
 
 
 def protecting_groups(declared: Declarations, namespace: str, entry: Entry) -> list[str]:
-    """The built-in groups that keep objects of the namespace from changing the account."""
+    """Return the built-in groups that keep objects of the namespace from changing the account."""
     if isinstance(entry, Group) or declared.rules.may_write_privileged(namespace):
         return []
     return [
@@ -82,14 +83,22 @@ def _is_open(declared: Declarations, namespace: str, group: Group) -> bool:
     return owner is not None and allows(owner, namespace)
 
 
+def _direct_reasons(account: Account, group: Group) -> list[Grant]:
+    return [each for each in account.record.reasons_for(group) if each.source is not Source.INCLUDE]
+
+
 def _was_granted(account: Account, group: Group, namespace: str) -> bool:
-    grant = account.grant(group)
-    return grant is not None and grant.namespace == namespace
+    return any(each.namespace == namespace for each in _direct_reasons(account, group))
 
 
 def _was_shared(declared: Declarations, user: User, group: Group, namespace: str) -> bool:
-    grant = declared.account(user).grant(group)
-    return grant is not None and grant.shared and grant.namespace == namespace
+    """Tell whether this operator let the namespace put the account into the built-in group."""
+    return any(
+        each.shared
+        and each.namespace == namespace
+        and declared.is_own(each.author or declared.author)
+        for each in _direct_reasons(declared.account(user), group)
+    )
 
 
 def _is_foreign(declared: Declarations, namespace: str, account: Account, group: Group) -> bool:
@@ -99,4 +108,7 @@ def _is_foreign(declared: Declarations, namespace: str, account: Account, group:
     if isinstance(mark, Mark):
         here = mark.cluster == rules.cluster or mark.cluster in rules.dead_clusters
         return not here or mark.namespace != namespace
-    return account.grant(group) is not None
+    # The group has no object. Only a membership that still exists speaks for its namespace.
+    asked = {(each.namespace, each.by) for each in _direct_reasons(account, group)}
+    memberships = declared.cache.memberships_of_user(account.user.id)
+    return any((each.namespace, digest(each.name)) in asked for each in memberships)

@@ -1,4 +1,4 @@
-"""What a single object says about access.
+"""Reads what a single object says about access.
 
 Specs are read leniently: a mistake in another field must not hold up a revocation.
 """
@@ -6,34 +6,36 @@ Specs are read leniently: a mistake in another field must not hold up a revocati
 import datetime
 import hashlib
 
+from controller.api import DeletionPolicy
 from controller.api.group import NEVER_FOR_ALL
 from controller.api.names import ALL_NAMESPACES
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
 from controller.kubernetes.cache import names_in
-from controller.kubernetes.resource import Resource
-from controller.ownership.entries import claim_of, is_reserved
-from lldap import User
+from controller.kubernetes.resource import Resource, in_dry_run
+from controller.ownership.entries import claim_of, is_reserved, name_of
+from lldap import Group, User
 from lldap.names import group_key, user_key
 
 EXACT_MEMBERS = "exactMembers"
 ALLOWED_NAMESPACES = "allowedNamespaces"
+KEPT_AT_GENERATION = "keptAtGeneration"
 _DISABLED_DOMAIN = "@disabled.invalid"
 
 
 def named_groups(user: Resource) -> dict[str, str]:
-    """spec.groups: each name as it is written, by the name as lldap compares it."""
+    """Return each name in spec.groups as it is written, by the name as lldap compares it."""
     return {group_key(name): name for name in names_in(user.spec, "groups")}
 
 
 def included_groups(group: Resource) -> list[str]:
-    """spec.includeGroups. Rights are given by name, so lldap's own groups include none."""
+    """Return spec.includeGroups. Rights are given by name, so lldap's own groups include none."""
     names = names_in(group.spec, "includeGroups")
     return [] if names and is_reserved(claim_of(group)) else names
 
 
 def allows(group: Resource, namespace: str) -> bool:
-    """Whether the group is open to the users and groups of the namespace."""
+    """Tell whether the group is open to the users and groups of the namespace."""
     if namespace == group.namespace:
         return True
     listed = names_in(group.spec, ALLOWED_NAMESPACES)
@@ -43,38 +45,52 @@ def allows(group: Resource, namespace: str) -> bool:
 
 
 def is_exact(group: Resource) -> bool:
-    """Whether the group has no members but declared ones."""
+    """Tell whether the group has no members but declared ones."""
     return group.spec.get(EXACT_MEMBERS) is True
 
 
+def says_retain(resource: Resource) -> bool:
+    """Tell whether the spec has deletionPolicy: Retain written out."""
+    return resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
+
+
+def spares(membership: Resource, owner: Resource, group: Group) -> bool:
+    """Tell whether a written, unexpired membership protects its user from exactMembers."""
+    return (
+        membership.namespace == owner.namespace
+        and group_key(group_name_of(membership)) == name_of(group)
+        and not in_dry_run(membership)
+    )
+
+
 def user_id_of(membership: Resource) -> str:
-    """The user that a membership names, as lldap compares it."""
+    """Return the user that a membership names, as lldap compares it."""
     return user_key(str(membership.spec.get("userName")))
 
 
 def group_name_of(membership: Resource) -> str:
-    """The group that a membership names, as it is written."""
+    """Return the group that a membership names, as it is written."""
     return str(membership.spec.get("groupName"))
 
 
 def has_expired(resource: Resource, now: datetime.datetime) -> bool:
-    """Whether spec.expiresAt of a user or membership has come."""
+    """Tell whether spec.expiresAt of a user or membership has come."""
     expiry = parse_expiry(resource.spec.get("expiresAt"))
     return expiry is not None and expiry <= now
 
 
 def disabled_reason(user: Resource, now: datetime.datetime) -> Reason | None:
-    """Disabled or Expired, if the account is to have no access."""
+    """Return Disabled or Expired, if the account is to have no access."""
     if user.spec.get("disabled") is True:
         return Reason.DISABLED
     return Reason.EXPIRED if has_expired(user, now) else None
 
 
 def disabled_address(seed: str) -> str:
-    """An e-mail address that reaches nobody, another one for each seed."""
+    """Return an e-mail address that reaches nobody, another one for each seed."""
     return hashlib.sha256(seed.encode()).hexdigest()[:32] + _DISABLED_DOMAIN
 
 
 def has_disabled_address(user: User) -> bool:
-    """Whether "Forgot password" leads nowhere."""
+    """Tell whether "Forgot password" leads nowhere."""
     return user.email.endswith(_DISABLED_DOMAIN) and user.email.count("@") == 1

@@ -2,7 +2,18 @@
 
 from typing import Final
 
-from controller.api.fields import Array, Boolean, Column, Field, Kind, Object, Rule, String, columns
+from controller.api.fields import (
+    Array,
+    Boolean,
+    Column,
+    Field,
+    Integer,
+    Kind,
+    Object,
+    Rule,
+    String,
+    columns,
+)
 from controller.api.names import ALL_NAMESPACES, GROUP, RESERVED_GROUP_PREFIX
 from controller.api.shared import (
     EXPIRES,
@@ -132,6 +143,14 @@ LLDAP_GROUP: Final = Kind(
             name="grantsAccess",
             type=Boolean(),
             description="Whether allowedNamespaces or includeGroups may have put somebody into it.",
+        ),
+        Field(
+            name="keptAtGeneration",
+            type=Integer(format="int64"),
+            description=(
+                "The metadata.generation at which the operator found members that only an older "
+                "release allowed. They stay until the spec changes."
+            ),
         ),
     ),
     columns=columns(

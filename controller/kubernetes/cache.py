@@ -113,6 +113,12 @@ class Cache:
             if (o.get("status") or {}).get("groupId") == group_id
         ]
 
+    def memberships_of_other_instances(self, namespace: str) -> list[Resource]:
+        """Return the memberships there that have no spec in the cache, which keeps only stubs."""
+        found = self._listers[LLDAP_MEMBERSHIP.kind].list()
+        stubs = (Resource(each) for each in found if "spec" not in each)
+        return [each for each in stubs if each.namespace == namespace]
+
     def users_that_end(self) -> list[Resource]:
         """Users with spec.disabled or spec.expiresAt."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]

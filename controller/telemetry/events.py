@@ -64,6 +64,11 @@ class EventReason(enum.StrEnum):
         "A user was in a group with `exactMembers` without an LldapMembership, and was taken out.",
         "Warning",
     )
+    MEMBERS_KEPT = (
+        "MembersKept",
+        "A group has members that only an older release allowed. They leave when its spec changes.",
+        "Warning",
+    )
     PASSWORD_SET = (
         "PasswordSet",
         "A password was set, and a test login worked.",

@@ -1,4 +1,4 @@
-"""Which objects are reconciled after a change."""
+"""Decides which objects are reconciled after a change."""
 
 from collections.abc import Callable, Iterable
 
@@ -18,6 +18,7 @@ from controller.harness.conditions import find, is_ready, ready_of
 from controller.kubernetes.cache import (
     OUR_ANNOTATIONS,
     Cache,
+    names_in,
     on_other_target,
     targets_of,
     user_owners,
@@ -28,9 +29,11 @@ from controller.kubernetes.resource import (
     Service,
     instance_of,
     is_on,
+    is_suspended,
     service_of,
 )
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
+from lldap.names import group_key
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
@@ -70,7 +73,7 @@ class KindHandler:
         self._targets = targets_of(kind)
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """See informers.Handler. At the start all come by themselves."""
+        """Queue a new object. Others are not told at the start, when all are queued anyway."""
         if self._is_foreign(obj):
             return
         # The pass of a user grants the groups itself: its memberships have only that to report.
@@ -83,7 +86,7 @@ class KindHandler:
             self._tell_others(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """See informers.Handler.
+        """Queue the object and those that depend on it, as far as the change concerns them.
 
         A list may show a person's change and our own later write as one change. So a change of the
         spec counts even if we wrote that version.
@@ -97,9 +100,11 @@ class KindHandler:
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_LISTED)
         if self._shown(old) != self._shown(new) and (asks or not self._confirms_user(new)):
             self._tell_others(old, new, overtake=asks)
+        elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):
+            self._tell_about_edit(old, new, overtake=asks)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """See informers.Handler. Nothing in lldap is deleted on this word."""
+        """Queue the object and those that depend on it. This deletes nothing in lldap."""
         del final_state_unknown
         self._gone(obj)
         if self._is_foreign(obj):
@@ -107,8 +112,24 @@ class KindHandler:
         self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
 
+    def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
+        """Queue the user's rivals, and written memberships, whose messages may name its spec."""
+        for claim in self._targets(new):
+            written = (m for m in self._dependents(claim) if not user_owners(m.metadata))
+            for other in (*self._rivals(claim), *written):
+                if other.uid != old["metadata"]["uid"]:
+                    self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
+
+    def _is_dropped(self, obj: Object) -> bool:
+        """Tell whether a membership was generated for a name that its user no longer has."""
+        user = self._owning_user(obj)
+        if user is None or is_suspended(user):
+            return False
+        named = map(group_key, names_in(user.spec, "groups"))
+        return group_key(str((obj.get("spec") or {}).get("groupName"))) not in named
+
     def _owning_user(self, obj: Object) -> Resource | None:
-        """The LldapUser for whose spec.groups a membership was made."""
+        """Return the LldapUser for whose spec.groups a membership was made."""
         for owner in user_owners(obj["metadata"]) if self._kind is LLDAP_MEMBERSHIP else ():
             user = self._cache.get(LLDAP_USER, obj["metadata"]["namespace"], owner["name"])
             if user is not None and user.uid == owner["uid"]:
@@ -116,7 +137,7 @@ class KindHandler:
         return None
 
     def _confirms_user(self, obj: Object) -> bool:
-        """Whether such a membership only says what its user has said already."""
+        """Tell whether a generated membership only says what its user has said already."""
         user = self._owning_user(obj)
         groups = find(user.recorded, GROUPS_READY) if user else None
         return groups is not None and groups["status"] == "True" and is_ready(obj)
@@ -133,10 +154,11 @@ class KindHandler:
         return all(service_of(state, self._instance) is Service.FOREIGN for state in states)
 
     def _shown(self, obj: Object) -> tuple[object, ...]:
-        """The parts of an object that matter to other objects."""
+        """Return the parts of an object that matter to other objects."""
         whose = service_of(obj, self._instance)
         if whose is Service.FOREIGN:
             return ()
+        ready = ready_of(obj.get("status") or {})
         return (
             whose,
             *self._targets(obj),
@@ -145,13 +167,16 @@ class KindHandler:
             is_on(_annotation(obj, PAUSED_ANNOTATION)),
             *map((obj.get("spec") or {}).get, _ACCESS_FIELDS),
             obj["metadata"].get("ownerReferences"),
-            is_ready(obj),
-            ready_of(obj.get("status") or {}).get("reason"),
+            # An edit makes any object unready for a moment. Memberships need not hear of a user's.
+            ready["status"] if self._kind is LLDAP_USER and ready else is_ready(obj),
+            ready.get("reason"),
             (obj.get("status") or {}).get("uuid"),
             _annotation(obj, BUILT_IN_ANNOTATION),
         )
 
     def _tell_others(self, *states: Object, overtake: bool = True) -> None:
+        if "deletionTimestamp" in states[-1]["metadata"] and self._is_dropped(states[-1]):
+            return  # The user's own pass has deleted it, or is still to come.
         me = (self._kind.kind, _key(states[0]))
         for claim in {claim for state in states for claim in self._targets(state)}:
             for other in (*self._rivals(claim), *self._dependents(claim)):
@@ -164,7 +189,7 @@ class KindHandler:
             yield from self._cache.rivals(self._kind, on_other_target(claim))
 
     def _dependents(self, claim: str) -> Iterable[Resource]:
-        """Objects of other kinds that refer to what is claimed."""
+        """Return the objects of other kinds that refer to what is claimed."""
         if self._kind is LLDAP_USER:
             return self._cache.memberships_of_user(claim)
         if self._kind is LLDAP_GROUP:
@@ -182,17 +207,17 @@ class SecretHandler:
         self._queues = queues
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """See informers.Handler. At the start the users come by themselves."""
+        """Queue the users of a new Secret. At the start they are queued anyway."""
         if not initial:
             self._tell(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """See informers.Handler."""
+        """Queue the users of a changed Secret."""
         del old
         self._tell(new)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """See informers.Handler."""
+        """Queue the users of a deleted Secret."""
         del final_state_unknown
         self._tell(obj)
 
@@ -212,7 +237,7 @@ def _annotation(obj: Object, name: str) -> str | None:
 
 
 def _asked(obj: Object) -> tuple[object, ...]:
-    """What people change to ask for something."""
+    """Return what people change to ask for something."""
     metadata = obj["metadata"]
     annotations = [_annotation(obj, name) for name in OUR_ANNOTATIONS]
     deleting = "deletionTimestamp" in metadata
@@ -220,5 +245,5 @@ def _asked(obj: Object) -> tuple[object, ...]:
 
 
 def _written(obj: Object) -> tuple[object, ...]:
-    """What operators write."""
+    """Return what operators write."""
     return (obj["metadata"].get("finalizers"), obj.get("status"))

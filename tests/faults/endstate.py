@@ -8,6 +8,7 @@ from controller.api import MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES
 from tests.faults.stores import SEALER, key_of, sealed_edge
 from tests.faults.stores import sealed_account as sealed
+from tests.support.directory import reason_values
 
 _DATES = {"creation_date", "modified_date", "password_modified_date", "uuid"}
 
@@ -103,7 +104,7 @@ class _Meaning:
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
         # The grant of a deleted group means nothing, and goes with the next write of the record.
-        recorded = attributes.pop(GRANTS_ATTRIBUTE, ())
+        recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)
         if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
@@ -114,7 +115,7 @@ class _Meaning:
     def _grants(self, values, _obj=None):
         """Ids of groups depend on the order in which they were created."""
         told = []
-        for value in values:
+        for value in reason_values(values):
             source, _id, uuid, *flags, by, uid, name = value.split(" ", 8)
             by = self._group_id(int(by), None) if source == "include" else by
             uid = uid if uid == "-" else self._words.get(uid, "uid of nobody")
@@ -153,6 +154,8 @@ class _Meaning:
     def _status(self, obj):
         status = obj.get("status") or {}
         told = {name: self._value(name, value, obj) for name, value in status.items()}
+        if told.get("grants") == [] and told["grantsSeal"]:  # The revision follows the path taken.
+            del told["grants"], told["grantsSeal"]
         generation = obj["metadata"].get("generation")
         told["observedGeneration"] = status.get("observedGeneration") == generation
         told["conditions"] = {

@@ -10,6 +10,7 @@ from controller.ownership.mark import mark_of
 from controller.ownership.seal import Sealer
 from lldap.names import group_key, user_key
 from tests.support.bed import HASH_KEY
+from tests.support.directory import reason_values
 
 GROUP = "lldap-operator.lukidoescode.com"
 _STORAGE = {kind.kind: f"{kind.plural}.{GROUP}" for kind in KINDS}
@@ -183,7 +184,7 @@ class Grant(NamedTuple):
 def grants(attributes):
     """The record among an account's attributes, by the id of the group."""
     found = {}
-    for value in attributes.get(GRANTS_ATTRIBUTE, ()):
+    for value in reason_values(attributes.get(GRANTS_ATTRIBUTE, ())):
         source, group, _uuid, given, _shared, namespace, _by, uid, name = value.split(" ", 8)
         retained = (source, uid) == ("membership", "-")
         found[int(group)] = Grant(source, given == "given", namespace, retained, name[1:-1])

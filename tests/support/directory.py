@@ -153,9 +153,14 @@ class Directory:
                 table.stored.setdefault(MARK_ATTRIBUTE, shape)
 
 
+def reason_values(grants):
+    """The values of the record of grants, without those for authors and the revision."""
+    return [each for each in grants if not each.startswith(("author ", "revision "))]
+
+
 def without_ids(grants):
     """What of the record of grants is the same on every server."""
-    return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in grants)
+    return sorted(re.sub(r"[0-9a-f-]{36}|\b\d+ ", "…", each) for each in reason_values(grants))
 
 
 def _mark_on(row):

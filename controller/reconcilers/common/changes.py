@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from controller.access.grants import Grant
+from controller.access.grants import GrantRecord
 from controller.access.verdict import Decision
 from controller.kubernetes.resource import Resource
 from controller.ownership.adoption import Standing
@@ -89,7 +89,7 @@ class Leave(Change):
 class RecordGrants(Change):
     """Write the attribute kubernetes-grants."""
 
-    grants: Mapping[int, Grant]
+    record: GrantRecord
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,24 +1,32 @@
-"""What an LldapGroup says about its members: allowedNamespaces, includeGroups, exactMembers."""
+"""Applies allowedNamespaces, includeGroups and exactMembers of an LldapGroup to its members."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
+from controller.access.grants import ENDED, Source
 from controller.access.nesting import Nesting, nesting_below
-from controller.access.plan import plan_access
-from controller.access.specs import ALLOWED_NAMESPACES, allows, included_groups
+from controller.access.plan import decide_one, plan_access
+from controller.access.specs import (
+    ALLOWED_NAMESPACES,
+    KEPT_AT_GENERATION,
+    allows,
+    included_groups,
+    is_exact,
+)
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, fail
-from controller.kubernetes.resource import Resource, in_dry_run, is_paused
+from controller.kubernetes.resource import Resource, is_suspended
 from controller.kubernetes.updates import StaleObject
-from controller.ownership.entries import describe_entry, name_of
+from controller.ownership.entries import describe_entry, is_built_in, name_of
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.membership.resolver import allow_namespace_advice
 from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.telemetry.events import EventReason
 from lldap import Group, User
 from lldap.names import group_key
 
@@ -27,14 +35,14 @@ GRANTS_ACCESS = "grantsAccess"
 
 @dataclass(frozen=True, kw_only=True)
 class GroupMembers:
-    """Any thread, one thread a group. The caller holds no lock."""
+    """Changes the members of one group. It is thread-safe, and the caller holds no lock."""
 
     declarations: Callable[[], Declarations]
     members: Members
     exact: ExactMembers
 
     def converge(self, resource: Resource, group: Group) -> str:
-        """Apply it; returns what the object's message is to add."""
+        """Apply the spec, and return what the object's message is to add."""
         declared, failures, note = self.declarations().of(resource, group), Failures(), ""
         in_use = resource.spec.get(ALLOWED_NAMESPACES) or included_groups(resource)
         if in_use:
@@ -48,25 +56,30 @@ class GroupMembers:
                 note = (
                     f". In it without an LldapMembership, and soon taken out: {list_names(waiting)}"
                 )
+        note += self._report_kept_members(declared, resource, group)
         failures.raise_first()
         _refuse_broken_includes(declared, resource, group)
         return note
 
     def apply(self, resource: Resource, group: Group) -> None:
-        """All but exactMembers. Those who are members come first, for they may have to leave."""
+        """Apply all but exactMembers. Members come first, because they may have to leave."""
         failures = Failures()
         for user in _concerned(self.declarations().of(resource, group), resource, group):
             with failures.deferred():
                 # Anew for each: a long pass must see a later edit or expiry.
                 declared = self.declarations().of(resource, group if resource.deleting else None)
-                if not declared.is_subject(owner := declared.owner(group)) or _rests(owner):
+                if not declared.is_subject(owner := declared.owner(group)) or is_suspended(
+                    owner or resource
+                ):
                     raise StaleObject
                 self.members.converge(declared, user.id, [group])
         failures.raise_first()
 
     def changes(self, resource: Resource, group: Group) -> list[Change]:
-        """What `converge` would change, or `apply` if the object is deleted."""
+        """Return what `converge` would change, or `apply` if the object is deleted."""
         declared = self.declarations().of(resource, group)
+        if group.uuid and not resource.deleting:  # A group that is still to be created has none.
+            self.exact.reread_if_exact(declared, resource, group)
         users, strangers = {each.id: each for each in _concerned(declared, resource, group)}, set()
         if not resource.deleting:
             strangers = set(self.exact.strangers(declared, resource, group))
@@ -75,7 +88,7 @@ class GroupMembers:
         changes: list[Change] = []
         for user in users.values():
             plan = plan_access(
-                declared, user, [group], exact=group if user.id in strangers else None
+                declared, user, [group], overdue=group if user.id in strangers else None
             )
             changes += [*revocations(plan), *grants(plan)]
         try:
@@ -84,23 +97,58 @@ class GroupMembers:
             changes.append(Change(f"report {error.reason}: {error.message}"))
         return changes
 
-
-def _rests(owner: Resource | None) -> bool:
-    return owner is None or is_paused(owner) or in_dry_run(owner)
+    def _report_kept_members(self, declared: Declarations, resource: Resource, group: Group) -> str:
+        """Warn of members whom only an older release allowed, and note the spec's generation."""
+        concerned = _concerned(declared, resource, group)
+        kept = {each.id for each in concerned if _is_kept(declared, resource, group, each)}
+        if not kept:
+            # After a change of the spec the note stays, or the members would be kept once more.
+            if resource.recorded.get(KEPT_AT_GENERATION) == resource.generation:
+                resource.status.pop(KEPT_AT_GENERATION, None)
+            return ""
+        words = (
+            "stay only because an older release added them: their namespace is not in "
+            "spec.allowedNamespaces, or an included built-in group does not allow this namespace. "
+            "Allow it, or they leave at the next change of this object's spec"
+        )
+        if KEPT_AT_GENERATION not in resource.recorded:
+            note = f"in {describe_entry(group)}, {list_names(kept, 20)} {words}"
+            self.members.publisher.events.warning(resource, EventReason.MEMBERS_KEPT, note)
+        resource.status[KEPT_AT_GENERATION] = resource.generation
+        return f". {list_names(kept)} {words}"
 
 
 def _concerned(declared: Declarations, resource: Resource, group: Group) -> Iterator[User]:
-    """Those whom the group's spec has let in, then the members of included groups."""
+    """Yield those whose reasons the group's spec can end, then the members of included groups."""
     mirror = declared.mirror
     members = mirror.members(group.id)
-    holders = declared.records.holders(mirror, group.id) - members
-    for user in filter(None, map(mirror.user, (*sorted(members), *sorted(holders)))):
-        grant = declared.records.read(user, declared.owner(user)).get(group.id)
-        if grant is not None and grant.rests_on_group:
-            yield user
     below = filter(None, map(mirror.group_by_name, _nesting(declared, resource, group).groups))
     included = {user for each in below for user in mirror.members(each.id)}
+    holders = declared.records.holders(mirror, group.id) - members
+    for user in filter(None, map(mirror.user, (*sorted(members), *sorted(holders)))):
+        owner = declared.owner(user)
+        reasons = declared.records.read(user, owner).reasons_for(group)
+        has_moved = owner is not None and owner.namespace != resource.namespace
+        if (user.id in included and user.id in members) or any(
+            has_moved
+            or each.source is Source.INCLUDE
+            or each.namespace != resource.namespace
+            or each.owner_uid == ENDED
+            for each in reasons
+        ):
+            yield user
     yield from filter(None, map(mirror.user, sorted(included - members)))
+
+
+def _is_kept(declared: Declarations, resource: Resource, group: Group, user: User) -> bool:
+    """Tell whether the member stays only because an upgrade takes nobody out."""
+    account = declared.account(user)
+    is_current = any(each.author for each in account.record.reasons_for(group))
+    if is_current or group.id not in account.group_ids:
+        return False
+    decision = decide_one(declared, account, group)
+    would_leave = decision.answers and all(each.is_outdated for each in decision.answers)
+    return bool(would_leave and (decision.reasons or is_exact(resource)))
 
 
 def _nesting(declared: Declarations, resource: Resource, top: Group) -> Nesting:
@@ -141,6 +189,8 @@ def _refuse_broken_includes(declared: Declarations, resource: Resource, top: Gro
             problem = (
                 f"it is of another namespace; {allow_namespace_advice(resource, owner.namespace)}"
             )
+        elif group and owner and is_built_in(name) and not allows(owner, resource.namespace):
+            problem = f"it is a built-in group; {allow_namespace_advice(owner, resource.namespace)}"
         elif owner is None and not (group and declared.is_open_to_all(group)):
             problem = "no LldapGroup has it in lldap yet; create one, correct the name, or wait"
         else:

@@ -1,16 +1,17 @@
-"""spec.exactMembers of an LldapGroup: a member that no object asks for is taken out."""
+"""Names the members that no object asks for, and takes them out a minute later."""
 
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from controller.access.decision import decide, is_stranger, spares
 from controller.access.declarations import Declarations
-from controller.access.specs import group_name_of, is_exact, user_id_of
+from controller.access.plan import decide_one
+from controller.access.specs import has_expired, is_exact, spares, user_id_of
+from controller.access.views import is_view
 from controller.api import LLDAP_MEMBERSHIP
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.kubernetes.resource import Resource, instance_of, is_suspended
 from controller.kubernetes.updates import StaleObject
-from controller.ownership.entries import name_of
+from controller.ownership.entries import is_built_in
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -18,18 +19,17 @@ from controller.reconcilers.common.locks import group_lock
 from controller.reconcilers.membership.writer import Members
 from controller.watching.queues import Queues
 from lldap import Group
-from lldap.names import group_key
 
-PATIENCE_SECONDS = 60.0  # for memberships that are applied after their group
+PATIENCE_SECONDS = 60.0  # Memberships and users may be applied after their group.
 
 
 @dataclass(frozen=True, kw_only=True)
 class ExactMembers:
-    """Any thread, one thread a group.
+    """Applies exactMembers, and allowedNamespaces of a built-in group to accounts without object.
 
-    The mirror and the informers only nominate. Before anybody is taken out the API server is asked
-    for the memberships, and lldap whether the group is still the object's and the account still in
-    it; whatever does not answer ends the pass, and everybody stays.
+    It is thread-safe, with one thread for each group. The caches only nominate members. Before
+    anybody is taken out, the API server is asked for the memberships, and lldap whether the group
+    is still the object's and the account still in it. If either does not answer, everybody stays.
     """
 
     kube: Kube
@@ -42,11 +42,8 @@ class ExactMembers:
 
     def enforce(self, declared: Declarations, resource: Resource, group: Group) -> Collection[str]:
         """Take out who has been a stranger for a minute; returns those who are next."""
-        if (
-            is_exact(resource)
-            and resource.recorded.get("observedGeneration") != resource.generation
-        ):
-            self._reread(declared, resource, group)
+        if resource.recorded.get("observedGeneration") != resource.generation:
+            self.reread_if_exact(declared, resource, group)
         strangers = self.strangers(declared, resource, group)
         if not strangers:
             self.forget(resource.uid)
@@ -66,47 +63,48 @@ class ExactMembers:
         failures = Failures()
         for user in sorted(seen.keys() - waiting):
             with failures.deferred():
-                self.members.converge(declared, user, [group], exact=group)
+                self.members.converge(declared, user, [group], overdue=group)
                 del seen[user]
         failures.raise_first()
         return waiting
 
     def strangers(self, declared: Declarations, resource: Resource, group: Group) -> list[str]:
-        """Who is to be taken out. If the informers know of any, the API server is asked."""
-        if not is_exact(resource):
+        """Return who is to be taken out. If the caches know of any, the API server is asked."""
+        if not (is_exact(resource) or is_built_in(group.display_name)):
             return []
         users = filter(None, map(declared.mirror.user, declared.mirror.members(group.id)))
         nominated = {
             account.user.id
             for account in map(declared.account, users)
-            if is_stranger(declared, account, decide(declared, account, group))
+            if (is_exact(resource) or account.owner is None)
+            and decide_one(declared, account, group).leaves_soon
         }
         return sorted(nominated and nominated.difference(self._spared(declared, resource, group)))
 
+    def reread_if_exact(self, declared: Declarations, resource: Resource, group: Group) -> None:
+        """Read the members from lldap, because the cache may be a whole resync behind."""
+        if is_exact(resource):
+            self._reread(declared, resource, group)
+
     def forget(self, uid: str) -> None:
-        """The object is gone, or has no strangers."""
+        """Drop what is kept for an object that is gone, or has no strangers."""
         self._seen.pop(uid, None)
 
     def _spared(self, declared: Declarations, resource: Resource, group: Group) -> Iterator[str]:
-        """Users of memberships that the informers lack, and those that another instance added."""
-        instance, cached = declared.rules.instance, declared.cache.all(LLDAP_MEMBERSHIP)
-        foreign = (each.namespace for each in cached if service(each, instance) is Service.FOREIGN)
-        here = (declared.mirror.server_uuid, group.id)
-        for namespace in sorted({resource.namespace, *foreign}):
-            for each in map(Resource, self.kube.objects(LLDAP_MEMBERSHIP.kind, namespace)):
-                if instance_of(each.raw) != instance:
-                    if (each.recorded.get("server"), each.recorded.get("groupId")) == here:
-                        yield str(each.recorded.get("userId"))
-                elif group_key(group_name_of(each)) == name_of(group) and spares(
-                    declared, each, resource
-                ):
-                    yield user_id_of(each)
+        """Yield the users of memberships next to the group, which the cache may still lack."""
+        for each in map(Resource, self.kube.objects(LLDAP_MEMBERSHIP.kind, resource.namespace)):
+            counts = not (is_view(each) or has_expired(each, declared.now))
+            is_ours = instance_of(each.raw) == declared.rules.instance
+            if counts and is_ours and spares(each, resource, group):
+                yield user_id_of(each)
 
     def _reread(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Read the group and its members; raise StaleObject if it is not the object's any more."""
-        with self.directory.writing(resource, [group_lock(group.id)]):
+        is_preview = is_suspended(resource)  # It may show a group that the object would adopt.
+        self.directory.gate.check((resource.kind, resource.key))
+        with self.directory.locks.hold([group_lock(group.id)]):
             now = self.directory.read_group(group.id)
-        if now is None or not declared.is_subject(declared.of(resource).owner(now)):
+        if now is None or not (is_preview or declared.is_subject(declared.of(resource).owner(now))):
             raise StaleObject
         if not all(map(declared.mirror.user, declared.mirror.members(group.id))):
             self.directory.refresh()  # a member is an account that is new

@@ -17,8 +17,9 @@ from controller.kubernetes.updates import ObjectGone, StaleObject, reread
 from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.process.clock import Clock
+from controller.reconcilers.common.locks import KeyedLocks
 
-LIST_SECONDS = 30.0  # so long one list serves the revocations that follow from the same edits
+LIST_SECONDS = 30.0  # For so long one list serves the revocations that follow from the same edits.
 
 # These do not depend on other memberships, or came by the watch of memberships itself.
 _WITHOUT_LIST = frozenset({Cause.DISABLED, Cause.NOT_ALLOWED, Cause.NOT_EXACT})
@@ -26,39 +27,45 @@ _WITHOUT_LIST = frozenset({Cause.DISABLED, Cause.NOT_ALLOWED, Cause.NOT_EXACT})
 
 class _Listed(NamedTuple):
     at: float
-    generations: dict[str, int]  # of the users and groups that were known before the list
-    unseen: set[str]  # the `pair` of each written membership that the informer lacked
+    edits: int  # The list is newer than the edits up to this number.
+    unseen: set[str]  # This has the `pair` of each written membership that the cache lacked.
 
 
 class Confirmation:
-    """Any thread."""
+    """Checks with the API server that a revocation rests on current objects. It is thread-safe."""
 
     def __init__(self, kube: Kube, cache: Cache, guard: UninstallGuard, clock: Clock) -> None:
         self._kube = kube
         self._cache = cache
         self._guard = guard
         self._clock = clock
-        self._lock = threading.Lock()  # guards _lists; one list at a time
-        self._lists: dict[str, _Listed] = {}  # by namespace
+        self._listing = KeyedLocks()  # A slow list holds up its own namespace only.
+        self._lock = threading.Lock()  # It guards the next three.
+        self._lists: dict[str, _Listed] = {}  # The key is the namespace.
+        self._edits = 0  # This counts how often `_known` was renewed.
+        # For each user and group, this has its generation and the count at which it was first seen.
+        self._known: dict[str, tuple[int, int]] = {}
 
     def confirm(self, declared: Declarations, account: Account, decision: Decision) -> bool:
-        """Whether to take the account out; False in an uninstall.
+        """Tell whether to take the account out, which is not so in an uninstall.
 
         Raises StaleObject if the decision rests on an old version of an object, ReasonedError, and
         what the REST client raises.
         """
         source = decision.source
         group = None if decision.cause is Cause.DISABLED else declared.owner(decision.group)
-        objects = list({each.uid: each for each in (source, account.owner, group) if each}.values())
+        sources = (source, *(each.source for each in decision.answers), account.owner, group)
+        objects = list({each.uid: each for each in sources if each}.values())
         for each in objects:
             self.refuse_if_changed(each)
         if decision.cause not in _WITHOUT_LIST:
             for entry in (account.user, decision.group):
                 self._refuse_if_returning(declared, entry)
-        if decision.cause is Cause.MEMBERSHIP_DELETED:
+        causes = {each.cause for each in decision.answers}
+        if Cause.MEMBERSHIP_DELETED in causes and decision.cause not in _WITHOUT_LIST:
             if self._guard.uninstalling(LLDAP_MEMBERSHIP):
                 return False
-            if source is not None and source.deleting:
+            if decision.cause is Cause.MEMBERSHIP_DELETED and source and source.deleting:
                 return True
         asker = account.owner or source
         if asker is not None and decision.cause not in _WITHOUT_LIST:
@@ -91,23 +98,41 @@ class Confirmation:
 
     def _refuse_if_unseen(self, namespace: str, claim: str, edited: list[Resource]) -> None:
         """A membership that was applied before the edit of a user or group may arrive after it."""
-        with self._lock:
-            oldest = self._clock.monotonic() - LIST_SECONDS
-            self._lists = {name: each for name, each in self._lists.items() if each.at > oldest}
-            listed = self._lists.get(namespace)
-            if listed is None or any(listed.generations.get(r.uid) != r.generation for r in edited):
-                listed = self._lists[namespace] = self._list(namespace)
+        with self._listing.hold([("namespace", namespace)]):
+            with self._lock:
+                oldest = self._clock.monotonic() - LIST_SECONDS
+                self._lists = {name: each for name, each in self._lists.items() if each.at > oldest}
+                needed, listed = self._latest_edit(edited), self._lists.pop(namespace, None)
+                edits = self._edits
+            if listed is None or listed.edits < needed:
+                unseen = self._list_unseen(namespace)
+                listed = _Listed(self._clock.monotonic(), edits, unseen)
             if claim in listed.unseen:
-                del self._lists[namespace]
                 raise StaleObject
+            with self._lock:
+                self._lists[namespace] = listed
 
-    def _list(self, namespace: str) -> _Listed:
-        generations = self._cache.generations(LLDAP_USER) | self._cache.generations(LLDAP_GROUP)
+    def _latest_edit(self, edited: list[Resource]) -> int:
+        """Return the count at which all of these generations were known."""
+
+        def first_seen(uid: str, generation: int) -> int:
+            known, count = self._known.get(uid, (None, 0))
+            return count if known == generation else self._edits + 1
+
+        if any(first_seen(each.uid, each.generation) > self._edits for each in edited):
+            cached = self._cache.generations(LLDAP_USER) | self._cache.generations(LLDAP_GROUP)
+            self._known = {uid: (each, first_seen(uid, each)) for uid, each in cached.items()}
+            self._edits += 1
+        return max((first_seen(each.uid, each.generation) for each in edited), default=0)
+
+    def _list_unseen(self, namespace: str) -> set[str]:
         known = self._cache.generations(LLDAP_MEMBERSHIP)
         found = self._kube.objects(LLDAP_MEMBERSHIP.kind, namespace, f"!{USER_LABEL}")
-        unseen = [each for each in map(Resource, found) if each.uid not in known]
-        claims = {pair(user_id_of(each), group_name_of(each)) for each in unseen}
-        return _Listed(self._clock.monotonic(), generations, claims)
+        return {
+            pair(user_id_of(m), group_name_of(m))
+            for m in map(Resource, found)
+            if m.uid not in known
+        }
 
 
 def _awaits_first_pass(declared: Declarations, resource: Resource) -> bool:

@@ -1,17 +1,23 @@
-"""LldapMembership: one user in one group."""
+"""Reconciles an LldapMembership, which puts one user into one group."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from controller.access.decision import decide
 from controller.access.declarations import Declarations
-from controller.access.direct import DirectRules
 from controller.access.edge import EDGE_FIELDS, Edge
-from controller.access.plan import AccessPlan, plan_access
-from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
+from controller.access.plan import AccessPlan, decide_one, plan_access
+from controller.access.specs import (
+    group_name_of,
+    has_expired,
+    is_exact,
+    named_groups,
+    says_retain,
+    spares,
+    user_id_of,
+)
 from controller.access.verdict import Cause, Decision
-from controller.access.views import is_view
-from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy, MembershipSpec
+from controller.access.views import digest, is_view
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, converged, fail
@@ -36,7 +42,7 @@ from lldap.names import group_key
 
 @dataclass(frozen=True, kw_only=True)
 class MembershipReconciler:
-    """Applies what is decided for the user and group, and reports it. One thread an object."""
+    """Applies what is decided for the user and group, and reports it."""
 
     kind = LLDAP_MEMBERSHIP
 
@@ -47,7 +53,7 @@ class MembershipReconciler:
     publisher: Publisher
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """See Handler."""
+        """Add or remove the member, and say in the status what lldap has."""
         read_spec(MembershipSpec, resource)
         self.queues.set_expiry_timer(resource)
         remove_condition(resource, PENDING)
@@ -61,11 +67,11 @@ class MembershipReconciler:
         return outcome
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """See Handler."""
+        """Describe the changes for a dry run."""
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """What a pass would change."""
+        """Return what a pass would change."""
         read_spec(MembershipSpec, resource)
         declared = self.declarations().of(resource)
         remove_condition(resource, PENDING)
@@ -93,12 +99,15 @@ class MembershipReconciler:
     def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
         user, group = _claim(declared, resource)
         if not declared.mirror.member(user.id, group.id):
-            if _plan(declared, resource):
-                raise StaleObject  # lldap changed meanwhile
+            plan = plan_access(declared, user, [group, *_groups(declared, resource)])
+            if plan:
+                raise StaleObject  # lldap has changed meanwhile.
+            cause = next(plan.holding_back(e) for e in plan.decisions if e.group.id == group.id)
+            why = "check whether its LldapUser is paused, in dry-run or being deleted"
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
-                f"{_words(resource)} is not granted yet: see whether its LldapUser is paused, in "
-                "dry-run or being deleted",
+                f"{_words(resource)} is not granted yet: "
+                f"{why if cause in {Cause.NONE, Cause.UNADMITTED} else cause}",
             )
         edge = Edge.between(user, group)
         edge.record(resource.status)
@@ -110,7 +119,7 @@ class MembershipReconciler:
         return converged(Reason.VERIFIED, words)
 
     def _check_recorded_edge(self, declared: Declarations, resource: Resource) -> None:
-        """Drop one that has ended, and warn of one that only an unsigned status knows."""
+        """Drop an ended membership from the status, and warn of one that is not signed."""
         edge = Edge.recorded(resource.recorded)
         if edge is None:
             return
@@ -125,7 +134,7 @@ class MembershipReconciler:
                 resource,
                 EventReason.RECORD_LOST,
                 f"{_words(resource)}: the status names another membership of lldap, but not under "
-                "this operator's seal: that one is left as it is",
+                "this operator's signature: that one is left as it is",
             )
 
     # --- deletion --------------------------------------------------------------------------
@@ -133,7 +142,7 @@ class MembershipReconciler:
     def deletion_effect(self, resource: Resource) -> Effect:
         """Wait for lldap if the user may have to leave the group."""
         declared = self.declarations()
-        retain = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
+        retain = says_retain(resource)
         if is_view(resource):
             is_done = declared.mirror.loaded and not _plan(declared, resource)
             if retain or is_done or not _users_beside(declared, resource):
@@ -193,9 +202,9 @@ def _words(resource: Resource) -> str:
 
 
 def _groups(declared: Declarations, resource: Resource) -> list[Group]:
-    """The group that it names, and those that its name has meant before."""
+    """Return the group that the membership names, and those that its name has meant before."""
     user, name = declared.mirror.user(user_id_of(resource)), group_key(group_name_of(resource))
-    recorded = declared.account(user).grants.values() if user else ()
+    recorded = declared.records.read(user, declared.owner(user)).all_reasons() if user else ()
     ids = {grant.group_id for grant in recorded if group_key(grant.name) == name}
     if named := declared.mirror.group_by_name(name):
         ids.add(named.id)
@@ -215,16 +224,12 @@ def _decisions(declared: Declarations, resource: Resource) -> list[Decision]:
 
 
 def _held_groups(declared: Declarations, resource: Resource) -> list[int]:
-    """The ids of the groups that the membership has put its user into."""
-    user = declared.mirror.user(user_id_of(resource))
-    if user is None:
-        return []
-    account = declared.account(user)
+    """Return the ids of the groups that the membership has put its user into."""
+    plan, key = _plan(declared, resource), (resource.namespace, digest(resource.name))
     return [
-        group.id
-        for group in _groups(declared, resource)
-        if group.id in account.group_ids
-        and DirectRules(declared, account, group).stands_for(resource)
+        group_id
+        for group_id, facts in (plan.facts.groups.items() if plan is not None else ())
+        if facts.is_member and any((each.namespace, each.by) == key for each in facts.reasons)
     ]
 
 
@@ -237,7 +242,7 @@ def _resolves(declared: Declarations, resource: Resource) -> bool:
 
 
 def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
-    """The user and group that it means, if no other object comes first. Sets Pending."""
+    """Return the user and group that it means, unless another object comes first. Set Pending."""
     try:
         user, group = resolve(
             declared, resource, resource.spec["userName"], group_name_of(resource)
@@ -246,7 +251,7 @@ def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
         if isinstance(error.__cause__, MembershipValidationError):
             _set_pending(declared, resource, type(error.__cause__).__name__, error.message)
         raise
-    # One that means nothing claims nothing: else anybody could keep others from theirs.
+    # A membership that does not resolve is no rival. Else anybody could cause a Conflict.
     rivals = [
         each
         for each in declared.memberships(user.id, group.display_name)
@@ -256,8 +261,8 @@ def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
         and _resolves(declared, each)
     ]
     if rivals and not is_view(resource):
-        stands = DirectRules(declared, declared.account(user), group).stands_for
-        first = rank_claimants([resource, *rivals], stands)[0]
+        edge = Edge.between(user, group)
+        first = rank_claimants([resource, *rivals], lambda m: declared.sealed_edge(m) == edge)[0]
         if first is not resource:
             raise fail(
                 Reason.CONFLICT,
@@ -274,13 +279,13 @@ def _set_pending(declared: Declarations, resource: Resource, reason: str, messag
 
 
 def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
-    """Why it asks for nothing now, if so."""
+    """Return the outcome of a membership that asks for nothing now, or None."""
     user = declared.mirror.user(user_id_of(resource))
     if has_expired(resource, declared.now) and not is_view(resource):
         words = f"{_words(resource)} expired at {resource.spec['expiresAt']}"
         named = declared.mirror.group_by_name(group_name_of(resource))
         if user and named and _resolves(declared, resource):
-            decision = decide(declared, declared.account(user), named)
+            decision = decide_one(declared, declared.account(user), named)
             if decision.is_declared:
                 words += f", but the user stays: {decision.cause}"
                 return converged(Reason.EXPIRED, f"{words}. Change that to end the access")
@@ -289,7 +294,24 @@ def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
     if account and account.disabled and declared.may_name(resource.namespace, account):
         words = f"{_words(resource)} rests while the user is disabled or expired"
         return converged(Reason.DISABLED, words)
+    if account and not declared.may_name(resource.namespace, account):
+        return _sparing(declared, resource, account.user)
     return None
+
+
+def _sparing(declared: Declarations, resource: Resource, user: User) -> Outcome | None:
+    """Return the outcome of a membership that only protects a member from exactMembers."""
+    group = declared.mirror.group_by_name(group_name_of(resource))
+    if group is None or is_view(resource) or not declared.mirror.member(user.id, group.id):
+        return None
+    owner = declared.owner(group)
+    if owner is None or not is_exact(owner) or not spares(resource, owner, group):
+        return None
+    return converged(
+        Reason.VERIFIED,
+        f"{_words(resource)}: lldap has the membership, and exactMembers leaves it. The user has "
+        "no LldapUser in this namespace, so the operator would not add it again",
+    )
 
 
 def _users_beside(declared: Declarations, view: Resource) -> list[Resource]:
@@ -298,7 +320,7 @@ def _users_beside(declared: Declarations, view: Resource) -> list[Resource]:
 
 
 def _shows_a_spec(declared: Declarations, view: Resource) -> bool:
-    """Whether a user names the group, or may have before it was paused or put into dry-run."""
+    """Tell whether a user names the group, or may have before it was paused or put into dry-run."""
     return any(
         not declared.is_active(user) or group_key(group_name_of(view)) in named_groups(user)
         for user in _users_beside(declared, view)

@@ -9,6 +9,7 @@ from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import Resource
 from controller.ownership.entries import is_built_in
+from controller.ownership.mark import mark_of
 from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
@@ -37,7 +38,7 @@ __all__ = [
 def resolve(
     declared: Declarations, asker: Resource, user_name: str, group_name: str
 ) -> tuple[User, Group]:
-    """The two that the names mean in the namespace of `asker`.
+    """Return the user and group that the names mean in the namespace of `asker`.
 
     Raises ReasonedError: ProtectedAccount, or DependencyNotReady with the matcher's error as cause.
     """
@@ -70,7 +71,7 @@ def resolve(
 
 
 def allow_namespace_advice(group: Resource, namespace: str) -> str:
-    """The line to add, and where."""
+    """Say which line to add to which object."""
     if names_in(group.spec, ALLOWED_NAMESPACES):
         return f"add {namespace} to spec.{ALLOWED_NAMESPACES} of LldapGroup {group.key}"
     return f'add "{ALLOWED_NAMESPACES}: [{namespace}]" to the spec of LldapGroup {group.key}'
@@ -100,6 +101,20 @@ def _missing_dependency_error(
         advice = f'{kind.kind} {name} has the {field} "{called}": write that, or wait'
     else:
         advice = "create it there for the same instance, or wait"
+        entry = (
+            declared.mirror.user(name)
+            if kind is LLDAP_USER
+            else declared.mirror.group_by_name(name)
+        )
+        if (
+            entry is not None
+            and mark_of(entry.attributes) is None
+            and not declared.rules.allow_unmanaged_references
+        ):
+            advice += (
+                ". To name users and groups that were made in lldap and have no object, set "
+                "LLDAP_ALLOW_UNMANAGED_REFERENCES=true"
+            )
     return fail(
         Reason.DEPENDENCY_NOT_READY,
         f'{asker.key} waits for the {kind.kind} with {field} "{name}": no such object in '

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
-from controller.access.grants import GRANTS_SHAPE, GrantRecords
+from controller.access.grants import GRANTS_SHAPE
+from controller.access.recovery import GrantRecords
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.membership.confirmation import Confirmation

@@ -4,29 +4,31 @@ A grant is recorded before the account joins, and erased after it has left. So w
 the next one knows what is left to take back.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from controller.access.decision import decide
 from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
 from controller.access.grants import (
     LOGOUT_DUE,
     Grant,
-    GrantRecords,
+    GrantRecord,
     Source,
-    format_grants,
+    format_record,
+    parse_record,
     stored_values,
 )
-from controller.access.plan import AccessPlan, plan_access
+from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
-from controller.access.verdict import Cause, Decision, Verdict
+from controller.access.recovery import GrantRecords, next_revision
+from controller.access.verdict import Cause, Decision
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
+from controller.lifecycle.errors import closes_gate
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
@@ -39,11 +41,13 @@ from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, LldapError, NotFound, Target, UnknownAttribute, User
 
+MARIADB_ATTRIBUTE_BYTES = 65_535
+_BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
 _NAMES_IN_AN_EVENT = 15
 
 
 def revocations(plan: AccessPlan) -> list[Leave]:
-    """The changes of a plan that take access away."""
+    """Return the changes of a plan that take access away."""
     user, groups = plan.account.user.id, plan.account.group_ids
     return [
         Leave(
@@ -56,22 +60,26 @@ def revocations(plan: AccessPlan) -> list[Leave]:
 
 
 def plan_revocations(declared: Declarations, user: User) -> list[Leave]:
-    """The same for all groups. A new account has nothing to lose, so nothing is decided for it."""
+    """Return the revocations for all groups. Nothing is decided for a new account."""
     account = declared.account(user)
-    return revocations(plan_access(declared, user)) if account.group_ids or account.grants else []
+    has_any = account.group_ids or account.record.group_ids
+    return revocations(plan_access(declared, user)) if has_any else []
 
 
 def grants(plan: AccessPlan) -> list[Change]:
-    """The changes of a plan that give access, the record first."""
+    """Return the changes of a plan that give access, the record first."""
     user = plan.account.user.id
-    record = [RecordGrants("", plan.grants)] if plan.changes_record else []
+    record = [RecordGrants("", plan.record)] if plan.changes_record else []
     joins = [Join(f"add {user} to {each.group.display_name}", user, each) for each in plan.join]
     return [*record, *joins]
 
 
 @dataclass(frozen=True, kw_only=True)
 class Members:
-    """Any thread. Methods that take a User want it read under its lock, which the caller holds."""
+    """Changes the members of groups in lldap. It is thread-safe.
+
+    A method that takes a User wants it read under the account's lock, which the caller holds.
+    """
 
     directory: LiveDirectory
     attribute: OperatorAttribute
@@ -87,7 +95,7 @@ class Members:
         user_id: str,
         groups: Collection[Group] | None,
         *,
-        exact: Group | None = None,
+        overdue: Group | None = None,
         reread: bool = False,
     ) -> None:
         """Observe, plan and apply for one account; see `plan_access`. No call if all is so."""
@@ -96,7 +104,7 @@ class Members:
             user = self.directory.mirror.user(user_id)
             if user is None:
                 return False
-            plan = plan_access(declared, user, groups, exact=exact)
+            plan = plan_access(declared, user, groups, overdue=overdue)
             self.set_timer(declared, plan)
             return reread or bool(plan)
 
@@ -106,7 +114,7 @@ class Members:
             # Whoever had the lock may have done it.
             if differs() and (user := self.directory.read_user(user_id)) is not None:
                 current = groups and declared.groups(each.id for each in groups)
-                self.revoke_and_grant(declared, user, current, exact=exact)
+                self.revoke_and_grant(declared, user, current, overdue=overdue)
 
     def revoke_and_grant(
         self,
@@ -114,24 +122,21 @@ class Members:
         user: User,
         groups: Collection[Group] | None = None,
         *,
-        exact: Group | None = None,
+        overdue: Group | None = None,
     ) -> None:
         """Apply all that is planned. Neither kind of change waits for the other."""
-        failures = Failures()
-        with failures.deferred():
-            self.revoke(
-                declared, user, revocations(plan_access(declared, user, groups, exact=exact))
-            )
-            if exact is not None:  # until now it kept the account in the groups that include it
-                user = self.latest(user)
-                self.revoke(declared, user, revocations(plan_access(declared, user, groups)))
-        with failures.deferred():
+        failures, plan = Failures(), plan_access(declared, user, groups, overdue=overdue)
+        if plan.leave:
+            with failures.deferred():
+                self.revoke(declared, user, revocations(plan))
             user = self.latest(user)
-            self.grant(declared, user, grants(plan_access(declared, user, groups)))
+            plan = plan_access(declared, user, groups)
+        with failures.deferred():
+            self.grant(declared, user, grants(plan))
         failures.raise_first()
 
     def latest(self, user: User) -> User:
-        """The account with the record as it was written last."""
+        """Return the account with the record as it was written last."""
         now = self.directory.mirror.user(user.id)
         return now if now is not None and now.uuid == user.uuid else user
 
@@ -158,21 +163,19 @@ class Members:
                     self._remove(declared, account, decision)
                 left.append(decision.group)
         if left:
-            gone = {group.id for group in left}
-            recorded = self.records.read(self.latest(user), account.owner)
-            record = {key: each for key, each in recorded.items() if key not in gone}
             rights = list(filter(gives_rights, left))
-            if rights and not self.sessions.end_after_leaving(declared, account, rights):
-                record |= _open_sessions(account, rights)
-            self._write_record(declared, self.latest(user), record)
+            is_open = rights and not self.sessions.end_after_leaving(declared, account, rights)
+            user = self.latest(user)
+            record = self.records.read(user, account.owner).without({each.id for each in left})
+            self._write_record(declared, user, _noted(record, account, rights if is_open else []))
         failures.raise_first()
 
     def _record_due_logout(self, declared: Declarations, account: Account, group: Group) -> None:
         """Rights that were given in lldap leave no grant from which a later pass could tell."""
-        grant, user = account.grant(group), self.latest(account.user)
-        if gives_rights(group) and account.owner and (not grant or grant.source is Source.SESSION):
-            due = _open_sessions(account, [group], by=LOGOUT_DUE)
-            self._write_record(declared, user, self.records.read(user, account.owner) | due)
+        if gives_rights(group) and account.owner and not account.record.reasons_for(group):
+            user = self.latest(account.user)
+            record = self.records.read(user, account.owner).without({group.id})
+            self._write_record(declared, user, _noted(record, account, [group], by=LOGOUT_DUE))
 
     def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
         user, group = account.user.id, decision.group
@@ -194,13 +197,12 @@ class Members:
     def _report_lost_groups(
         self, declared: Declarations, account: Account, changes: Sequence[Leave]
     ) -> None:
-        """Before the account leaves them: afterwards nothing knows of them any more."""
-        enabled = replace(account, disabled=False)
-        lost = [
-            each.group.display_name
-            for each in (change.decision for change in changes)
-            if each.cause is Cause.DISABLED and not _comes_back(declared, enabled, each.group)
-        ]
+        """Name the groups before the account leaves them, for afterwards nothing knows them."""
+        is_disabled = any(each.decision.cause is Cause.DISABLED for each in changes)
+        leaving = {each.decision.group.display_name for each in changes}
+        lost = (
+            [n for n in lost_groups(declared, account.user) if n in leaving] if is_disabled else []
+        )
         for first in range(0, len(lost), _NAMES_IN_AN_EVENT):
             self.publisher.events.warning(
                 account.owner or _subject(declared),
@@ -216,7 +218,7 @@ class Members:
         account, failures = declared.account(user), Failures()
         for change in changes:
             if isinstance(change, RecordGrants):
-                self._write_record(declared, user, change.grants)
+                self._write_record(declared, user, change.record)
             elif isinstance(change, Join):
                 with failures.deferred():
                     self._add(declared, account, change.decision)
@@ -267,15 +269,15 @@ class Members:
 
     # --- the record ------------------------------------------------------------------------
 
-    def _write_record(
-        self, declared: Declarations, user: User, record: Mapping[int, Grant]
-    ) -> None:
-        living = {each.id: record[each.id] for each in declared.groups(record)}
-        values = format_grants(user, living)
-        if values != stored_values(user):
+    def _write_record(self, declared: Declarations, user: User, record: GrantRecord) -> None:
+        stored = parse_record(stored_values(user))
+        record = record.without({key for key in record.group_ids if not declared.mirror.group(key)})
+        record = replace(record, revision=next_revision(stored, record))
+        if not record.says_the_same(stored):
+            values = format_record(record, stored_values(user))
             try:
                 self._send_record(user, values)
-            except UnknownAttribute:  # somebody has deleted it from the schema
+            except UnknownAttribute:  # Somebody has deleted it from the schema.
                 self.directory.mirror.drop_attribute(Target.USER, GRANTS_ATTRIBUTE)
                 self._send_record(user, values)
             others = {k: v for k, v in user.attributes.items() if k != GRANTS_ATTRIBUTE}
@@ -290,10 +292,21 @@ class Members:
             if values
             else Update(remove=(GRANTS_ATTRIBUTE,))
         )
-        self.directory.update(user, update)
+        try:
+            self.directory.update(user, update)
+        except LldapError as error:
+            size = sum(len(each.encode()) + _BYTES_PER_VALUE for each in values)
+            if size < MARIADB_ATTRIBUTE_BYTES or closes_gate(error) or isinstance(error, NotFound):
+                raise
+            raise fail(
+                Reason.REFUSED,
+                f"user {user.id} is in too many groups: its attribute {GRANTS_ATTRIBUTE} would "
+                f"have {size} bytes, and lldap on MariaDB stores only {MARIADB_ATTRIBUTE_BYTES}. "
+                "Take the user out of some groups, or give the groups shorter names",
+            ) from error
 
     def _enqueue_others(self, declared: Declarations, account: Account, group: Group) -> None:
-        """Their statuses tell of the membership too."""
+        """Queue the other objects whose status tells of the membership."""
         for each in (account.owner, *declared.memberships(account.user.id, group.display_name)):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
@@ -304,16 +317,11 @@ def _subject(declared: Declarations) -> Resource:
     return declared.subject
 
 
-def _comes_back(declared: Declarations, account: Account, group: Group) -> bool:
-    """Whether objects would ask for the group if the account were in none."""
-    verdict = decide(declared, replace(account, group_ids=frozenset()), group).verdict
-    return verdict in {Verdict.JOIN, Verdict.KEEP}
-
-
-def _open_sessions(account: Account, groups: list[Group], by: str = "") -> dict[int, Grant]:
-    """Notes to end them by when the password is known, or the account is deleted."""
-    return {
+def _noted(record: GrantRecord, account: Account, groups: list[Group], by: str = "") -> GrantRecord:
+    """Note sessions to end when the password is known, or the account is deleted."""
+    notes = {
         group.id: Grant(source=Source.SESSION, group_id=group.id, group_uuid=group.uuid, by=by)
         for group in groups
         if account.owner is not None
     }
+    return replace(record, sessions={**record.sessions, **notes})

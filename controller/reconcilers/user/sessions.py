@@ -41,7 +41,7 @@ class Sessions:
     def end_before_deletion(self, declared: Declarations, user: User) -> None:
         """If the account has rights, or lost them without a logout."""
         account = declared.account(user)
-        if any(map(gives_rights, declared.groups(account.group_ids.union(account.grants)))):
+        if any(map(gives_rights, declared.groups(account.group_ids | account.record.group_ids))):
             self.lock_out(user)
 
     def end_after_leaving(

@@ -225,7 +225,7 @@ class Model:
             why |= asking  # one takes over from the other
         if self._acting(group) and not self._allows(group, user):
             self._take_namespace_off(user, group, was_named)
-        if (was_named or why & NAMED) and not self._acting(group):
+        if (was_named or why & NAMED) and not self._owner(group):
             why.discard(INCLUDED)
         if SPEC in why and self._acting(user):
             why.discard(LOST)

@@ -222,6 +222,11 @@ spec:
               grantsAccess:
                 description: Whether allowedNamespaces or includeGroups may have put somebody into it.
                 type: boolean
+              keptAtGeneration:
+                description: The metadata.generation at which the operator found members that only an
+                  older release allowed. They stay until the spec changes.
+                type: integer
+                format: int64
               reconcileAt:
                 description: The last value of the reconcile-at annotation that is done.
                 type: string

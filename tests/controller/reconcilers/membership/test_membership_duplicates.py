@@ -120,4 +120,4 @@ def test_a_forged_record_makes_nobody_the_holder():
     bed.delete("LldapMembership", "second")
     bed.run(5)
     assert edges(bed) == {("alice", "Team")}
-    assert bed.mutations() == []
+    assert bed.mutations() == ["updateUser"]  # Its reason is erased.

@@ -1,0 +1,167 @@
+"""The input of the decision: frozen facts about one account and the groups that concern it."""
+
+import enum
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from controller.access.grants import Author, Grant, Source
+from controller.access.specs import allows
+from controller.access.verdict import Cause
+from controller.kubernetes.resource import Resource
+from lldap import Group
+
+
+class Admission(enum.Enum):
+    """Says what the API server thinks of a name in spec.groups."""
+
+    ADMITTED = enum.auto()  # Its generated membership exists.
+    PENDING = enum.auto()  # Its generated membership is still to be created.
+    DENIED = enum.auto()  # The API server has just refused that.
+    REPLACED = enum.auto()  # A written LldapMembership takes the place of the generated one.
+
+
+class SpecName(NamedTuple):
+    """Describes the name in spec.groups that means a group."""
+
+    name: str
+    admission: Admission
+    generated: Resource | None = None
+
+
+class Written(NamedTuple):
+    """Describes an LldapMembership that a person wrote for the account and a group."""
+
+    resource: Resource
+    is_active: bool = True
+    """It is neither paused nor in dry-run."""
+    has_expired: bool = False
+    may_name_user: bool = True
+    """Its namespace may put the account into groups."""
+
+
+class Inclusion(NamedTuple):
+    """Describes a name in spec.includeGroups. Unless it `adds`, it only keeps members."""
+
+    group: Group
+    name: str
+    adds: bool = True
+    is_outdated: bool = False
+    """Only an older release allowed it; see GroupFacts.keeps_old_members."""
+    valid_seconds: float | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GroupFacts:
+    """Holds what is known about one group, as far as it concerns the account."""
+
+    group: Group
+    is_member: bool = False
+    owner: Resource | None = None
+    is_active: bool = False
+    """The group has an LldapGroup that is neither paused nor in dry-run."""
+    is_built_in: bool = False
+    is_open_to_all: bool = False
+    """No object manages the group, and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
+    joinable_name: str | None = None
+    """The name under which the group can be joined now. It has none while it is being renamed."""
+    names: tuple[str, ...] = ()
+    """All names that mean the group for this account, as lldap compares them."""
+    reasons: tuple[Grant, ...] = ()
+    """The recorded reasons that this operator answers for."""
+    foreign_reasons: tuple[Grant, ...] = ()
+    spec_name: SpecName | None = None
+    memberships: tuple[Written, ...] = ()
+    inclusions: tuple[Inclusion, ...] = ()
+    new_for_seconds: float = 0.0
+    """For so long the LldapGroup is so new that a restore or a move may still be under way."""
+    keeps_old_members: bool = False
+    """The group's spec has not changed since an upgrade, which must take nobody out."""
+    is_overdue: bool = False
+    """The account was named for removal a minute ago."""
+
+    def accepts(self, namespace: str) -> bool:
+        """Tell whether users of the namespace may join the group."""
+        if self.owner is None:
+            return self.is_open_to_all
+        return (
+            allows(self.owner, namespace) if self.is_active else self.owner.namespace == namespace
+        )
+
+    def can_join(self, namespace: str, name: str) -> bool:
+        """Tell whether they may join it under this name, which is as lldap compares it."""
+        return name == self.joinable_name and self.accepts(namespace)
+
+    def reason_of(self, source: Source) -> Grant | None:
+        """Return the recorded reason of a source that has at most one."""
+        return next((each for each in self.reasons if each.source is source), None)
+
+    def granted_to(self, namespace: str) -> Grant | None:
+        """Return a recorded reason by which the namespace itself has put the account here."""
+        direct = (each for each in self.reasons if each.source is not Source.INCLUDE)
+        return next((each for each in direct if each.namespace == namespace), None)
+
+    @property
+    def was_given(self) -> bool:
+        """Tell whether the operator added the member, or is about to."""
+        if self.reasons or self.foreign_reasons:
+            return all(each.given for each in (*self.reasons, *self.foreign_reasons))
+        return not self.is_member
+
+    def new_reason(
+        self,
+        source: Source,
+        author: Author,
+        *,
+        namespace: str,
+        name: str,
+        by: str = "",
+        owner_uid: str = "",
+    ) -> Grant:
+        """Return the reason to record for something that asks for the group."""
+        return Grant(
+            source=source,
+            group_id=self.group.id,
+            group_uuid=self.group.uuid,
+            given=source is Source.INCLUDE or self.was_given,
+            shared=self.owner is not None and self.owner.namespace != namespace,
+            namespace=namespace,
+            by=by,
+            owner_uid=owner_uid,
+            name=name,
+            author=author,
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AccountFacts:
+    """Holds all that the decision knows about one account."""
+
+    author: Author
+    """This is the operator that decides."""
+    groups: Mapping[int, GroupFacts] = field(default_factory=dict)
+    owner: Resource | None = None
+    is_active: bool = False
+    """The account has an LldapUser that is neither paused nor in dry-run."""
+    is_disabled: bool = False
+    is_protected: bool = False
+    """It has rights from elsewhere, so its LldapUser may not disable it."""
+    is_finalizing: bool = False
+    """Its LldapUser is about to go and to leave the account in lldap."""
+    is_returning: bool = False
+    """A restored LldapUser is about to take the account back."""
+    is_own_account: bool = False
+    is_managed_elsewhere: bool = False
+    """Its objects are in another cluster, or in a namespace that is not watched."""
+    is_untouchable: bool = False
+    """It is in the recycle bin, and the deletion delay is not over."""
+    new_for_seconds: float = 0.0
+    """For so long the LldapUser is so new that the rest of a restore may still follow."""
+    claimed_from: frozenset[str] = frozenset()
+    """These namespaces have an LldapUser that waits for the account."""
+    joining_blocked: Cause | None = None
+    """This keeps the account from joining any group."""
+    is_from_other_namespace: bool = False
+    """It was adopted without a hand-over or invitation, so it joins no built-in group."""
+    rights_namespace: str = ""
+    """This is LLDAP_VIRTUAL_GROUP_NAMESPACE."""

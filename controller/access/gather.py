@@ -1,0 +1,321 @@
+"""Builds the facts about one account from the caches, and recovers what the record lacks."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from controller.access.declarations import Account, Declarations, is_finalized
+from controller.access.edge import Edge
+from controller.access.facts import (
+    AccountFacts,
+    Admission,
+    GroupFacts,
+    Inclusion,
+    SpecName,
+    Written,
+)
+from controller.access.grants import Author, Grant, Source
+from controller.access.privileges import may_write
+from controller.access.specs import (
+    KEPT_AT_GENERATION,
+    allows,
+    group_name_of,
+    has_expired,
+    included_groups,
+    is_exact,
+    says_retain,
+)
+from controller.access.views import digest, is_owned_by, is_view
+from controller.api import LLDAP_USER
+from controller.api.names import USER_LABEL
+from controller.kubernetes.cache import pair
+from controller.kubernetes.resource import Resource, instance_of
+from controller.ownership.entries import Entry, claim_of, is_built_in, name_of
+from controller.ownership.mark import Mark, mark_of
+from lldap import Group
+from lldap.names import group_key
+
+
+def gather_facts(
+    declared: Declarations, account: Account, groups: Iterable[Group], overdue: Group | None = None
+) -> AccountFacts:
+    """Return the facts for deciding `groups`, which cover the groups that these include."""
+    found: dict[int, GroupFacts] = {}
+    waiting, renamed = list(groups), _names_of_renamed_groups(declared, account)
+    while waiting:
+        group = waiting.pop()
+        if group.id not in found:
+            is_overdue = overdue is not None and overdue.id == group.id
+            facts = _group_facts(declared, account, group, renamed, is_overdue=is_overdue)
+            found[group.id] = facts
+            waiting += (each.group for each in facts.inclusions)
+    user, owner, rules = account.user, account.owner, declared.rules
+    rivals = [r for r in declared.cache.rivals(LLDAP_USER, user.id) if not r.deleting or not owner]
+    mark = mark_of(user.attributes)
+    return AccountFacts(
+        author=declared.author,
+        groups=found,
+        owner=owner,
+        is_active=account.active_owner is not None,
+        is_disabled=account.disabled,
+        is_protected=bool(
+            account.disabled and owner and not may_write(declared, owner.namespace, user)
+        ),
+        is_finalizing=declared.retaining and declared.is_subject(owner),
+        is_returning=not owner and any(declared.ownership.is_restored(r, user) for r in rivals),
+        is_own_account=user.id == rules.own_user,
+        is_managed_elsewhere=isinstance(mark, Mark)
+        and (
+            not rules.watches(mark.namespace)
+            if mark.cluster == rules.cluster
+            else mark.cluster not in rules.dead_clusters
+        ),
+        new_for_seconds=declared.restore_seconds_left(owner) if owner else 0.0,
+        claimed_from=frozenset(each.namespace for each in rivals),
+        rights_namespace=rules.virtual_group_namespace,
+    )
+
+
+def _group_facts(
+    declared: Declarations,
+    account: Account,
+    group: Group,
+    renamed: dict[str, int],
+    *,
+    is_overdue: bool,
+) -> GroupFacts:
+    owner, name = declared.owner(group), name_of(group)
+    is_active, is_member = bool(owner and declared.is_active(owner)), group.id in account.group_ids
+    coming = claim_of(owner) if owner else name
+    names = [name] if renamed.get(name, group.id) == group.id else []
+    if coming != name and declared.mirror.group_by_name(coming) is None:
+        names.append(coming)
+    reasons, foreign = _split_by_author(declared, account, group, owner)
+    if is_member:
+        reasons += _implied_reasons(declared, account, group, reasons)
+    former = [r for r in reasons if r.source is not Source.INCLUDE and group_key(r.name) != name]
+    names += [group_key(r.name) for r in former if _keeps_its_name(declared, group, r)]
+    looked_up = dict.fromkeys((*names, *(group_key(each.name) for each in former)))
+    memberships = [m for each in looked_up for m in declared.memberships(account.user.id, each)]
+    written = tuple(
+        Written(
+            each,
+            declared.is_active(each),
+            has_expired(each, declared.now),
+            declared.may_name(each.namespace, account),
+        )
+        for each in memberships
+        if not is_view(each)
+    )
+    return GroupFacts(
+        group=group,
+        is_member=is_member,
+        owner=owner,
+        is_active=is_active,
+        is_built_in=is_built_in(name),
+        is_open_to_all=owner is None and declared.is_open_to_all(group),
+        joinable_name=name if name in names and (coming == name or not is_active) else None,
+        names=tuple(names),
+        reasons=tuple(reasons),
+        foreign_reasons=tuple(foreign),
+        spec_name=_spec_name(declared, account, names, memberships, written),
+        memberships=written,
+        inclusions=tuple(_inclusions(declared, owner, reasons)) if owner and is_active else (),
+        new_for_seconds=_new_for_seconds(declared, owner),
+        keeps_old_members=owner is not None and _keeps_old_members(owner),
+        is_overdue=is_overdue,
+    )
+
+
+def _new_for_seconds(declared: Declarations, owner: Resource | None) -> float:
+    return declared.restore_seconds_left(owner) if owner and owner.generation == 1 else 0.0
+
+
+def _keeps_old_members(owner: Resource) -> bool:
+    return bool(owner.recorded.get(KEPT_AT_GENERATION, owner.generation) == owner.generation)
+
+
+def _spec_name(
+    declared: Declarations,
+    account: Account,
+    names: list[str],
+    memberships: list[Resource],
+    written: tuple[Written, ...],
+) -> SpecName | None:
+    user, key = account.active_owner, next((n for n in names if n in account.named), None)
+    if user is None or key is None:
+        return None
+
+    def is_for_name(each: Resource) -> bool:
+        return each.namespace == user.namespace and group_key(group_name_of(each)) == key
+
+    name = account.named[key]
+    for each in written:
+        is_live = each.is_active and not (each.has_expired or each.resource.deleting)
+        if is_live and is_for_name(each.resource):
+            return SpecName(name, Admission.REPLACED)
+    generated = next((each for each in memberships if is_for_name(each) and is_view(each)), None)
+    claim = pair(account.user.id, name)
+    if generated := generated or declared.admissions.get(claim):
+        return SpecName(name, Admission.ADMITTED, generated)
+    return SpecName(name, Admission.DENIED if claim in declared.admissions else Admission.PENDING)
+
+
+def _inclusions(
+    declared: Declarations, owner: Resource, reasons: list[Grant]
+) -> Iterator[Inclusion]:
+    recorded = next((each for each in reasons if each.source is Source.INCLUDE), None)
+    for name in included_groups(owner):
+        group = declared.mirror.group_by_name(name)
+        adds = group is not None and not owner.deleting
+        if group is None and recorded is not None:
+            group = _renamed_included_group(declared, recorded, name)
+        if group is None:
+            continue
+        child = declared.owner(group)
+        if child is None:
+            yield Inclusion(group, name, adds and declared.is_open_to_all(group))
+        elif not allows(owner, child.namespace):
+            continue
+        elif not is_built_in(name) or declared.may_join(owner.namespace, group):
+            yield Inclusion(group, name, adds)
+        # The rest is a built-in group that does not allow the namespace of the including one.
+        elif (recorded is None or recorded.author is None) and _keeps_old_members(owner):
+            yield Inclusion(group, name, adds=False, is_outdated=True)
+        elif (seconds := _new_for_seconds(declared, child)) or not declared.is_active(child):
+            yield Inclusion(group, name, adds=False, valid_seconds=seconds or None)
+
+
+# --- renamed groups ----------------------------------------------------------------------------
+
+
+def _renamed_included_group(declared: Declarations, recorded: Grant, name: str) -> Group | None:
+    """Return the recorded group, if `name` is the one that it had or is about to get."""
+    group = declared.mirror.group(int(recorded.by)) if recorded.by.isdecimal() else None
+    owner = group and declared.owner(group)
+    return (
+        group if group_key(name) in {group_key(recorded.name), owner and claim_of(owner)} else None
+    )
+
+
+def _keeps_its_name(declared: Declarations, group: Group, reason: Grant) -> bool:
+    """Tell whether the recorded name still means the group, which has been renamed since.
+
+    Another group takes the name over only if it is of the namespace that asked or of the renamed
+    group's. Else anybody could take members out by creating a group with the former name.
+    """
+    other = declared.mirror.group_by_name(reason.name)
+    if other is None or not declared.may_join(reason.namespace, other):
+        return True
+    successor, owner = declared.owner(other), declared.owner(group)
+    trusted = {reason.namespace, owner and owner.namespace}
+    return successor is not None and successor.namespace not in trusted
+
+
+def _names_of_renamed_groups(declared: Declarations, account: Account) -> dict[str, int]:
+    """Return the ids of the account's renamed groups, by the names that still mean them."""
+    found = {}
+    for group in declared.groups(account.group_ids.intersection(account.record.reasons)):
+        for each in account.record.reasons[group.id]:
+            is_former = each.name != group.display_name and group_key(each.name) != name_of(group)
+            is_asked = each.source is Source.GROUPS or each.has_membership
+            if is_former and is_asked and _keeps_its_name(declared, group, each):
+                found[group_key(each.name)] = group.id
+    return found
+
+
+# --- whose reasons they are --------------------------------------------------------------------
+
+
+def _split_by_author(
+    declared: Declarations, account: Account, group: Group, owner: Resource | None
+) -> tuple[list[Grant], list[Grant]]:
+    """Return the recorded reasons that this operator answers for, and those of other operators.
+
+    Whoever takes over an account answers for its names and memberships from then on, and whoever
+    takes over a group for its inclusions. Else nobody would ever end those reasons.
+    """
+    ours: list[Grant] = []
+    foreign: list[Grant] = []
+    for each in account.record.reasons_for(group):
+        is_inherited = owner if each.source is Source.INCLUDE else account.owner
+        author = None if is_inherited else find_author(declared, account, group, each)
+        (ours if author is None or declared.is_own(author) else foreign).append(each)
+    return ours, foreign
+
+
+def find_author(
+    declared: Declarations, account: Account, group: Group, reason: Grant
+) -> Author | None:
+    """Return who recorded the reason. For an older release's, owner attributes have to tell."""
+    if reason.author is not None:
+        return reason.author
+    ends: list[Entry] = [group] if reason.source is Source.INCLUDE else [account.user, group]
+    if reason.has_membership and (owner := declared.owner(group)) and is_exact(owner):
+        for each in declared.cache.memberships_of_other_instances(reason.namespace):
+            if digest(each.name) == reason.by:
+                return Author(declared.rules.cluster, instance_of(each.raw))
+    for mark in (mark_of(each.attributes) for each in ends):
+        if isinstance(mark, Mark):
+            return Author(mark.cluster, mark.instance)
+    return None
+
+
+# --- reasons that the record lacks -------------------------------------------------------------
+
+
+def _implied_reasons(
+    declared: Declarations, account: Account, group: Group, recorded: list[Grant]
+) -> list[Grant]:
+    """Return what memberships prove where the record is silent.
+
+    Version 0.1.0 kept no record, later releases kept one reason for each group, and the copy in
+    the user's status omits local memberships.
+    """
+    user, owner = account.user, account.owner
+    known = {(each.namespace, each.by) for each in recorded}
+    wants_name = not any(each.author or each.source is Source.GROUPS for each in recorded)
+    edge = Edge.between(user, group)
+    proofs = [
+        each
+        for each in declared.cache.memberships_with_edge(user.id, group.id)
+        if (wants_name if is_view(each) else (each.namespace, digest(each.name)) not in known)
+        and not is_finalized(each)
+        and declared.sealed_edge(each) == edge
+    ]
+    if wants_name:
+        generated = declared.memberships(user.id, group.display_name)
+        proofs += (each for each in generated if _was_generated(declared, account, group, each))
+    found: dict[object, Grant] = {}
+    for each in proofs:
+        direct = (r for r in recorded if r.source is not Source.INCLUDE)
+        like = next((r for r in direct if r.namespace == each.namespace), None)
+        home = declared.owner(group) if recorded else None
+        reason = Grant(
+            source=Source.GROUPS,
+            group_id=group.id,
+            group_uuid=group.uuid,
+            given=bool(recorded) and all(r.given for r in recorded),
+            shared=like.shared if like else bool(home and home.namespace != each.namespace),
+            namespace=each.namespace,
+            name=group_name_of(each),
+            author=like.author if like else None,
+        )
+        if not is_view(each):
+            uid = "" if owner is None or says_retain(each) else owner.uid
+            reason = replace(reason, source=Source.MEMBERSHIP, by=digest(each.name), owner_uid=uid)
+        found.setdefault(reason.key, reason)
+    return list(found.values())
+
+
+def _was_generated(
+    declared: Declarations, account: Account, group: Group, membership: Resource
+) -> bool:
+    """Tell whether it was generated for this very user, or by 0.1.0, which set no label."""
+    owner, mark = account.owner, mark_of(account.user.attributes)
+    is_owned = owner is not None and is_owned_by(membership, owner)
+    return (
+        (is_owned or (USER_LABEL not in membership.labels and is_view(membership)))
+        and isinstance(mark, Mark)
+        and mark.namespace == membership.namespace
+        and declared.may_join(membership.namespace, group)
+    )

@@ -1,0 +1,1 @@
+"""The three sources of reasons for a membership. No source imports another."""
