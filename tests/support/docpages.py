@@ -40,6 +40,17 @@ class Block:
         return self.remark.removeprefix("becomes: ") if self.remark.startswith("becomes: ") else ""
 
     @property
+    def exit_code(self):
+        """The exit code that its last command ends with."""
+        found = re.fullmatch(r"exit code: (\d+)", self.remark)
+        return int(found[1]) if found else 0
+
+    @property
+    def is_of_another_machine(self):
+        """Whether it shows a file below /etc or a prompt, and so not the last command's output."""
+        return self.text.startswith(("# /etc/", "$ "))
+
+    @property
     def file(self):
         """The file that readers save it in, by its first line; "" if it names none."""
         found = _FILE.fullmatch(self.text.partition("\n")[0])

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import time
 
+from tests.support.bed import ADMIN_PASSWORD
 from tests.support.docpages import ROOT
 from tests.support.helm import HELM
 from tests.support.kustomize import KUBECTL
@@ -23,17 +24,20 @@ for word in "$@"; do
       while [ "$1" != -- ]; do shift; done
       shift
       exec env $POD_ENVIRONMENT "$@" ;;
-    rollout)
-      if [ -n "$ADOPTION_FILE" ]; then  # the sandbox has no Deployments
-        [ "$1 $2 $5" = "-n lldap-operator deployment/lldap-operator" ] || exit 1
-      else
-        (exec KUBECTL "$1" "$2" get "$5" > /dev/null) || exit 1
-      fi
-      echo "deployment \\"${5#*/}\\" successfully rolled out"; exit 0 ;;
-    logs) echo 'working'; exit 0 ;;
+    logs)  # kubectl chooses the Pods, and the test has a file with the log of each
+      chosen=()
+      for each in "$@"; do
+        case "$each" in
+          logs) chosen+=(get pods -o name) ;;
+          deploy*/*) chosen+=(-l "app.kubernetes.io/name=${each#*/}") ;;
+          --tail=*|--prefix|-p) ;;
+          *) chosen+=("$each") ;;
+        esac
+      done
+      pods=$(exec KUBECTL "${chosen[@]}") && [ -n "$pods" ] || exit 1
+      for pod in $pods; do cat ~/"${pod#pod/}/log" || exit 1; done
+      exit 0 ;;
     port-forward) echo 'Forwarding from 127.0.0.1:17170 -> 17170'; exit 0 ;;
-    LLDAP_ADOPTION*) [ -z "$ADOPTION_FILE" ] || { echo "$word" > "$ADOPTION_FILE"; exit; } ;;
-    -*) ;;
   esac
 done
 exec KUBECTL "$@"
@@ -71,6 +75,7 @@ class Shell:
         Readers have it on a forwarded port, which stands in the pages.
         """
         self._lldap = lldap
+        self.typed = ADMIN_PASSWORD  # what the reader types when a command asks
         self.folder = folder / "work"
         self.folder.mkdir()
         (self.folder / "deploy").symlink_to(ROOT / "deploy")
@@ -106,12 +111,14 @@ class Shell:
             f"trap '{{ export -p; declare -f; }} > {state}' EXIT\nset -euo pipefail\n"
             f"{text.replace(FORWARDED, self._lldap)}"
         )
-        with self._output.open("w") as output:
+        keyboard = state.with_name("keyboard")
+        keyboard.write_text(f"{self.typed}\n")
+        with self._output.open("w") as output, keyboard.open() as typed:
             process = subprocess.Popen(
                 ["/bin/bash", "-c", script],
                 cwd=self.folder,
                 env=self._environment,
-                stdin=subprocess.DEVNULL,
+                stdin=typed,
                 stdout=output,
                 stderr=subprocess.STDOUT,
             )

@@ -6,7 +6,6 @@ from contextlib import ExitStack, contextmanager, suppress
 import yaml
 
 from controller.api import API_VERSION
-from controller.configuration.values import Adoption
 from informers import StatusError
 from lldap import AttributeSchema, AttributeType, Target
 from sandbox.apiserver.http import ApiServerHttp
@@ -30,23 +29,25 @@ class Walk:
         self._output = ""
         self.ran = 0
 
-    def go(self, page):
-        """All blocks of the page, in order."""
+    def go(self, page, *, start="", stop=""):
+        """Run the blocks of the page in order: all, or those between two headings."""
+        lines = page.read_text(encoding="utf-8").splitlines()
+        first, last = lines.index(start) if start else 0, lines.index(stop) if stop else len(lines)
         for block in blocks(page):
-            if block.not_run:
+            if block.not_run or not first <= block.line <= last:
                 continue
             if block.language == "sh":
                 self._command(block)
             elif block.language == "yaml":
                 self._manifest(block)
-            elif block.language == "text" and self._output:
+            elif block.language == "text" and self._output and not block.is_of_another_machine:
                 output, self._output = self._output, ""
                 missing = shows(block.text, output)
                 assert not missing, f"{block}: no line {missing!r} in:\n{output}"
 
     def _command(self, block):
         code, self._output = self.shell.run(block.text, self._meanwhile)
-        assert code == 0, f"{block} ends with {code}:\n{self._output}"
+        assert code == block.exit_code, f"{block} ends with {code}:\n{self._output}"
         self._settle()
         self.ran += 1
 
@@ -78,19 +79,10 @@ class Walk:
     def _settle(self):
         self.bed.run(3.0)
 
-    def _roll_out(self):
-        """Restart the operator after `kubectl set env … LLDAP_ADOPTION`: there is no Deployment."""
-        file = self.shell.folder.parent / "adoption"
-        if file.exists() and (setting := file.read_text().strip()):
-            file.unlink()
-            adoption = Adoption(setting.partition("=")[2] or Adoption.IF_UNPRIVILEGED)
-            self.bed.start(rules={"adoption": adoption})
-
     def _meanwhile(self):
         now = time.monotonic()
         self.bed.clock.advance(now - self._real)
         self._real = now
-        self._roll_out()
         self.bed.step()
 
 
@@ -120,8 +112,7 @@ def walk(folder, *, peopled=False):
             "LLDAP_CLUSTER_ID": CLUSTER,
             "KUBECONFIG": str(config),
         }
-        environment = {"KUBECONFIG": str(config), "ADOPTION_FILE": str(folder / "adoption")}
-        yield Walk(bed, Shell(folder, environment, pod, lldap.url))
+        yield Walk(bed, Shell(folder, {"KUBECONFIG": str(config)}, pod, lldap.url))
 
 
 def _people(bed):

@@ -2,13 +2,15 @@
 
 import argparse
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, TextIO
 
 from controller.commands.connections import lldap_server
 from controller.commands.migrate import bootstrap, export
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
+from controller.commands.migrate.invitations import Inviter
 from controller.commands.migrate.manifest import KINDS
 from controller.commands.migrate.manifests import Content, Place, manifests
 from controller.commands.migrate.merging import Merger
@@ -55,7 +57,7 @@ _EXIT_CODES: Final = (
 
 
 def add_commands(commands: "Subparsers") -> None:
-    """Add both, for `run_migration`."""
+    """Add the parsers of both commands."""
     _add_export(commands)
     _add_import_bootstrap(commands)
 
@@ -65,10 +67,10 @@ def _add_export(commands: "Subparsers") -> None:
         "export",
         help="write manifests of what a live lldap holds",
         description="Writes manifests of what lldap holds: attribute schemas, groups, users and "
-        "memberships. Reads lldap and changes nothing there; nor does applying them, but for "
-        "the attributes in which the operator records owners and grants. "
-        "Passwords stay what they are (passwordPolicy Ignore).",
-        epilog=_EXIT_CODES.format("lldap could not be read, or the manifests not be written"),
+        "memberships. Without --invite it changes nothing in lldap. Applying the manifests adds "
+        "only the operator's own attributes there, and leaves passwords as they are "
+        "(passwordPolicy Ignore).",
+        epilog=_EXIT_CODES.format("a call to lldap failed, or the manifests could not be written"),
         allow_abbrev=False,
     )
     _add_output(parser)
@@ -81,7 +83,14 @@ def _add_export(commands: "Subparsers") -> None:
             help=f"Only {thing}s of this name, * and ? are wildcards; may be repeated.",
         )
     parser.add_argument(
-        "--secrets", action="store_true", help="Also write an empty Secret a user, to fill in."
+        "--secrets", action="store_true", help="Also write an empty Secret per user, to fill in."
+    )
+    parser.add_argument(
+        "--invite",
+        action="store_true",
+        help="Also write an invitation into lldap for each exported account and group that has no "
+        "owner. The exported object may then adopt it, whatever LLDAP_ADOPTION says, and no other "
+        "object may.",
     )
     add_flags(parser, (*_CONNECTION, *_PLACE))
     parser.set_defaults(read=_read_lldap)
@@ -113,7 +122,7 @@ def _add_import_bootstrap(commands: "Subparsers") -> None:
         "read them; without it, none is written.",
     )
     add_flags(parser, ("lldap_admin_username", *_PLACE))
-    parser.set_defaults(read=_read_folder)
+    parser.set_defaults(read=_read_folder, invite=False)
 
 
 def _add_output(parser: argparse.ArgumentParser) -> None:
@@ -130,9 +139,8 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--namespace",
         metavar="NAME",
-        help="Namespace of the objects, best one of their own such as people. The built-in "
-        "groups that have members get manifests that allow it. Default: that of the built-in "
-        "groups.",
+        help="Namespace of the objects, such as people. Each built-in group that has members gets "
+        "a manifest that allows this namespace. Default: the namespace of the built-in groups.",
     )
     parser.add_argument(
         "--groups-in-users",
@@ -147,7 +155,7 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
 def run_migration(
     arguments: argparse.Namespace, environ: Mapping[str, str], out: TextIO, err: TextIO
 ) -> int:
-    """Run either command; the exit code."""
+    """Run either command and return its exit code."""
     report = Report(err)
     try:
         _run(arguments, environ, out, report)
@@ -180,8 +188,8 @@ def _run(
     )
     if made and not arguments.namespace:
         report.note(
-            f"new objects go into {place.namespace}, beside the operator. With --namespace people "
-            "they outlast that namespace"
+            f"new objects go into {place.namespace}, the operator's namespace, and are deleted "
+            "with it. Use --namespace people to keep them apart"
         )
     counts = Counter(manifest.kind for manifest in made)
     parts = [counted(counts[kind], thing) for kind, thing in KINDS.items() if counts[kind]]
@@ -190,15 +198,28 @@ def _run(
         folder.write(made, Merger(content), dry_run=arguments.dry_run)
     elif not arguments.dry_run:
         print_documents(made, out)
+    if arguments.invite:
+        named = [(each, folder.name_of(each) if folder else each.name) for each in made]
+        with _connect(arguments, environ) as (client, _):
+            inviter = Inviter(client, place.instance, report, dry_run=arguments.dry_run)
+            inviter.invite(content.directory, [(each, name) for each, name in named if name])
+
+
+@contextmanager
+def _connect(
+    arguments: argparse.Namespace, environ: Mapping[str, str]
+) -> Iterator[tuple[Client, str]]:
+    """Yield a client of lldap and the name of the account that it logs in with."""
+    config = load(environ, vars(arguments), detect(environ, terminal=False))
+    with lldap_server(config, SystemClock()) as (session, _):
+        yield Client(session, ids_first=True), config.lldap_admin_username
 
 
 def _read_lldap(
     arguments: argparse.Namespace, environ: Mapping[str, str], report: Report
 ) -> Content:
-    config = load(environ, vars(arguments), detect(environ, terminal=False))
     selection = export.Selection(arguments.user, arguments.group, arguments.attribute)
-    with lldap_server(config, SystemClock()) as (session, _):
-        client, own = Client(session, ids_first=True), config.lldap_admin_username
+    with _connect(arguments, environ) as (client, own):
         return export.read_content(client, own, selection, report, secrets=arguments.secrets)
 
 
@@ -216,7 +237,7 @@ def _read_folder(
 
 
 def _place(arguments: argparse.Namespace, environ: Mapping[str, str]) -> Place:
-    """Instance and namespaces of the objects. Raises ConfigError."""
+    """Return the instance and the namespaces of the objects. Raises ConfigError."""
     require_own_namespace(environ, vars(arguments))
     detected = detect(environ, terminal=False)
     found = load_some(("pod_namespace", *_PLACE), environ, vars(arguments), detected)

@@ -2,13 +2,14 @@
 
 import io
 import os
+import re
 import stat
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-from controller.api import KINDS, InvalidSpec
+from controller.api import KINDS, LLDAP_GROUP, LLDAP_USER, InvalidSpec
 from controller.api.specs import read_object
 from controller.commands.migrate.editing import edit_document
 from controller.commands.migrate.existing import FOLDERS, Existing, File, Written
@@ -20,6 +21,7 @@ from controller.commands.words import counted
 
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
+_OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 _SHOWN: Final = 10
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
@@ -68,9 +70,7 @@ class Folder:
         created: dict[Path, Manifest] = {}
         updates: dict[File, list[tuple[Written, Manifest]]] = defaultdict(list)
         for manifest in manifests:
-            path = (
-                self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
-            )
+            path = self._path_of(manifest)
             if written := self.existing.find(manifest.body, manifest.namespace):
                 updates[written.file].append((written, manifest))
             elif path in self.existing.files:
@@ -89,6 +89,23 @@ class Folder:
         verb = "to write" if dry_run else "written"
         self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
         self._report_others([file for file in self.existing.files.values() if file not in updates])
+
+    def name_of(self, manifest: Manifest) -> str | None:
+        """Return the name that the object has in this folder, or None if it has no usable one."""
+        written = self.existing.find(manifest.body, manifest.namespace)
+        if written is None:
+            return None if self._path_of(manifest) in self.existing.files else manifest.name
+        name = written.body["metadata"].get("name")
+        if isinstance(name, str) and _OBJECT_NAME.fullmatch(name):
+            return name
+        if manifest.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind}:
+            what = f"the invitation for {manifest.kind} {manifest.name}"
+            why = f"its metadata.name in {written.file.path} is not a plain name: invite it by hand"
+            self._report.left_out(what, why)
+        return None
+
+    def _path_of(self, manifest: Manifest) -> Path:
+        return self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
 
     def _report_occupied(self, file: File, manifest: Manifest) -> None:
         if not manifest.comment:  # a Secret to fill in has been filled in, or sealed

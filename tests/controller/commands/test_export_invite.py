@@ -1,0 +1,114 @@
+"""`export --invite` lets the exported objects, and no others, adopt what they name."""
+
+import pytest
+
+from controller.api import MARK_ATTRIBUTE
+from controller.commands.migrate import commands
+from controller.configuration.values import Adoption
+from lldap import AttributeSchema, AttributeType, Target
+from sandbox.lldap.http import LldapServer
+from tests.controller.commands.test_export_command import exported
+from tests.support.bed import Bed
+from tests.support.directory import Directory, mark
+from tests.support.migration import VIRTUAL, apply_text, client_of
+
+
+def peopled(**rules):
+    """The operator has not run yet, so lldap lacks the owner attribute."""
+    bed = Bed(**rules)
+    directory = Directory(bed)
+    directory.make_user("boss", "lldap_admin")
+    directory.make_user("zoe")
+    directory.make_group("Family", "zoe", "boss")
+    return bed, directory
+
+
+def invite(bed, *arguments):
+    with LldapServer(bed.lldap) as server:
+        flags = ("--invite", "--namespace=team-a", "--groups-in-users", *arguments)
+        return exported(server.url, *flags, POD_NAMESPACE=VIRTUAL)
+
+
+@pytest.mark.parametrize("adoption", [Adoption.IF_UNPRIVILEGED, Adoption.NEVER])
+def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
+    bed, directory = peopled(adoption=adoption)
+    bed.settle()
+    bed.lldap.set_password("boss", "the password of before")
+    found = invite(bed)
+    assert found.code == 0
+    assert "# invitations written in lldap: 2 users, 1 group\n" in found.said
+    bed.user("zoe", "team-b")
+    bed.settle()
+    assert bed.ready("LldapUser", "zoe", "team-b") == ("False", "Conflict")
+    apply_text(bed, found.out.getvalue())
+    bed.run(5)
+    for kind, name in (("LldapUser", "boss"), ("LldapUser", "zoe"), ("LldapGroup", "family")):
+        assert bed.ready(kind, name) == ("True", "Verified")
+    assert directory.members("Family") == {"boss", "zoe"}
+    assert directory.members("lldap_admin") == {"admin", "boss"}
+    assert bed.login("boss", "the password of before") == 200
+    assert not directory.mark("admin")
+    assert not directory.group_mark("lldap_admin")
+
+
+def test_a_dry_run_counts_and_a_second_run_changes_nothing():
+    bed, directory = peopled()
+    before = client_of(bed).schema()
+    assert "invitations to write in lldap: 2 users, 1 group" in invite(bed, "--dry-run").said
+    assert client_of(bed).schema() == before
+    assert not directory.mark("zoe")
+    invite(bed, "--user=zoe")
+    assert (directory.mark("zoe"), directory.mark("boss") or "") == (
+        "invite default team-a/zoe",
+        "",
+    )
+    again = invite(bed, "--user=zoe")
+    assert again.code == 0
+    assert "written in lldap: 0 users, 0 groups" in again.said
+
+
+@pytest.mark.parametrize(
+    ("value", "code"), [(mark("uid", "zoe"), 0), ("invite default team-b/zoe", 1), ("mine", 1)]
+)
+def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monkeypatch):
+    bed, directory = peopled()
+    monkeypatch.setattr(commands, "print_documents", lambda *_: directory.set_mark("zoe", value))
+    found = invite(bed)
+    assert (found.code, directory.mark("zoe")) == (code, value)
+    assert "1 user, 1 group" in found.said
+
+
+def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
+    bed, directory = peopled()
+
+    def replace(*_):
+        directory.delete_user("zoe")
+        directory.make_user("zoe")
+        directory.delete_group("Family")
+
+    monkeypatch.setattr(commands, "print_documents", replace)
+    found = invite(bed)
+    assert (found.code, found.said.count("not carried over: the invitation of")) == (1, 2)
+    assert not directory.mark("zoe")
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "code"), [("z", "invite default team-a/z", 0), ("${NAME}", "", 1)]
+)
+def test_the_invitation_names_the_object_as_the_folder_has_it(name, value, code, tmp_path):
+    bed, directory = peopled()
+    (tmp_path / "zoe.yaml").write_text(
+        "apiVersion: lldap-operator.lukidoescode.com/v1alpha1\nkind: LldapUser\n"
+        f"metadata:\n  name: {name}\n"
+        "spec:\n  username: zoe\n  email: zoe@example.org\n  passwordPolicy: Ignore\n"
+    )
+    assert invite(bed, f"--output={tmp_path}").code == code
+    assert (directory.mark("zoe") or "") == value
+
+
+def test_nothing_is_written_into_an_attribute_that_people_can_edit():
+    bed, directory = peopled()
+    editable = AttributeSchema(MARK_ATTRIBUTE, AttributeType.STRING, is_editable=True)
+    client_of(bed).add_attribute(Target.USER, editable)
+    assert invite(bed).code == 1
+    assert not directory.mark("zoe")
