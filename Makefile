@@ -117,6 +117,9 @@ release: $(STAMP) ## what a release consists of, into dist/: wheel, image, insta
 	$(BUILD_IMAGE)
 	cd dist && sha256sum *.* > SHA256SUMS
 
+linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, LLDAP_SERVERS)
+	$(BIN)/python -m tests.linux
+
 cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=
 	$(BIN)/python -m tests.cluster
 

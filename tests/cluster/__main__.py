@@ -6,13 +6,15 @@ two releases, and ldap-utils for any image with ldapsearch.
 """
 
 import os
-import re
 import secrets
 import sys
 import tempfile
 import time
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
+
+import yaml
 
 from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION
@@ -20,12 +22,17 @@ from tests.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installat
 from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
 from tests.cluster.population import APPS, PEOPLE, Population, group, manifest, person, program
 from tests.support.docpages import DOCS, blocks
-from tests.support.docshell import shows
 
 FIRST_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
-ALLOW_AUTH, *GUIDE = (block.text for block in blocks(DOCS / "guides/applications.md"))
+ACCOUNT, APPLY, AUTHELIA, DEPLOYMENT, *_ = (
+    block.text for block in blocks(DOCS / "guides/applications.md")
+)
+LDAP_UTILS = "RUN apt-get update && apt-get install -y --no-install-recommends ldap-utils"
+SEARCH = (
+    'ldapsearch -x -LLL -H "$@ADDRESS" -D "$@USER" -y "$@PASSWORD_FILE" -b "ou=people,$@BASE_DN"'
+).replace("@", "AUTHELIA_AUTHENTICATION_BACKEND_LDAP_")
 GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
 
 
@@ -105,18 +112,24 @@ class Walk:
         return self.operator.doctor()
 
     def application(self):
-        """The guide as it is written, but for the image."""
-        build, objects, search, found = GUIDE
+        """The guide as it is written, with ldapsearch in the place of Authelia."""
         with tempfile.TemporaryDirectory() as folder:
-            install = re.search("RUN .*", build)[0]
-            Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{install}\n")
+            Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{LDAP_UTILS}\n")
             self.place.build(folder, "ldap-utils")
-            objects = re.sub("image: .*", f"image: {NAME}:ldap-utils", objects)
-            Path(folder, "application.yaml").write_text(objects)
-            another = ALLOW_AUTH.replace("auth", APPS)  # must not take auth off the list
-            said = self.place.shell(f"cd '{folder}'\n{ALLOW_AUTH}{another}{search}")
-        assert not shows(found, said), said
-        return f"a Pod in auth binds and finds {said.count('dn: ')} accounts"
+            Path(folder, "authelia-account.yaml").write_text(ACCOUNT)
+            self.place.shell(f"cd '{folder}'\n{APPLY}")
+        spec = yaml.safe_load(DEPLOYMENT)["spec"]["template"]["spec"]
+        spec["containers"][0] |= {"image": f"{NAME}:ldap-utils", "command": ["sleep", "infinity"]}
+        spec["terminationGracePeriodSeconds"] = 1
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "authelia"}, "spec": spec}
+        self.place.apply("-n", "auth", "-f", "-", text=yaml.safe_dump(pod))
+        in_auth = partial(self.place.kubectl, "--namespace=auth")
+        in_auth("wait", "--for=condition=Ready", "--timeout=120s", "pod/authelia")
+        query = yaml.safe_load(AUTHELIA)["authentication_backend"]["ldap"]["users_filter"]
+        query = query.format(username_attribute="uid", mail_attribute="mail", input="first0")
+        said = in_auth("exec", "authelia", "--", "sh", "-c", f"{SEARCH} '{query}' uid")
+        assert f"dn: uid=first0,ou=people,{BASE_DN}" in said, said
+        return "a Pod in auth binds with Authelia's settings and finds a person"
 
     def groups(self):
         self.people.add_team("exact")
@@ -287,7 +300,7 @@ class Walk:
         left = {name.partition("/")[2] for name in self.shared.cluster_objects()}
         assert left == {kind.crd_name for kind in KINDS}, left
         assert self.neighbours() == before
-        assert self.lldap.content()["authelia"].groups == ["lldap_strict_readonly"]
+        assert self.lldap.content()["authelia"].groups == ["lldap_password_manager"]
         return f"CRDs, objects, namespace, {kept}"
 
     def close(self):

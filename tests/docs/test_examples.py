@@ -64,6 +64,7 @@ def test_an_account_has_what_linux_asks_for(bed):
         name: value for name, (value,) in mia.attributes.items() if name not in OPERATOR_ATTRIBUTES
     }
     assert held.pop("gidnumber") == family.attributes["gidnumber"][0]
+    assert held.pop("sshpublickey").startswith("ssh-ed25519 ")
     assert held == {"uidnumber": "5001", "homedirectory": "/home/mia", "loginshell": "/bin/bash"}
     assert Directory(bed).members("family") == {"mia"}
     assert bed.lldap.snapshot().groups.added_classes.keys() == {"posixgroup"}

@@ -17,6 +17,7 @@ LOADED = re.compile(r"""<(?:(?:script|img|iframe)[^>]* src|link[^>]* href)=["']?
 BESIDE = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")]
 KNOWN_HOSTS = {
     "github.com/lldap/lldap",
+    "github.com/stakater/Reloader",
     "kubernetes.io",
     "kyverno.io",
     "external-secrets.io",

@@ -42,6 +42,17 @@ spec:
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
+  name: user-sshpublickey
+  namespace: default
+spec:
+  attributeName: sshpublickey
+  attributeType: String
+  target: User
+  isList: true
+---
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapAttributeSchema
+metadata:
   name: group-gidnumber
   namespace: default
 spec:
@@ -69,16 +80,18 @@ spec:
   username: mia
   email: mia@example.org
   displayName: Mia Example
-  passwordPolicy: Ignore
+  passwordPolicy: Ignore # she logs in with her SSH key
   attributes:
     - name: uidnumber
       value: ["5001"]
-    - name: gidnumber # her first group
+    - name: gidnumber # her primary group
       value: ["5000"]
     - name: homedirectory
       value: [/home/mia]
     - name: loginshell
       value: [/bin/bash]
+    - name: sshpublickey # one entry for each key, as in authorized_keys
+      value: ["ssh-ed25519 HER-PUBLIC-KEY mia@laptop"]
 ---
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapMembership

@@ -1,0 +1,168 @@
+"""What applications get from a real lldap when they are configured as the manual shows."""
+
+import base64
+import re
+from contextlib import ExitStack, closing
+
+import pytest
+import yaml
+from sansldap.asn1 import ASN1Tag, ASN1Writer, TagClass
+
+from tests.reallldap.__main__ import real_bed
+from tests.reallldap.bed import LldapAdmin
+from tests.reallldap.ldap import BASE, Ldap, binds
+from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.support.docpages import DOCS, ROOT, blocks, pages
+from tests.support.migration import VIRTUAL, apply_text
+
+GUIDE = DOCS / "guides/applications.md"
+FILTER_START = re.compile(r"\((?:[&|!]\(|(?:memberOf|objectClass|uid|mail)=)", re.IGNORECASE)
+PASSWORD_MODIFY = "1.3.6.1.4.1.4203.1.11.1"
+INSUFFICIENT_ACCESS = 50
+
+
+def filters_in(text):
+    """Yield each whole LDAP filter of a text."""
+    position = 0
+    while found := FILTER_START.search(text, position):
+        position, depth = found.start() + 1, 1
+        while depth:
+            depth += {"(": 1, ")": -1}.get(text[position], 0)
+            position += 1
+        yield text[found.start() : position]
+
+
+FILTERS = sorted(
+    {each for page in [*pages(), ROOT / "README.md"] for each in filters_in(page.read_text())}
+)
+
+
+def guide_block(word):
+    (text,) = (each.text for each in blocks(GUIDE) if each.language == "yaml" and word in each.text)
+    return text
+
+
+def fill_in(query, login):
+    """Fill in what Authelia and nslcd fill in, and the names of this lldap."""
+    names = {"{username_attribute}": "uid", "{mail_attribute}": "mail", "cn=family": "cn=staff"}
+    names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
+    for name, value in names.items():
+        query = query.replace(name, value)
+    return query
+
+
+class Application(Ldap):
+    def finds(self, query, user):
+        return user in self._values(fill_in(query, user), "uid")
+
+    def set_password(self, user, password):
+        """Return the result code of the extended operation that Authelia uses."""
+        writer = ASN1Writer()
+        with writer.push_sequence() as request:
+            for number, value in ((0, f"uid={user},ou=people,{BASE}"), (2, password)):
+                tag = ASN1Tag(TagClass.CONTEXT_SPECIFIC, number, is_constructed=False)
+                request.write_octet_string(value.encode(), tag)
+        self._client.extended_request(PASSWORD_MODIFY, bytes(writer.get_data()))
+        return self._exchange()[-1].result.result_code.value
+
+
+def settings_of_authelia(bed):
+    """Return what the guide's Deployment gives Authelia, with the password read from its file."""
+    deployment = yaml.safe_load(guide_block("secretKeyRef"))
+    pod = deployment["spec"]["template"]["spec"]
+    (container,), (volume,) = pod["containers"], pod["volumes"]
+    secret = bed.get("Secret", volume["secret"]["secretName"], "auth")
+    assert deployment["metadata"]["annotations"] == {"reloader.stakater.com/search": "true"}
+    assert secret["metadata"]["annotations"]["reloader.stakater.com/match"] == "true"
+    found = {}
+    for each in container["env"]:
+        if "value" in each:
+            key = each["value"].removeprefix(container["volumeMounts"][0]["mountPath"] + "/")
+        else:
+            reference = each["valueFrom"]["secretKeyRef"]
+            assert reference["name"] == secret["metadata"]["name"]
+            key = reference["key"]
+        name = each["name"].removeprefix("AUTHELIA_AUTHENTICATION_BACKEND_LDAP_")
+        found[name] = base64.b64decode(secret["data"][key]).decode()
+    return found
+
+
+@pytest.fixture(scope="module", params=VERSIONS or [""])
+def site(request):
+    """The guide is followed on an lldap whose people were made by hand: ann, sam, eve and boss."""
+    with ExitStack() as stack:
+        url, port = stack.enter_context(running_lldap(request.param))
+        bed = stack.enter_context(real_bed(url, None))
+        bed.start(rules={"ldap_url": f"ldap://127.0.0.1:{port}", "base_dn": BASE})
+        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "auth"}})
+        admin = LldapAdmin(bed)
+        for name in ("ann", "sam", "eve", "boss"):
+            admin.make_user(name, f"{name}@example.org")
+        admin.add("boss", 1)
+        admin.make_group("staff", "ann", "sam", "eve")
+        account = guide_block("# authelia-account.yaml")
+        apply_text(bed, account.replace("namespace: lldap-operator", f"namespace: {VIRTUAL}"))
+        apply_text(bed, guide_block("# groups.yaml"))
+        bed.run(3)
+        invite_staff(bed, admin)
+        settings = settings_of_authelia(bed)
+        assert settings["ADDRESS"] == f"ldap://127.0.0.1:{port}"
+        assert settings["USER"] == f"uid=authelia,ou=people,{settings['BASE_DN']}"
+        application = stack.enter_context(closing(Application(port)))
+        assert application.bind("authelia", settings["PASSWORD_FILE"])
+        yield bed, application, port
+
+
+def invite_staff(bed, admin):
+    assert bed.ready("LldapGroup", "staff", "auth") == ("False", "NotAdopted")
+    (invitation,) = re.findall("`(invite .*?)`", GUIDE.read_text())
+    assert invitation in bed.message("LldapGroup", "staff", "auth")
+    groups = admin.ask("{groups {id displayName}}")["groups"]
+    (number,) = (each["id"] for each in groups if each["displayName"] == "staff")
+    change = {
+        "id": number,
+        "insertAttributes": [{"name": "kubernetes-owner", "value": [invitation]}],
+    }
+    admin.ask("mutation($g: UpdateGroupInput!) {updateGroup(group: $g) {ok}}", g=change)
+    bed.run(720, step=60)
+    assert bed.ready("LldapGroup", "staff", "auth") == ("True", "Verified")
+
+
+def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
+    assert len(FILTERS) >= 5
+    config = yaml.safe_load(guide_block("users_filter"))
+    assert config["authentication_backend"]["ldap"]["users_filter"] in FILTERS
+
+
+@pytest.mark.slow
+@needs_servers
+def test_every_filter_of_the_manual_keeps_disabled_and_expired_people_out(site):
+    bed, application, _ = site
+    people = {"ann", "sam", "eve"}
+
+    def found():
+        return {
+            each: {name for name in people if application.finds(each, name)} for each in FILTERS
+        }
+
+    assert found() == dict.fromkeys(FILTERS, people)
+    assert application.members("wiki") == people
+    disabled = guide_block("disabled: true")
+    apply_text(bed, disabled)
+    apply_text(
+        bed, disabled.replace("sam", "eve").replace("disabled: true", "expiresAt: '2001-01-01'")
+    )
+    bed.run(5)
+    assert bed.ready("LldapUser", "sam", "auth") == ("True", "Disabled")
+    assert bed.ready("LldapUser", "eve", "auth") == ("True", "Expired")
+    assert found() == {each: {"ann"} for each in FILTERS}
+    assert application.finds("(objectClass=person)", "sam"), "which is why a filter is needed"
+
+
+@pytest.mark.slow
+@needs_servers
+def test_the_account_of_authelia_sets_passwords_but_not_those_of_admins(site):
+    _, application, port = site
+    assert application.set_password("ann", "chosen in Authelia") == 0
+    assert binds(port, "ann", "chosen in Authelia")
+    assert application.set_password("boss", "chosen in Authelia") == INSUFFICIENT_ACCESS
