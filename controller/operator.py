@@ -324,7 +324,14 @@ class Operator:
     def _reconcile_functions(self) -> dict[str, Reconcile]:
         """What the workers call, by kind."""
         choose, ensure = self.reconcilers.choose, self.reconcilers.built_in_group.ensure
-        dispatcher = Dispatcher(self._harness(), self.cache.get, choose, self.gate, ensure)
+        dispatcher = Dispatcher(
+            self._harness(),
+            self.cache.get,
+            choose,
+            self.gate,
+            ensure,
+            self._guard.seems_uninstalling,
+        )
         measured = self._parts.metrics.reconcile.measured
         return {
             kind.kind: measured(kind.kind, partial(dispatcher.reconcile, kind)) for kind in KINDS

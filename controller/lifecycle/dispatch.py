@@ -10,9 +10,11 @@ from controller.harness import DONE, Handler, Harness, NotLeader, Resource, Resu
 from controller.lifecycle.gate import Gate
 from controller.telemetry.log import about
 from controller.telemetry.redaction import password_scope
-from informers import ApiFailure
+from informers import ApiFailure, StatusError
 
 _LOG = logging.getLogger("controller.reconcile")
+
+AFTER_UNINSTALL_SECONDS = 30.0
 
 C = TypeVar("C")
 
@@ -28,6 +30,7 @@ class Dispatcher(Generic[C]):
     gate: Gate
     on_missing_group: Callable[[str], None]
     """Told the key of an LldapGroup that does not exist: a built-in one is created again."""
+    uninstalling: Callable[[Kind], bool]
 
     def reconcile(self, kind: Kind, key: str) -> Result:
         """Reconcile the object `namespace/name`."""
@@ -46,6 +49,9 @@ class Dispatcher(Generic[C]):
             if kind is LLDAP_GROUP:
                 self.on_missing_group(key)
         except (ApiFailure, NotLeader) as error:
+            if isinstance(error, StatusError) and self.uninstalling(kind):
+                # The refusal is expected. The CRD may be installed again while this process runs.
+                return Result(requeue_after=AFTER_UNINSTALL_SECONDS)
             _LOG.warning("%s %s is tried again: %s", kind.kind, key, error)
             return Result(rate_limited=True, error=error)
         return DONE

@@ -32,7 +32,7 @@ def test_the_deletion_of_the_operators_namespace_empties_nothing(bed):
 KEEPER = {"username": "keeper", "email": "keeper@example.org", "passwordPolicy": "Ignore"}
 
 
-def test_the_deletion_of_the_crds_empties_nothing(bed):
+def test_the_deletion_of_the_crds_empties_nothing(bed, caplog):
     directory = alice_in_devs(bed)
     bed.schema("costcenter", deletionPolicy="Delete")
     becomes(bed, "LldapAttributeSchema", "user-costcenter")
@@ -44,6 +44,7 @@ def test_the_deletion_of_the_crds_empties_nothing(bed):
     assert bed.login("alice", "first-password") == 200
     assert directory.members("devs") == {"alice", "bob"}
     assert "user attribute costcenter" in directory.dump()
+    assert "default--lldap-admin is tried again" not in caplog.text
     bed.install_definitions()  # installed again, and told to take everything over
     bed.start(rules={"adoption": Adoption.ALWAYS})
     alice_in_devs(bed)
