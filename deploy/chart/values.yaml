@@ -61,6 +61,8 @@ monitoring:
   # Alerts and dashboard cover all instances: switch them on in one release.
   rules: false
   dashboard: false
+  # Where your copy of the repository can be browsed. It makes each alert's runbook a link.
+  runbookBaseUrl: ""
   # A Secret with tls.crt and tls.key. /metrics is then served over TLS, and only to accounts that
   # are bound to the ClusterRole NAME-metrics-reader.
   tlsSecret: ""

@@ -102,16 +102,16 @@ def test_the_operator_can_use_its_configuration(folder, watched, lease, tmp_path
 
 
 def test_what_the_install_page_adds_to_its_kustomization_works_together(tmp_path):
-    whole = {"components": []}
+    whole = {}
     for block in blocks(DOCS / "run/install.md"):
         if block.language == "yaml":
-            part = yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
-            whole["components"] += part.pop("components", [])
-            whole |= part
+            # Of two equal keys the last one counts, as in kubectl.
+            whole |= yaml.safe_load(block.text.replace("../deploy", "DEPLOY"))
     (tmp_path / "ca.crt").write_text("a certificate")
     manifests = overlay(tmp_path, yaml.safe_dump(whole))
     assert {each["metadata"].get("namespace") for each in manifests} == {None, "security"}
     assert "Namespace" not in {each["kind"] for each in manifests}
+    assert one(manifests, "ValidatingAdmissionPolicy", "lldap-operator-secrets")
     assert settings_of(manifests)["LLDAP_CA_FILE"] == "/etc/lldap-operator-ca/ca.crt"
     ca = {"name": "ca", "secret": {"secretName": one(manifests, "Secret")["metadata"]["name"]}}
     assert ca in operator_of(manifests)["spec"]["template"]["spec"]["volumes"]

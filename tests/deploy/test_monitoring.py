@@ -8,7 +8,8 @@ import yaml
 
 from controller.telemetry.metrics import Metrics
 from tests.support.envtest import ROOT
-from tests.support.kustomize import build
+from tests.support.helm import render
+from tests.support.kustomize import build, one
 from tests.support.promql import alerts, panels, rule_file, uses
 from tests.tools.cache import promtool
 
@@ -56,6 +57,14 @@ def test_each_alert_has_a_page_and_each_page_an_alert():
             assert f"\n## {part}\n" in page
     listed = re.findall(r"\| \[(\w+)\]", (RUNBOOKS / "README.md").read_text())
     assert set(listed) == names
+
+
+def test_the_chart_makes_links_of_the_runbooks():
+    values = {"rules": True, "runbookBaseUrl": "https://git.example.org/main/"}
+    groups = one(render(monitoring=values), "PrometheusRule")["spec"]["groups"]
+    assert [rule["annotations"]["runbook"] for group in groups for rule in group["rules"]] == [
+        f"https://git.example.org/main/{rule['annotations']['runbook']}" for rule in alerts()
+    ]
 
 
 def test_all_that_prometheus_is_to_load_has_the_label_that_it_looks_for():

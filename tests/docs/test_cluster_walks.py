@@ -1,6 +1,7 @@
 """The pages that need a whole cluster, one after the other, on a real API server."""
 
 import re
+import shutil
 import subprocess
 from shlex import quote
 
@@ -10,23 +11,23 @@ from tests.docs.test_inline import kubectl_commands
 from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
-from tests.support.docpages import DOCS, ROOT
-from tests.support.helm import HELM, NO_HELM
+from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.helm import CHART, HELM, NO_HELM
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
 
 PAGES = [
     "quickstart.md",
+    "run/troubleshooting.md",
     "run/uninstall.md",
     "run/install.md",
     "run/upgrade.md",
     "guides/tenants.md",
 ]
 PASSWORD = "correct horse battery staple"
-READ_PASSWORD = (
-    "export PASSWORD=$(kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password}"
-    " | base64 -d)"
-)
+READ_PASSWORD = "kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password} | base64 -d"
+HELM_PAGE, SWITCH = DOCS / "run/helm.md", "## Switch to Helm"
+OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
 WHAT_STAYS = "kubectl get -A -o name namespaces,secrets,statefulsets,services"
 WHAT_GOES = "kubectl get -A -o name crds,deployments,roles,clusterroles,validatingadmissionpolicies"
 
@@ -39,10 +40,11 @@ def reader(tmp_path):
 
 def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):
     assert {DOCS / page for page in (*PAGES, "run/helm.md")} == ON_A_CLUSTER
-    start, uninstall, *again = (DOCS / page for page in PAGES)
+    start, trouble, uninstall, *again = (DOCS / page for page in PAGES)
     reader.go(start)
     lldap = reader.nodes.lldap
     assert lldap.login("alice", PASSWORD) == 200
+    reader.go(trouble)
     save_release(reader)
     run_what_sentences_name(reader)
     before = run(reader, WHAT_STAYS)
@@ -50,17 +52,38 @@ def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader)
     assert lldap.login("alice", PASSWORD) == 200, "the uninstall took somebody away"
     assert run(reader, WHAT_STAYS) == before
     assert "lldap-operator" not in run(reader, WHAT_GOES)
-    run(reader, f"{READ_PASSWORD}; kubectl delete namespace lldap-operator")
+    reader.shell.typed = run(reader, READ_PASSWORD)
+    run(reader, "kubectl delete namespace lldap-operator")
     for page in again:
         reader.go(page)
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_two_releases_of_the_chart_come_and_go(reader):
-    run(reader, "export PASSWORD=of-the-operator")
-    reader.go(DOCS / "run/helm.md")
-    left = run(reader, "kubectl -n security get -o name secrets,deployments")
+    reader.go(HELM_PAGE, stop=SWITCH)
+    left = run(reader, "kubectl -n lldap-operator get -o name secrets,deployments")
     assert left.split() == ["secret/lldap-operator"]
+
+
+@pytest.mark.skipif(not HELM, reason=NO_HELM)
+def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
+    reader.go(DOCS / "quickstart.md")
+    before = run(reader, OBJECTS), reader.nodes.lldap.directory()
+    (values,) = (block for block in blocks(HELM_PAGE) if block.file)
+    (reader.shell.folder / values.file).write_text(values.text)
+    reader.go(HELM_PAGE, start=SWITCH)
+    run(reader, "kubectl -n lldap-operator exec deployment/lldap-operator -- lldap-operator doctor")
+    assert (run(reader, OBJECTS), reader.nodes.lldap.directory()) == before
+
+    newer = shutil.copytree(CHART, reader.shell.folder / "newer")
+    crd = newer / "files/crds/lldapusers.yaml"
+    crd.write_text(crd.read_text().replace("name: Email", "name: Mail"))
+    upgrade = "helm upgrade lldap-operator newer -n lldap-operator -f values.yaml"
+    code, output = reader.shell.run(upgrade, lambda: None)
+    assert code == 1
+    assert "conflict" in output
+    run(reader, f"{upgrade} --force-conflicts")
+    assert "Mail" in run(reader, "kubectl get crds -o jsonpath={..additionalPrinterColumns}")
 
 
 def save_release(reader):

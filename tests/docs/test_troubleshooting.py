@@ -1,8 +1,12 @@
 """Whoever meets a reason, an event or an alert finds a page that says what to do."""
 
+import json
+import logging
 import re
 
 from controller.api.reasons import Reason
+from controller.harness import Resource
+from controller.telemetry.log import JsonFormatter, about
 from tests.support.docpages import DOCS, ROOT, pages, prose
 
 PAGE = DOCS / "run" / "troubleshooting.md"
@@ -11,10 +15,21 @@ OF_THE_CODE = [ROOT / "CONTRIBUTING.md", DOCS / "architecture.md"]
 
 
 def test_the_reasons_that_the_page_leads_on_from_exist():
-    cells = re.findall(r"^\| (`.*?) \|", prose(PAGE), flags=re.MULTILINE)
+    cells = re.findall(r"^\| (`.*?) \|", prose(PAGE).partition("## Logs")[0], flags=re.MULTILINE)
     listed = {word.strip("`") for cell in cells for word in cell.split(", ")}
     assert listed
     assert listed <= set(Reason)
+
+
+def test_the_page_lists_the_fields_of_the_json_log():
+    resource = Resource({"kind": "LldapUser", "metadata": {"name": "a", "namespace": "b"}})
+    error = (ValueError, ValueError(), None)
+    record = logging.makeLogRecord({**about(resource, "Verified"), "name": "x", "exc_info": error})
+    record.levelname = "ERROR"
+    table = prose(PAGE).partition("| field | content |")[2].partition("\n\n")[0]
+    cells = re.findall(r"^\| (`.*?) \|", table, flags=re.MULTILINE)
+    listed = [word.strip("`") for cell in cells for word in cell.split(", ")]
+    assert listed == list(json.loads(JsonFormatter().format(record)))
 
 
 def test_pages_about_the_code_name_files_that_are_there():

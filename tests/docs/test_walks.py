@@ -13,6 +13,7 @@ ON_A_CLUSTER = {
         "quickstart.md",
         "run/install.md",
         "run/helm.md",
+        "run/troubleshooting.md",
         "run/upgrade.md",
         "run/uninstall.md",
         "guides/tenants.md",

@@ -11,10 +11,12 @@ from sandbox.lldap.server import Lldap
 from tests.support.cluster import namespace_controller
 from tests.support.docshell import Shell
 from tests.support.docwalk import Walk
+from tests.support.envtest import wait_until
 from tests.support.live import LiveLldap, Replica
 
 HOME = "lldap-operator"
 PODS = f"/api/v1/namespaces/{HOME}/pods"
+DEPLOYMENT = f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}"
 POD = "lldap-operator-0"
 LOOK_SECONDS = 0.3
 PASSWORD_FILE, POD_CONFIG = "pod-password", "pod-kubeconfig"
@@ -31,7 +33,7 @@ class Nodes:
         self._folder = folder
         self._stack = stack
         (self.port,) = free_ports(1)
-        self._replica = None
+        self._replica = self._uid = None
         self.lldap = None
 
     @property
@@ -41,20 +43,18 @@ class Nodes:
     def look(self):
         """Start or stop what the API server says by now."""
         with self._cluster.api() as api:
-            wanted = self._replicas(api) > 0 and self._secret(api, HOME, HOME)
+            answer = api.call("GET", DEPLOYMENT)
+            wanted = _has_replicas(answer) and self._secret(api, HOME, HOME)
+            uid = answer.body["metadata"]["uid"] if wanted else None
+            if self._replica is not None and uid != self._uid:
+                self._replica.stop()
+                self._replica = None
+                assert api.call("DELETE", f"{PODS}/{POD}").status in {200, 404}
+            self._uid = uid
             if wanted and self._replica is None:
                 self._start(api)
-        if not wanted and self._replica is not None:
-            self._replica.stop()
-            self._replica = None
-            with self._cluster.api() as api:
-                assert api.call("DELETE", f"{PODS}/{POD}").status in {200, 404}
-
-    def _replicas(self, api):
-        answer = api.call("GET", f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}")
-        if not answer.ok or "deletionTimestamp" in answer.body["metadata"]:
-            return 0
-        return int(answer.body["spec"]["replicas"])
+            if wanted:
+                _report_rolled_out(api, answer.body)
 
     def _secret(self, api, namespace, name):
         answer = api.call("GET", f"/api/v1/namespaces/{namespace}/secrets/{name}")
@@ -73,24 +73,47 @@ class Nodes:
         shutil.copy(config, self._folder / POD_CONFIG)
         (self._folder / PASSWORD_FILE).write_bytes(own["password"])
         environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url}
-        replica = Replica("operator", self._folder / "replica", environ)
+        environ |= {"LOG_FORMAT": "json", "LOG_LEVEL": "info"}
+        replica = Replica(POD, self._folder / POD, environ)
+        replica.log.unlink(missing_ok=True)  # that of an earlier Pod
         replica.password_file.write_bytes(own["password"])
         self._cluster.released_lease(HOME, "lldap-operator-default")
         self._stack.callback(replica.kill)
         replica.start()
         replica.wait_ready()
-        replica.wait_working()
+        wait_until(lambda: "working" in replica.text(), "the operator works", 40.0)
         self._replica = replica
         self._show_pod(api)
 
     @staticmethod
     def _show_pod(api):
         """For those who wait for it: nobody runs it."""
-        deployment = api.call("GET", f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}").body
+        deployment = api.call("GET", DEPLOYMENT).body
         template = deployment["spec"]["template"]
         body = {"metadata": {**template["metadata"], "name": POD}, "spec": template["spec"]}
         answer = api.call("POST", PODS, body)
         assert answer.status == 201, answer.body
+
+
+def _has_replicas(answer):
+    is_there = answer.ok and "deletionTimestamp" not in answer.body["metadata"]
+    return is_there and answer.body["spec"]["replicas"] > 0
+
+
+def _report_rolled_out(api, deployment):
+    """Write the status that `kubectl rollout status` and `helm --wait` wait for."""
+    generation = deployment["metadata"]["generation"]
+    if deployment["status"].get("observedGeneration") == generation:
+        return
+    counts = ("replicas", "updatedReplicas", "readyReplicas", "availableReplicas")
+    status = dict.fromkeys(counts, deployment["spec"]["replicas"])
+    status["observedGeneration"] = generation
+    status["conditions"] = [
+        {"type": "Available", "status": "True"},
+        {"type": "Progressing", "status": "True", "reason": "NewReplicaSetAvailable"},
+    ]
+    answer = api.call("PUT", f"{DEPLOYMENT}/status", {**deployment, "status": status})
+    assert answer.status in {200, 404, 409}, answer.body
 
 
 class ClusterWalk(Walk):

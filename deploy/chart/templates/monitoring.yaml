@@ -17,7 +17,13 @@
 {{- end }}
 
 {{- if $monitoring.rules }}
-  {{- include "lldap-operator.ownFile" (list . "monitoring/rules/prometheusrule.yaml" (dict "metadata" $metadata)) }}
+  {{- $rules := include "lldap-operator.file" (list . "monitoring/rules/prometheusrule.yaml") | fromYaml }}
+  {{- with $base := $monitoring.runbookBaseUrl }}
+    {{- range $rules.spec.groups }}{{ range .rules }}
+      {{- $_ := set .annotations "runbook" (printf "%s/%s" (trimSuffix "/" $base) .annotations.runbook) }}
+    {{- end }}{{ end }}
+  {{- end }}
+  {{- include "lldap-operator.own" (list . $rules (dict "metadata" $metadata)) }}
 {{- end }}
 
 {{- if $monitoring.dashboard }}

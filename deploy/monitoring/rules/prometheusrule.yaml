@@ -27,7 +27,7 @@ spec:
             severity: critical
           annotations:
             summary: No replica holds the Lease {{ $labels.name }}.
-            description: All replicas wait, none works.
+            description: No replica is the leader, so changes do not reach lldap.
             runbook: docs/run/runbooks/LldapOperatorNoLeader.md
         - alert: LldapOperatorTwoLeaders
           expr: >-
@@ -48,7 +48,7 @@ spec:
             severity: warning
           annotations:
             summary: Replicas take over from each other again and again (Lease {{ $labels.name }}).
-            description: Each time one restarts and reads all of lldap. Changes arrive late.
+            description: Each new leader first reads all of lldap. Changes arrive late.
             runbook: docs/run/runbooks/LldapOperatorLeaderChangesOften.md
     - name: lldap-operator-lldap
       rules:
@@ -108,7 +108,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value }} objects of kind {{ $labels.kind }} are not Ready."
-            description: "For half an hour there were always some. kubectl get lldap -A shows them."
+            description: "This has lasted for half an hour. kubectl get lldap -A shows them."
             runbook: docs/run/runbooks/LldapOperatorObjectsNotReady.md
         - alert: LldapOperatorConflicts
           expr: max by (namespace, kind) (lldap_operator_conflicts) > 0
@@ -147,7 +147,7 @@ spec:
             severity: info
           annotations:
             summary: "{{ $value }} accounts or groups in lldap belong to objects that no longer exist."
-            description: Nobody deletes them. lldap-operator doctor names them.
+            description: The operator does not delete them. lldap-operator doctor names them.
             runbook: docs/run/runbooks/LldapOperatorDeadMarks.md
         - alert: LldapOperatorDriftComesBack
           expr: sum by (namespace, kind) (increase(lldap_operator_drift_found_total[1h])) > 20
@@ -178,7 +178,7 @@ spec:
             severity: warning
           annotations:
             summary: One object ({{ $labels.controller }}) has been worked on for {{ $value | humanizeDuration }}.
-            description: Calls end after seconds, so something hangs.
+            description: Calls time out after seconds, so the worker hangs.
             runbook: docs/run/runbooks/LldapOperatorWorkerStuck.md
         - alert: LldapOperatorQueueGrows
           expr: >-
@@ -205,7 +205,7 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests to the API server fail."
-            description: It does not answer, or a Role of the operator lacks a right.
+            description: The API server does not answer, or a Role of the operator lacks a permission.
             runbook: docs/run/runbooks/LldapOperatorApiServerErrors.md
         - alert: LldapOperatorInformerFails
           expr: sum by (namespace, pod, informer) (increase(lldap_operator_informer_failures_total[15m])) > 10
