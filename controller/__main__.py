@@ -4,23 +4,25 @@ import signal
 import sys
 from types import FrameType
 
+from controller.commands.overview import exit_if_asked_for_overview
+
 
 def main() -> int:
-    """Run the command line; the exit code.
+    """Run the command line and return the exit code.
 
-    Reading the program takes half a second. A signal to end is not lost meanwhile, though the first
-    process of a container has no handler by default. `run` then takes signals itself; the other
-    commands end at once, as a shell expects it.
+    Importing the commands takes half a second, and the first process of a container ignores a
+    signal that has no handler. So the handlers come first. `run` later installs its own.
     """
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, _ended)
+    exit_if_asked_for_overview()
     from controller.commands.cli import main as command_line  # noqa: PLC0415 - see above
 
     return command_line()
 
 
 def _ended(number: int, _frame: FrameType | None) -> None:
-    """Nothing has been begun of `run`: it ends well."""
+    """Exit as a shell expects it. `run` has not begun any work yet, so it exits with 0."""
     raise SystemExit(0 if sys.argv[1:2] == ["run"] else 128 + number)
 
 

@@ -8,9 +8,8 @@ import os
 import signal
 import sys
 from collections.abc import Mapping, Sequence
-from pathlib import Path
-from typing import NoReturn
 
+from controller.commands.overview import MISTAKE, SUMMARIES, new_parser, write
 from controller.commands.run import Assembly
 from controller.configuration.config import (
     ConfigError,
@@ -21,9 +20,6 @@ from controller.configuration.config import (
 )
 from controller.manager import Stop
 from controller.telemetry.log import configure
-from controller.version import VERSION
-
-MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
 
 # Every cached object is a tree of dicts that hold no cycles: by Python's own thresholds two thirds
 # of the CPU time of reading a long list goes into collections that find nothing.
@@ -39,7 +35,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         _complain(str(error))
         return MISTAKE
     finally:
-        _write("")
+        write("")
 
 
 def _command(arguments: argparse.Namespace) -> int:
@@ -55,42 +51,18 @@ def _command(arguments: argparse.Namespace) -> int:
 
 
 def _say(line: str) -> None:
-    _write(f"{line}\n")
+    write(f"{line}\n")
 
 
 def _complain(line: str) -> None:
     print(line, file=sys.stderr)
 
 
-def _write(text: str) -> None:
-    """Write it now. Without a reader, as of `head -1`, or room it is lost: the command goes on."""
-    try:
-        sys.stdout.write(text)
-        sys.stdout.flush()
-    except OSError:
-        with Path(os.devnull).open("w") as null:  # for all that comes
-            os.dup2(null.fileno(), sys.stdout.fileno())
-
-
-class _Parser(argparse.ArgumentParser):
-    """Says what is wrong in one line; the usage, which is a screenful, only when asked for it."""
-
-    def error(self, message: str) -> NoReturn:
-        self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
-
-
 def _parser(*, with_tools: bool = True) -> argparse.ArgumentParser:
-    parser: argparse.ArgumentParser = _Parser(
-        "lldap-operator",
-        description="Manages users, groups, memberships and attributes of lldap as "
-        "Kubernetes objects.",
-        allow_abbrev=False,
-    )
-    parser.add_argument("--version", action="version", version=VERSION)
-    commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
+    parser, commands = new_parser()
     run = commands.add_parser(
         "run",
-        help="run the operator",
+        help=SUMMARIES["run"],
         description="Runs the operator for one lldap until it is stopped. Every flag is also "
         "an environment variable: --lldap-url is LLDAP_URL. It needs that URL, and the "
         "password in LLDAP_ADMIN_PASSWORD or in a file.",

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 
 from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
+from controller.commands.overview import SUMMARIES
 from controller.commands.plan.command import add_plan, connect_sources, run_plan
 from controller.commands.release import add_release, run_release
 from controller.commands.validate.command import add_validate, run_validate
@@ -17,7 +18,7 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     """Add their parsers."""
     doctor = commands.add_parser(
         "doctor",
-        help="check lldap, the cluster and the configuration",
+        help=SUMMARIES["doctor"],
         description="Checks everything that the operator needs, with the operator's own "
         "configuration, and says what to do. Changes nothing.",
         epilog="Exit codes: 0 when nothing is wrong, 1 when something is, 2 when the configuration "
@@ -27,7 +28,7 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     add_flags(doctor)
     release = commands.add_parser(
         "release",
-        help="free objects and accounts from the operator; both stay",
+        help=SUMMARIES["release"],
         description="Removes the operator's finalizers and status from the objects of its "
         "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap answers. "
         "Changes nothing else. An operator that still serves the objects takes them again.",
@@ -38,7 +39,7 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     add_release(release)
     validate = commands.add_parser(
         "validate",
-        help="find the mistakes in manifests",
+        help=SUMMARIES["validate"],
         description="Reports all mistakes in manifests. Needs no cluster, lldap or settings.",
         epilog="Exit codes: 0 without mistakes, 1 with mistakes or without any object, 2 when the "
         "command line cannot be used.",
@@ -47,7 +48,7 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     add_validate(validate)
     plan = commands.add_parser(
         "plan",
-        help="say what applying manifests would do",
+        help=SUMMARIES["plan"],
         description="Says what applying manifests would do to people and groups. Reads the cluster "
         "and lldap, and writes to neither. It needs the operator's settings, as in its Pod.",
         epilog="Exit codes: 0 nothing to do, 1 changes, 2 an error.",

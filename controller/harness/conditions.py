@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable
 from typing import Any, Final, Protocol
 
-from controller.harness.resource import Object
+from controller.harness.resource import Object, Resource
 
 READY: Final = "Ready"
 PROGRESSING: Final = "Progressing"
@@ -161,8 +161,10 @@ def mark_degraded(obj: StatusObject, kind: str, reason: str, message: str, *, no
     set_condition(obj, kind, "True", reason, message, now=now)
 
 
-def is_ready(obj: Object) -> bool:
-    """Whether Ready is True for the current generation."""
+def is_ready(obj: Object | Resource) -> bool:
+    """Tell whether Ready is True for the current generation. A Resource's draft status counts."""
+    if isinstance(obj, Resource):
+        obj = {"metadata": obj.metadata, "status": obj.status}
     ready = find(obj.get("status") or {}, READY)
     return (
         ready is not None

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Generic, Literal, TypeVar
 
 from controller.harness.client import ObjectClient
+from controller.harness.conditions import DEGRADED, PROGRESSING
 from controller.harness.interfaces import CircuitBreaker, Instances
 from controller.harness.reasoned import ReasonedError, reasoned
 from controller.harness.resource import Resource
@@ -31,7 +32,7 @@ class ObservedGenPolicy(enum.Enum):
     ON_EVERY_PASS = enum.auto()  # also after an error: kstatus sees a Stalled only then
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, init=False)
 class ConditionStyle:
     """Types of the conditions kept beside Ready; an empty one is not kept.
 
@@ -39,8 +40,17 @@ class ConditionStyle:
     `emit_degraded` during a terminal failure; otherwise they are absent.
     """
 
-    emit_progressing: str = ""
-    emit_degraded: str = ""
+    emit_progressing: str
+    emit_degraded: str
+
+    def __init__(self, emit_progressing: str | bool = "", emit_degraded: str | bool = "") -> None:
+        """Take True for the usual type, Progressing or Degraded, and False for none."""
+        object.__setattr__(self, "emit_progressing", _type_of(emit_progressing, PROGRESSING))
+        object.__setattr__(self, "emit_degraded", _type_of(emit_degraded, DEGRADED))
+
+
+def _type_of(given: object, usual: str) -> str:
+    return usual if given is True else str(given or "")
 
 
 EventType = Literal["Normal", "Warning"]
@@ -65,7 +75,7 @@ class HarnessConfig(Generic[C]):
 
     taxonomy: Taxonomy
     delete_taxonomy: Taxonomy | None = None
-    """Rules that differ during a deletion."""
+    """These rules count during a deletion. With a `default`, they replace all of `taxonomy`."""
     explain: Callable[[Exception], ReasonedError | None] = reasoned
     """Gives reason and message for an error, or None for an unexpected one."""
     failure_reason: str = "ReconcileFailed"

@@ -6,6 +6,7 @@ from typing import Any
 
 from controller.harness.conditions import (
     READY,
+    quoted,
     ready_of,
     remove_condition,
     seconds_since,
@@ -17,9 +18,13 @@ from controller.harness.harnessconfig import HarnessConfig, ObservedGenPolicy
 from controller.harness.outcome import DONE, LATER, Outcome, Result
 from controller.harness.reasoned import UNTIL_WOKEN, ReasonedError, fail
 from controller.harness.resource import Resource
-from controller.harness.statuswriter import StatusWriter, status_update_best_effort
+from controller.harness.statuswriter import (
+    NoStatusSubresource,
+    StatusWriter,
+    status_update_best_effort,
+)
 from controller.harness.taxonomy import Disposition, Rule, Taxonomy
-from informers import StatusError
+from informers import StatusError, StatusKind
 
 _LOG = logging.getLogger("controller.harness.harness")
 
@@ -149,6 +154,11 @@ class Reporter:
         known = self._config.explain(error)
         if known is not None:
             return known
+        if fault := _describe_crd_fault(resource, error):
+            text = f"the status of {resource.key} cannot be written, because {fault}"
+            if self._config.recorder is None:  # the status cannot show it either
+                _LOG.error("%s", text)
+            return fail(self._config.failure_reason, text)
         # An unknown error's own text may quote anything: only its type is shown.
         _LOG.error("%s %s: an unexpected error", resource.kind, resource.key, exc_info=error)
         text = f"{resource.key}: unexpected {type(error).__name__}; see the log"
@@ -210,6 +220,16 @@ class Reporter:
         if self._config.mirror_status:
             self._config.mirror_status(resource)
         return status_update_best_effort(self._status, resource)
+
+
+def _describe_crd_fault(resource: Resource, error: Exception) -> str:
+    """Say what the CRD lacks and how to add it; the text is empty for any other error."""
+    if isinstance(error, StatusError) and error.kind is StatusKind.SCHEMA_MISMATCH:
+        return (
+            f"the CRD of {resource.kind} lacks a field: {quoted(error.message)}. "
+            "Add that field to its schema"
+        )
+    return str(error) if isinstance(error, NoStatusSubresource) else ""
 
 
 def _quiet_retry(error: Exception) -> Result:

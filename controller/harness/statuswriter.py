@@ -4,15 +4,32 @@ from collections.abc import Callable, Collection
 
 from controller.harness.client import ObjectClient
 from controller.harness.conditions import DEGRADED, PROGRESSING, READY, is_ready
-from controller.harness.finalizers import ObjectGone, StaleObject, reread
+from controller.harness.finalizers import StaleObject, reread
 from controller.harness.resource import Object, Resource
 from informers import ApiFailure, StatusError, StatusKind
 
-__all__ = ["OnStatusWrite", "StatusWriter", "is_ready", "ours", "status_update_best_effort"]
+__all__ = [
+    "NoStatusSubresource",
+    "OnStatusWrite",
+    "StatusWriter",
+    "is_ready",
+    "ours",
+    "status_update_best_effort",
+]
 
 _USUAL_TYPES = (READY, PROGRESSING, DEGRADED, "Reconciling", "Stalled")
 
 OnStatusWrite = Callable[[Resource, BaseException | None], None]
+
+
+class NoStatusSubresource(ApiFailure):
+    """The API server has the object, but answers 404 for its status."""
+
+    def __init__(self, resource: Resource) -> None:
+        super().__init__(
+            f"the CRD of {resource.kind} has no status subresource: add "
+            "`subresources: {status: {}}` to its version"
+        )
 
 
 def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object:
@@ -77,7 +94,8 @@ class StatusWriter:
                 resource.refreshed(self._kube.apply_status(resource, wanted))
             except StatusError as error:
                 if error.kind is StatusKind.NOT_FOUND:
-                    raise ObjectGone from None
+                    reread(self._kube, resource)  # raises ObjectGone, which is the usual cause
+                    raise NoStatusSubresource(resource) from None
                 if error.kind is not StatusKind.CONFLICT:
                     raise
                 if last:

@@ -2,7 +2,7 @@
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, fields
 
 
 class Disposition(enum.Enum):
@@ -21,12 +21,22 @@ class Rule:
     seconds: float | None = None
 
 
-@dataclass(frozen=True, slots=True)
+_UNSET = Rule(Disposition.BACKOFF)
+
+
+@dataclass(frozen=True, slots=True, init=False)
 class Taxonomy:
-    """Maps each reason to its rule; one that is not listed takes `default`."""
+    """Maps each reason to its rule; a reason that is not listed takes `default`."""
 
     rules: Mapping[str, Rule]
-    default: Rule = field(default_factory=lambda: Rule(Disposition.BACKOFF))
+    default: Rule
+
+    def __init__(
+        self, rules: Mapping[str, Rule | Disposition], default: Rule | Disposition = _UNSET
+    ) -> None:
+        """Take a Disposition as a Rule without seconds. Raises TypeError for anything else."""
+        object.__setattr__(self, "rules", {reason: _rule(each) for reason, each in rules.items()})
+        object.__setattr__(self, "default", _rule(default))
 
     def __contains__(self, reason: str) -> bool:
         return reason in self.rules
@@ -36,8 +46,18 @@ class Taxonomy:
         return self.rules.get(reason, self.default)
 
     def overridden_by(self, other: "Taxonomy") -> "Taxonomy":
-        """The same, but for the reasons that the other lists."""
+        """Let `other` decide the reasons that it lists, or all if it was given a default."""
+        if other.default is not _UNSET:
+            return other
         return Taxonomy({**self.rules, **other.rules}, self.default)
+
+
+def _rule(given: object) -> Rule:
+    if isinstance(given, Disposition):
+        return Rule(given)
+    if not isinstance(given, Rule):
+        raise TypeError(f"a Taxonomy takes a Rule or a Disposition, not {given!r}")
+    return given
 
 
 @dataclass(frozen=True, slots=True)

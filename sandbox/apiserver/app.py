@@ -119,6 +119,8 @@ class ApiServer:
         if resource is None or bool(wanted.namespace) > resource.namespaced:
             return NOT_FOUND
         if wanted.subresource and wanted.subresource not in resource.subresources:
+            if resource.custom:  # as if the object were not there
+                raise errors.not_found(resource, wanted.name)
             return NOT_FOUND
         self._authorizer.check(user, resource, wanted)
         if wanted.verb not in resource.subresources.get(wanted.subresource, resource.verbs):

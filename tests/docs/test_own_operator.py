@@ -3,17 +3,28 @@
 import re
 import subprocess
 import sys
-import textwrap
 from dataclasses import fields
+from types import SimpleNamespace
 
 import pytest
 
-from controller.harness import HarnessConfig, ready_of
+from controller.commands.connections import api_server
+from controller.harness import (
+    Harness,
+    HarnessConfig,
+    ObjectClient,
+    Resource,
+    SystemClock,
+    Taxonomy,
+    converged,
+    ready_of,
+)
 from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.envtest import MERGE, admin_of, wait_until
 
 PAGE = DOCS / "own-operator.md"
 SCRIPT = DOCS / "examples" / "file-operator" / "file_operator.py"
+CRD = SCRIPT.with_name("crd.yaml")
 # Importing one of these fails in the operator's process.
 WITHOUT_LLDAP = f"""
 import runpy, sys
@@ -79,7 +90,7 @@ def test_it_keeps_files_and_needs_nothing_of_lldap(files, namespace, tmp_path):
     assert {c["type"]: c["status"] for c in conditions} == {"Ready": "False", "Degraded": "True"}
     events = f"/apis/events.k8s.io/v1/namespaces/{namespace}/events"
     wait_until(lambda: "IsAFolder" in str(files.api.call("GET", events).body), "an event is sent")
-    files.create("draft", {"example.org/dry-run": "true"}, content="x", deletionPolicy="Retain")
+    files.create("draft", {"example.org/dry-run": "true"}, content="x")
     assert f"write {namespace}/draft" in ready_of(files.reaches("draft", "DryRun"))["message"]
     files.create("kept", content="x", deletionPolicy="Retain")
     files.reaches("kept", "Written")
@@ -89,12 +100,42 @@ def test_it_keeps_files_and_needs_nothing_of_lldap(files, namespace, tmp_path):
     assert {each.name for each in folder.iterdir()} == {"taken", "kept"}
 
 
-def test_the_page_quotes_the_example():
-    quoted = [block.text for block in blocks(PAGE) if block.language == "python"]
-    assert quoted
-    assert [
-        text for text in quoted if textwrap.indent(text, "    ") not in SCRIPT.read_text()
-    ] == []
+def test_the_page_has_the_whole_example():
+    def quoted(language):
+        return "\n\n".join(block.text for block in blocks(PAGE) if block.language == language)
+
+    assert quoted("python") == SCRIPT.read_text()
+    assert quoted("yaml") == CRD.read_text()
+
+
+@pytest.mark.parametrize(
+    ("lacking", "advice"),
+    [
+        ("      subresources:\n        status: {}\n", "has no status subresource: add"),
+        ("                observedGeneration: {type: integer}\n", ".status.observedGeneration"),
+    ],
+    ids=["subresource", "observedGeneration"],
+)
+def test_what_a_crd_lacks_is_named_and_the_object_is_tried_again(crds, tmp_path, lacking, advice):
+    group = f"{len(lacking)}.example.org"
+    text = CRD.read_text().replace(lacking, "", 1).replace("example.org", group)
+    (tmp_path / "crd.yaml").write_text(text)
+    crds.install(tmp_path)
+    api, events = f"{group}/v1", []
+    handler = SimpleNamespace(finalizer="", converge=lambda *_: converged("Written", "there"))
+    with api_server(str(crds.write_kubeconfig(crds.admin)), 30.0, SystemClock()) as rest:
+        body = {"apiVersion": api, "kind": "File", "metadata": {"name": "a"}}
+        made = rest.post(f"/apis/{api}/namespaces/default/files", body | {"spec": {"content": ""}})
+        config = HarnessConfig(
+            kube=ObjectClient(rest, api, {"File": "files"}, field_manager="test"),
+            resolve=lambda _: None,
+            taxonomy=Taxonomy({}),
+            recorder=lambda _, *event: events.append(event),
+        )
+        assert Harness(config).run(Resource(made), handler).rate_limited
+    ((kind, _, note),) = events
+    assert kind == "Warning"
+    assert advice in note
 
 
 def test_the_page_lists_every_setting():

@@ -16,6 +16,7 @@ from controller.commands.migrate.manifests import Content, Place, manifests
 from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
+from controller.commands.overview import SUMMARIES
 from controller.commands.words import counted
 from controller.configuration.config import (
     ConfigError,
@@ -65,7 +66,7 @@ def add_commands(commands: "Subparsers") -> None:
 def _add_export(commands: "Subparsers") -> None:
     parser = commands.add_parser(
         "export",
-        help="write manifests of what a live lldap holds",
+        help=SUMMARIES["export"],
         description="Writes manifests of what lldap holds: attribute schemas, groups, users and "
         "memberships. Without --invite it changes nothing in lldap. Applying the manifests adds "
         "only the operator's own attributes there, and leaves passwords as they are "
@@ -99,7 +100,7 @@ def _add_export(commands: "Subparsers") -> None:
 def _add_import_bootstrap(commands: "Subparsers") -> None:
     parser = commands.add_parser(
         "import-bootstrap",
-        help="write manifests of what a folder of lldap's bootstrap.sh asks for",
+        help=SUMMARIES["import-bootstrap"],
         description="Writes manifests of what a folder of lldap's bootstrap.sh asks for. Asks "
         "neither lldap nor the network.",
         epilog=_EXIT_CODES.format("the manifests could not be written"),

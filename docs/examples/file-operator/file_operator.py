@@ -14,9 +14,12 @@ API, NAME = "example.org/v1", "file-operator"
 
 
 class FileHandler:
-    """The external system is a folder, and the client of an object is the path of its file."""
+    """Keeps the files in a folder. The client of an object is the path of its file."""
 
     finalizer = "example.org/file"
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
 
     def converge(self, resource: h.Resource, path: Path) -> h.Outcome:
         """Write the file if it differs. Ready follows when a pass has read it back."""
@@ -27,7 +30,7 @@ class FileHandler:
         return h.progressing("Writing", f"{resource.key} was written")
 
     def plan(self, resource: h.Resource, path: Path) -> list[str]:
-        """What there is to do."""
+        """List what `converge` would do."""
         if path.is_dir():
             raise h.fail("IsAFolder", f"{resource.key} is a folder: choose another name")
         same = path.exists() and path.read_bytes() == resource.spec["content"].encode()
@@ -37,8 +40,12 @@ class FileHandler:
         """Remove the file."""
         path.unlink(missing_ok=True)
 
+    def owns(self, resource: h.Resource) -> bool:
+        """Tell whether there is a file to delete. If not, a dry run does not hold the deletion."""
+        return (self.folder / resource.key).is_file()
+
     def deletion_policy(self, resource: h.Resource) -> str:
-        """Delete or Retain."""
+        """Return Delete or Retain."""
         return str(resource.spec["deletionPolicy"])
 
 
@@ -48,12 +55,12 @@ def show_phase(resource: h.Resource) -> None:
 
 
 def configure(rest: RestClient, folder: Path, events: h.EventRecorder) -> h.HarnessConfig[Path]:
-    """The choices of this operator."""
+    """Return the settings of this operator."""
     return h.HarnessConfig(
         kube=h.ObjectClient(rest, API, {"File": "files"}, field_manager=NAME),
         resolve=lambda resource: folder.resolve(strict=True) / resource.key,
         resolve_failure_reason="FolderMissing",
-        taxonomy=h.Taxonomy({"IsAFolder": h.Rule(h.Disposition.TERMINAL)}),
+        taxonomy=h.Taxonomy({"IsAFolder": h.Disposition.TERMINAL}),
         cadences=h.Cadences(ready=2.0, progressing=0.1),
         conditions=h.ConditionStyle(h.PROGRESSING, h.DEGRADED),
         deletion=h.DeleteSemantics.BEST_EFFORT_RELEASE,
@@ -73,7 +80,7 @@ def main(folder: Path) -> None:
     events = h.EventRecorder(
         rest, api_version=API, controller=NAME, instance=NAME, clock=clock, rng=rng
     )
-    harness, handler = h.Harness(configure(rest, folder, events)), FileHandler()
+    harness, handler = h.Harness(configure(rest, folder, events)), FileHandler(folder)
 
     files = ListWatch(rest, f"/apis/{API}/files")
     informer = SharedInformer(files, name="files", clock=clock, random=rng)
@@ -87,7 +94,7 @@ def main(folder: Path) -> None:
     signals = {signal.SIGINT, signal.SIGTERM}
     signal.pthread_sigmask(signal.SIG_BLOCK, signals)  # the threads inherit it
     loops = h.Loops(clock)
-    loops.run("events", events.step)
+    loops.run("events", events.step)  # without this thread, no event is sent
     h.run_informer(informer, loops)
     controller.start(loops)
     signal.sigwait(signals)

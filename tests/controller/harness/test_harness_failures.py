@@ -87,7 +87,13 @@ def test_a_finalizer_that_does_not_come_off_shows_on_the_object(bed):
 @pytest.mark.parametrize("part", ["/status", "/alice"])
 def test_an_object_that_is_gone_is_forgotten_and_no_error(bed, part):
     bed.create()
-    bed.transport.before = on_write(status_answer(404, "NotFound"), part=part)
+
+    def remove(call):
+        if call.method == "PATCH" and call.path.endswith(part):
+            bed.merge({"metadata": {"finalizers": None}})
+            bed.delete()
+
+    bed.transport.before = remove
     assert bed.run() == DONE
     assert bed.events == []
 

@@ -304,3 +304,33 @@ def test_a_failed_release_is_shown_until_the_new_instance_writes_the_status(bed)
         result = bed.run(bed.handler(retain=NOT_YET), instances=instances(service))
         assert (bed.shown(), bed.get().finalizers) == (("False", reason), [FINALIZER])
     assert (result.requeue_after, bed.events[-1]) == (30, ("Warning", "NotYet", "wait"))
+
+
+def test_a_disposition_is_a_rule_and_anything_else_is_refused_at_once():
+    bed, terminal = Bed(), h.Disposition.TERMINAL
+    for taxonomy in (h.Taxonomy({"Invalid": terminal}), h.Taxonomy({}, default=terminal)):
+        assert bed.run(bed.handler(converge=INVALID), taxonomy=taxonomy).terminal
+    with pytest.raises(TypeError, match="takes a Rule or a Disposition, not 'Terminal'"):
+        h.Taxonomy({"Invalid": "Terminal"})
+
+
+@pytest.mark.parametrize("default", [None, h.Disposition.BACKOFF])
+def test_a_default_of_the_delete_taxonomy_counts_for_all_that_it_does_not_list(default):
+    bed = Bed(deleted=True)
+    taxonomy = h.Taxonomy({}, default) if default else h.Taxonomy({})
+    result = bed.run(bed.handler(delete=INVALID), delete_taxonomy=taxonomy)
+    assert (result.terminal, result.rate_limited) == (not default, bool(default))
+
+
+def test_true_stands_for_the_usual_type_of_a_condition():
+    assert h.ConditionStyle(emit_progressing=True, emit_degraded=True) == h.ConditionStyle(
+        h.PROGRESSING, h.DEGRADED
+    )
+    assert h.ConditionStyle(emit_progressing=False) == h.ConditionStyle()
+
+
+def test_a_hook_sees_whether_the_status_that_is_about_to_be_written_is_ready():
+    bed, seen = Bed(), []
+    for outcome in (DONE, WORKING):
+        bed.run(bed.handler(converge=outcome), mirror_status=lambda r: seen.append(h.is_ready(r)))
+    assert seen == [True, False]
