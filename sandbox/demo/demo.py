@@ -1,4 +1,4 @@
-"""The demo, step by step; KEEP=1 in the environment leaves all running until Ctrl-C."""
+"""Runs the demo. With KEEP=1 in the environment, everything keeps running until Ctrl-C."""
 
 import os
 import secrets
@@ -42,7 +42,7 @@ GROUPS = ["developers", "family", "media"]
 
 
 class Demo:
-    """Everything that runs lives between `__enter__` and `__exit__`. One thread."""
+    """Starts the servers and the operator, and stops them in `__exit__`."""
 
     def __init__(self, progress: Progress) -> None:
         self._progress = progress
@@ -74,7 +74,7 @@ class Demo:
     # --- the steps ---------------------------------------------------------------------------
 
     def run(self) -> None:
-        """From nothing to a person who logs in, leaves and comes back. Raises DemoError."""
+        """Create a person who logs in, leaves and comes back. Raises DemoError."""
         self._api = self._start_api_server()
         self._cluster = Cluster(self._folder / ADMIN_CONFIG)
         self._stack.callback(self._cluster.close)

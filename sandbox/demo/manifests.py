@@ -1,4 +1,4 @@
-"""YAML documents and the way to an API server for them."""
+"""Reads the shipped manifests and applies them to an API server."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -39,13 +39,13 @@ class DemoError(Exception):
 
 
 def documents(folder: Path) -> Iterator[Document]:
-    """The documents of a folder's YAML files, by the files' names."""
+    """Yield the documents of a folder's YAML files, sorted by file name."""
     for file in sorted(folder.glob("*.yaml")):
         yield from (document for document in yaml.safe_load_all(file.read_text()) if document)
 
 
 def roles() -> Iterator[Document]:
-    """The operator's Roles, with the right to write Secrets."""
+    """Yield the operator's Roles, with the permission to write Secrets."""
     (right,) = yaml.safe_load((GENERATED_PASSWORDS / "right.yaml").read_text())
     for document in documents(OPERATOR):
         if document.get("kind") in {"ClusterRole", "Role"}:
@@ -55,7 +55,7 @@ def roles() -> Iterator[Document]:
 
 
 def key_of(document: Document) -> str:
-    """Kind, namespace and name, for people."""
+    """Name an object in a message by its kind, namespace and name."""
     metadata = document["metadata"]
     return f"{document['kind']} {metadata.get('namespace', '')}/{metadata['name']}".replace(
         " /", " "
@@ -63,18 +63,18 @@ def key_of(document: Document) -> str:
 
 
 class Cluster:
-    """An API server, as whoever the kubeconfig says. One thread."""
+    """Calls an API server as the user of a kubeconfig."""
 
     def __init__(self, kubeconfig: Path) -> None:
         self._transport = connect(str(kubeconfig), user_agent=MANAGER)
         self._rest = RestClient(self._transport, call_seconds=CALL_SECONDS)
 
     def close(self) -> None:
-        """Let go of the connections."""
+        """Close the connections."""
         self._transport.close()
 
     def apply(self, document: Document) -> None:
-        """Server-side apply, as `kubectl apply --server-side`. Raises DemoError."""
+        """Apply an object as `kubectl apply --server-side` does. Raises DemoError."""
         metadata = document["metadata"]
         collection = _COLLECTIONS[document["kind"]].format(namespace=metadata.get("namespace", ""))
         try:
@@ -91,7 +91,7 @@ class Cluster:
             raise DemoError(msg) from None
 
     def serves(self, kind: Kind) -> bool:
-        """Whether objects of a kind can be listed: a new CRD takes two seconds."""
+        """Tell whether a kind can be listed, which takes two seconds after its CRD is made."""
         try:
             self.list(kind)
         except ApiFailure:
@@ -99,10 +99,10 @@ class Cluster:
         return True
 
     def list(self, kind: Kind) -> list[Document]:
-        """All objects of a kind. Raises ApiFailure."""
+        """List all objects of a kind. Raises ApiFailure."""
         found: list[Document] = self._rest.get(f"/apis/{API_VERSION}/{kind.plural}")["items"]
         return found
 
     def table(self, kind: Kind) -> Document:
-        """The same as a Table. Raises ApiFailure."""
+        """List all objects of a kind as a Table. Raises ApiFailure."""
         return self._rest.get(f"/apis/{API_VERSION}/{kind.plural}", accept=TABLE)

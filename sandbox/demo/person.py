@@ -1,4 +1,4 @@
-"""Somebody who uses lldap as its web pages do."""
+"""Uses lldap as a person does in its web UI."""
 
 from typing import Any
 
@@ -9,7 +9,7 @@ _GROUPS = "query($id: String!) {user(userId: $id) {groups {displayName}}}"
 
 
 class Person:
-    """Keeps the session of the last login that worked. One thread."""
+    """Keeps the session of the last login that worked."""
 
     def __init__(self, url: str, name: str, password: str) -> None:
         self._url = url
@@ -18,7 +18,7 @@ class Person:
         self._token = ""
 
     def log_in(self) -> bool:
-        """Whether lldap takes the password."""
+        """Log in, and tell whether lldap accepted the password."""
         body = {"username": self._name, "password": self._password}
         answer = self._post("/auth/simple/login", body)
         if answer.ok:
@@ -26,7 +26,7 @@ class Person:
         return answer.ok
 
     def groups(self) -> list[str] | None:
-        """The person's groups; None if lldap refuses the session."""
+        """Return the person's groups, or None if lldap refuses the session."""
         answer = self._post("/api/graphql", {"query": _GROUPS, "variables": {"id": self._name}})
         if not answer.ok:
             return None

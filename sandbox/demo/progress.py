@@ -1,4 +1,4 @@
-"""What the person who looks on reads: a line for each step, with the seconds since the start."""
+"""Prints a line for each step of the demo, with the seconds since the start."""
 
 import time
 from collections.abc import Callable, Iterable, Sequence
@@ -11,22 +11,22 @@ _GAP = 3  # blanks between columns, as kubectl has them
 
 
 class Progress:
-    """Writes lines. One thread."""
+    """Writes the lines of the demo."""
 
     def __init__(self, out: TextIO) -> None:
         self._out = out
         self._began = time.monotonic()
 
     def say(self, text: str) -> None:
-        """One step."""
+        """Print one step with its time."""
         self._write(f"{time.monotonic() - self._began:5.1f} s  {text}")
 
     def plain(self, text: str = "") -> None:
-        """Lines without a time."""
+        """Print lines without a time."""
         self._write(text)
 
     def fail(self, text: str) -> None:
-        """The demo did not work."""
+        """Print why the demo failed."""
         self.say(f"FAILED: {text}")
 
     def _write(self, text: str) -> None:
@@ -35,7 +35,7 @@ class Progress:
 
 
 class Watching:
-    """Looks at the objects and says what has changed. One thread."""
+    """Polls the objects and prints each change of their state."""
 
     def __init__(
         self, cluster: Cluster, wanted: Iterable[Document], say: Callable[[str], None]
@@ -48,14 +48,14 @@ class Watching:
         }
 
     def step(self) -> bool:
-        """Look once; whether all are Ready. Raises ApiFailure."""
+        """Poll once, and tell whether all objects are Ready. Raises ApiFailure."""
         for kind in KINDS:
             for obj in self._cluster.list(kind):
                 self._see(key_of({**obj, "kind": kind.kind}), _state(obj))
         return all(state == READY for state in self._known.values())
 
     def missing(self) -> str:
-        """What is not Ready, a line each."""
+        """Describe the objects that are not Ready, one per line."""
         return "\n".join(
             f"  {key}: {state or 'not looked at'}"
             for key, state in self._known.items()
@@ -77,7 +77,7 @@ def _state(obj: Document) -> str:
 
 
 def table(answer: dict[str, Any]) -> str:
-    """A Table of the API server as kubectl prints it, with the namespace in front."""
+    """Format a Table of the API server as kubectl does, with the namespace in front."""
     columns = [
         (number, column["name"].upper())
         for number, column in enumerate(answer["columnDefinitions"])

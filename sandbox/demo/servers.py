@@ -1,4 +1,4 @@
-"""What the demo runs: an API server and the operator, with the rights that deploy/ gives it."""
+"""Runs the demo's API server, and the operator with the permissions that deploy/ gives it."""
 
 import os
 import random
@@ -34,7 +34,7 @@ _KEPT = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")  # nothing that configures 
 
 @contextmanager
 def api_server(folder: Path) -> Iterator[ApiServerHttp]:
-    """Run one while the block lasts; its two kubeconfigs go into `folder`."""
+    """Run an API server while the block lasts, and write its two kubeconfigs into `folder`."""
     token = secrets.token_urlsafe(24)
     server = ApiServer(
         SystemClock(),
@@ -49,7 +49,7 @@ def api_server(folder: Path) -> Iterator[ApiServerHttp]:
 
 
 def rules_of(documents: Iterable[Document]) -> list[Rule]:
-    """What ClusterRoles allow everywhere, and Roles in their namespace.
+    """Return what ClusterRoles allow everywhere, and Roles in their namespace.
 
     Who is bound to them is not looked at: all of deploy/ are one account's.
     """
@@ -111,7 +111,7 @@ class OperatorProcess:
         self.stop()
 
     def stop(self) -> None:
-        """SIGTERM, and SIGKILL if that does not help."""
+        """Send SIGTERM, and SIGKILL if that does not help."""
         if self._process is not None:
             self._process.terminate()
             try:
@@ -123,7 +123,7 @@ class OperatorProcess:
             self._watchdog.call_off()
 
     def check(self) -> None:
-        """Raises DemoError if it has ended."""
+        """Raise DemoError if the operator has ended."""
         assert self._process is not None
         code = self._process.poll()
         if code is not None:
@@ -131,7 +131,7 @@ class OperatorProcess:
             raise DemoError(msg)
 
     def tail(self) -> str:
-        """The last lines of its log."""
+        """Return the last lines of the operator's log."""
         if not self.log.exists():
             return ""
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-TAIL_LINES:])

@@ -16,7 +16,7 @@ from controller.commands.reading.documents import Document, read_documents
 
 
 def edit_document(document: Document, wanted: object) -> str | None:
-    """The document's text with the value `wanted`; None if anchors or the like prevent it."""
+    """Return the document's text changed to `wanted`, or None if anchors prevent that."""
     try:
         text = _Editor(document).edit(wanted)
     except yaml.YAMLError:
@@ -25,7 +25,7 @@ def edit_document(document: Document, wanted: object) -> str | None:
 
 
 class _Editor:
-    """One edit. Comments in what is removed or replaced move to lines of their own."""
+    """Makes one edit. Comments in what is removed or replaced move to lines of their own."""
 
     def __init__(self, document: Document) -> None:
         self._document = document
@@ -122,7 +122,7 @@ class _Editor:
         return self._text.find("\n", self._end(node)) + 1
 
     def _end(self, node: yaml.Node) -> int:
-        """After its last character. The parser's own mark is after the comments that follow."""
+        """Return the index after the node. The parser's own mark is after following comments."""
         if _is_block(node):
             last = node.value[-1]
             return max(map(self._end, last if isinstance(last, tuple) else [last]))

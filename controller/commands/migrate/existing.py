@@ -1,4 +1,4 @@
-"""The manifests that an output folder has already, wherever people have moved them in it."""
+"""Finds the manifests that an output folder has already, wherever people have moved them."""
 
 import codecs
 from collections import defaultdict
@@ -47,7 +47,7 @@ class File:
             self.error = error
 
     def encode(self, text: str) -> bytes:
-        """A text in the encoding that the file has."""
+        """Encode a text as the file is encoded."""
         return self._byte_order_mark + text.encode(_ENCODINGS.get(self._byte_order_mark, "utf-8"))
 
 
@@ -60,7 +60,7 @@ class Written:
 
     @property
     def namespace(self) -> str:
-        """Empty if it is left to Kustomize, kubectl or a variable."""
+        """The namespace, or "" if it is left to Kustomize, kubectl or a variable."""
         try:
             return values.namespace(str(self.body["metadata"].get("namespace") or ""))
         except ValueError:
@@ -71,7 +71,7 @@ class Existing:
     """Finds an object by what it stands for in lldap, and a Secret by its name."""
 
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
-        """Without a folder there is nothing. Raises OSError."""
+        """Read the folder's manifests, if there is a folder. Raises OSError."""
         paths = walk_files(folder) if folder is not None and folder.is_dir() else ()
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
@@ -81,7 +81,7 @@ class Existing:
                     self._objects[_identity(body)].append(Written(file, body))
 
     def find(self, body: Mapping[str, Any], namespace: str) -> Written | None:
-        """The written form of a manifest; of several, that in its namespace and usual folder."""
+        """Find the written form of a manifest, preferring its namespace and usual folder."""
         found = self._objects.get(_identity(body), [])
         if body["kind"] in {SECRET, "LldapMembership"}:  # they count only beside their user
             found = [each for each in found if each.namespace in {namespace, ""}]

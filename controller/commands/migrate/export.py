@@ -1,4 +1,4 @@
-"""`lldap-operator export`: what a live lldap holds, for manifests that change nothing there."""
+"""Reads from a live lldap what `lldap-operator export` writes manifests for."""
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -38,7 +38,7 @@ _Model = TypeVar("_Model", User, GroupWithMembers)
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """Patterns such as `team-*`, without letter case. None of a kind: all of it that belongs.
+    """Selects by patterns such as `team-*`, which ignore letter case.
 
     With patterns for users alone, the groups that they are in belong; for groups alone, their
     members; of attributes, those in which what is selected has a value.
@@ -52,7 +52,7 @@ class Selection:
 def read_content(
     client: Client, own_user: str, selection: Selection, report: Report, *, secrets: bool
 ) -> Content:
-    """What is selected of lldap, in one request and one more for each picture or long text.
+    """Read the selected part of lldap. Each picture or long text takes one more request.
 
     `secrets`: each user gets a Secret to fill in. Raises NotAdmin if `own_user` may not see
     everything, and what `client` raises.
@@ -90,7 +90,7 @@ def _disabled_users(directory: Directory, report: Report) -> set[str]:
 def _without_included_members(
     directory: Directory, names: Mapping[str, str], report: Report
 ) -> tuple[Directory, dict[str, set[str]]]:
-    """Without the members that came by includeGroups, and the groups through which they came.
+    """Leave out the members that came by includeGroups, and return the groups they came through.
 
     As memberships of their own they would outlast their reason. `names` are by the groups' ids.
     """
@@ -144,7 +144,7 @@ def _matching(
 
 
 def _whole(directory: Directory, selection: Selection, client: Client, report: Report) -> Directory:
-    """With the values themselves where one read of everything holds digests.
+    """Replace the digests of large values by the values, which are read one entry at a time.
 
     Those that will not be written stay digests: pictures would fill the memory.
     """
@@ -189,7 +189,7 @@ def _words(each: User | GroupWithMembers) -> str:
 
 
 def _with_attributes(directory: Directory, selection: Selection, report: Report) -> Directory:
-    """With the attributes that are selected and that objects can declare."""
+    """Keep only the attributes that are selected and that objects can declare."""
     schema = _only(directory.schema, _is_declarable)
     names = {*schema.user, *schema.group}
     names = _matching("attribute", names, map(attribute_key, selection.attributes), report)
@@ -217,7 +217,7 @@ def _only(schema: Schema, keep: Callable[[AttributeSchema], bool]) -> Schema:
 
 
 def _is_declarable(attribute: AttributeSchema) -> bool:
-    """Objects have fields for what else is built in."""
+    """Tell whether it belongs in spec.attributes. Other built-in attributes have fields."""
     return attribute.name == "avatar" or not (
         attribute.is_hardcoded or attribute.name in OPERATOR_ATTRIBUTES
     )
@@ -226,7 +226,7 @@ def _is_declarable(attribute: AttributeSchema) -> bool:
 def _declarable(
     of: User | GroupWithMembers, schemas: Mapping[str, AttributeSchema], report: Report
 ) -> Attributes:
-    """The values that an object can declare, and then finds in place.
+    """Return the values that an object can declare without changing them.
 
     lldap holds values that it would not take: older versions and other tools wrote them. And it
     holds empty texts that count as none, such as the picture of everybody whom bootstrap.sh created

@@ -1,4 +1,4 @@
-"""One manifest: its text, and what to leave out so that the API server takes it."""
+"""Writes one manifest as YAML, and removes from it what the API server would refuse."""
 
 import json
 import re
@@ -30,7 +30,7 @@ _WORDS: Final = frozenset({"true", "false", "yes", "no", "on", "off", "null", "y
 
 @dataclass(frozen=True, slots=True)
 class Manifest:
-    """One object. Its body may hold a password: it has no repr."""
+    """Holds one object. Its repr hides the body, which may hold a password."""
 
     body: dict[str, Any]
     comment: str = ""
@@ -54,7 +54,7 @@ class Manifest:
         return str(self.body["metadata"]["name"])
 
     def text(self) -> str:
-        """The object as a YAML document."""
+        """Return the object as a YAML document."""
         return document(self.body, self.comment)
 
 
@@ -62,7 +62,7 @@ class Manifest:
 
 
 def document(manifest: dict[str, Any], comment: str = "") -> str:
-    """One YAML document, the keys in the order of `manifest`.
+    """Write one YAML document, with the keys in the order of `manifest`.
 
     Made here, since a general emitter wraps and quotes otherwise from one version to the next,
     and takes a second for a picture: the output has to diff well.
@@ -72,7 +72,7 @@ def document(manifest: dict[str, Any], comment: str = "") -> str:
 
 
 def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[str]:
-    """A mapping or list with one entry a line."""
+    """Write a mapping or list with one entry per line."""
     lines = []
     if isinstance(entries, list):
         for item in entries:
@@ -88,7 +88,7 @@ def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[s
 
 
 def flow_text(value: object) -> str:
-    """A value on one line."""
+    """Write a value on one line."""
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_scalar(k)}: {flow_text(v)}" for k, v in value.items()) + "}"
     return f"[{', '.join(map(flow_text, value))}]" if isinstance(value, list) else _scalar(value)
@@ -147,7 +147,7 @@ def _refusal(kind: Kind, spec: dict[str, Any]) -> InvalidSpec | None:
 
 
 def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
-    """Take out what breaks a rule; in words what it was, "" if that cannot be."""
+    """Remove the field that breaks a rule and return its name, or "" if it is required."""
     found = _PATH.fullmatch(path)
     assert found is not None, "every path of a spec begins with spec."
     name, index = found.groups()

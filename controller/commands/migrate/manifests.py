@@ -1,4 +1,4 @@
-"""Manifests of what lldap holds, or of what a folder asks for."""
+"""Builds the manifests for the content of lldap or of a bootstrap folder."""
 
 import base64
 from collections.abc import Collection, Iterator, Mapping
@@ -81,7 +81,7 @@ def manifests(
     groups_in_users: bool = False,
     existing: Existing | None = None,
 ) -> list[Manifest]:
-    """The manifests of `content`, what others need first; always in the same order.
+    """Build the manifests of `content` in a stable order, with dependencies first.
 
     With `groups_in_users` spec.groups of the users has the memberships, as far as there is room.
     What is `existing` keeps its namespace, and a membership its form. The report learns what the
@@ -109,7 +109,7 @@ def _add_to_groups(user: Manifest, group: str) -> bool:
 
 
 class _Making:
-    """One making of manifests: what the API does not take is reported and left out."""
+    """Builds the manifests of one run, and reports what the API server would refuse."""
 
     def __init__(self, content: Content, place: Place, report: Report, existing: Existing) -> None:
         self._content = content
@@ -206,7 +206,7 @@ class _Making:
     def _made(
         self, kind: Kind, name: str, spec: dict[str, Any], words: str, namespace: str = ""
     ) -> Iterator[Manifest]:
-        """The object, or none if the API does not take it."""
+        """Yield the object, unless the API server would refuse it."""
         namespace = namespace or self._namespace_of(kind, spec)
         metadata: dict[str, Any] = {"name": name, "namespace": namespace}
         if self._place.instance != DEFAULT_INSTANCE:
@@ -263,7 +263,7 @@ def _entries(attributes: Attributes) -> list[dict[str, Any]]:
 
 
 def _secret(user: Manifest, password: bytes) -> Manifest:
-    """The Secret of a user; one to fill in has no key, so that applying it again keeps its data."""
+    """Build a user's Secret. An empty one has no key, so that applying it again keeps its data."""
     name = user.body["spec"]["passwordSecretRef"]["name"]
     body: dict[str, Any] = {
         "apiVersion": "v1",

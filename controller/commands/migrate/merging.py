@@ -1,4 +1,4 @@
-"""What becomes of an object in a file when its source is read again.
+"""Updates an object in a file when its source is read again.
 
 Only what the source can tell, and was asked for, is changed. All else is the person's.
 """
@@ -30,7 +30,7 @@ class Merger:
         self._has_all_memberships = content.has_all_memberships
 
     def merge(self, written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
-        """The object as the file is to have it."""
+        """Return the written object with the changes that the manifest brings."""
         if manifest.kind == SECRET:
             return _merge_secret(written, manifest)
         spec, new = dict(written["spec"]), manifest.body["spec"]
@@ -72,7 +72,7 @@ class Merger:
 
 
 def _set_field(spec: Spec, name: str, value: object) -> None:
-    """An empty value that is written stays: it declares that there is none."""
+    """Set or remove a field. A written empty value stays, since it declares that there is none."""
     if value:
         spec[name] = value
     elif spec.get(name):

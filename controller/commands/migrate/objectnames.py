@@ -1,4 +1,4 @@
-"""The names of objects, made of names in lldap."""
+"""Derives the names of Kubernetes objects from names in lldap."""
 
 import hashlib
 import re
@@ -31,7 +31,7 @@ class ObjectNames:
         self._taken: set[str] = set()
 
     def give(self, names: Iterable[str]) -> dict[str, str]:
-        """The object's name for each of `names`, which are compared as they are."""
+        """Return the object's name for each of `names`, which are compared as they are."""
         given: dict[str, str] = {}
         # The valid ones first: a digest that looks like one of them has to give way.
         for name in sorted(set(names), key=lambda name: (not self._is_valid(name), name)):
@@ -40,7 +40,7 @@ class ObjectNames:
         return given
 
     def give_pair(self, user: str, group: str) -> str:
-        """A name for a pair of objects' names."""
+        """Return the name of a membership, made of the names of its user and group."""
         plain = _BETWEEN not in user  # else "a--b" and "c" would be called as "a" and "b--c"
         return self._free(f"{user}{_BETWEEN}{group}", f"{user}/{group}", plain=plain)
 
@@ -48,7 +48,7 @@ class ObjectNames:
         return self._stem(name) == name != ""
 
     def _stem(self, name: str) -> str:
-        """What of `name` an object's name can hold: a DNS subdomain, or nothing at all."""
+        """Reduce `name` to a DNS subdomain, which may be empty."""
         folded = unicodedata.normalize("NFKD", name.casefold()).encode("ascii", "ignore").decode()
         dashed = _NOT_ALLOWED.sub("-", folded.lower())
         return _AROUND_DOTS.sub(".", dashed).strip("-.")[: self._longest].strip("-.")

@@ -1,4 +1,4 @@
-"""Where manifests go: a stream of documents, or one file an object."""
+"""Writes manifests as a stream of documents, or as one file per object."""
 
 import io
 import os
@@ -34,7 +34,7 @@ class OutputError(Exception):
 
 
 def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
-    """All as documents of one stream. Raises OutputError."""
+    """Print the manifests as documents of one stream. Raises OutputError."""
     if isinstance(stream, io.TextIOWrapper):
         stream.reconfigure(encoding="utf-8")  # whatever the locale
     try:
@@ -45,7 +45,7 @@ def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
 
 
 class Folder:
-    """`NAMESPACE/KIND/NAME.yaml` below a path; only files that differ are written. One thread."""
+    """Writes `NAMESPACE/KIND/NAME.yaml` below a path, and skips files that would not change."""
 
     def __init__(self, path: Path, instance: str, report: Report) -> None:
         """Reads what is there. Raises OutputError."""
@@ -57,7 +57,7 @@ class Folder:
             raise OutputError(f"{error.filename}: {error.strerror}") from None
 
     def check(self) -> None:
-        """Make the folder, so that what forbids it is known before all is read. OutputError."""
+        """Create the folder, to fail before lldap is read. Raises OutputError."""
         try:
             self._path.mkdir(parents=True, exist_ok=True)
         except OSError as error:
@@ -114,7 +114,7 @@ class Folder:
             self._report.left_out(f"{manifest.kind} {manifest.name}", why)
 
     def _updated_text(self, file: File, updates: _Updates, merger: Merger) -> str | None:
-        """None if the file stays as it is."""
+        """Return the file's new text, or None if it stays as it is."""
         _require_readable(file)
         merged = {id(written.body): self._merge(written, each, merger) for written, each in updates}
         texts = []
@@ -160,7 +160,7 @@ def _require_readable(file: File) -> None:
 
 
 def _with_objects(value: Any, merged: Mapping[int, object]) -> object:  # noqa: ANN401 - of a document
-    """The value of a document with the objects that `merged` has by the id of the old ones."""
+    """Replace a document's objects by those in `merged`, which is keyed by id()."""
     if id(value) in merged or not any(id(each) in merged for each in objects_in(value)):
         return merged.get(id(value), value)
     return {**value, "items": [_with_objects(item, merged) for item in value["items"]]}

@@ -1,4 +1,4 @@
-"""What the two commands say to the person who runs them."""
+"""Writes the messages of `export` and `import-bootstrap`."""
 
 from typing import TextIO
 
@@ -6,7 +6,7 @@ from controller.commands.words import printable, quoted
 
 
 class Report:
-    """Tells what could not be carried over, and counts it for the exit code. One thread.
+    """Reports what could not be carried over, and counts it for the exit code.
 
     Each line is a comment of YAML: with `kubectl exec -it` messages and manifests come on one
     stream, which still is what `kubectl apply` reads. No value is quoted, so no password is.
@@ -18,12 +18,12 @@ class Report:
         self._notes: set[str] = set()
 
     def left_out(self, what: str, why: str) -> None:
-        """Something that is in the source is not in the manifests. `why` says what to do too."""
+        """Report something that is missing from the result. `why` includes the remedy."""
         self.left_out_count += 1
         self.say(f"not carried over: {what}: {why}")
 
     def note(self, text: str) -> None:
-        """Something to know, said once; nothing is missing."""
+        """Print a note once. It does not change the exit code."""
         if text not in self._notes:
             self._notes.add(text)
             self.say(f"note: {text}")
@@ -35,10 +35,10 @@ class Report:
 
 
 def user_words(user_id: str) -> str:
-    """An account, named for people."""
+    """Name an account in a message."""
     return f"user {quoted(user_id)}"
 
 
 def group_words(name: str) -> str:
-    """A group, named for people."""
+    """Name a group in a message."""
     return f"group {quoted(name)}"
