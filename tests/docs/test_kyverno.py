@@ -32,20 +32,23 @@ def test_whoever_becomes_a_user_is_in_the_default_group():
     person = {"username": "alice", "email": "alice@example.org", "passwordPolicy": "Ignore"}
     user = manifest(LLDAP_USER, Key("people", "alice-object"), person)
     apply_object(bed, user)
-    (membership,) = evaluated(spec["variables"][0], user)
+    stored = bed.get("LldapUser", "alice-object", "people")
+    (membership,) = evaluated(spec["variables"][0], stored)
     apply_object(bed, membership)
     bed.settle()
     name = "alice-object--everybody"
     assert bed.ready("LldapMembership", name, "people") == ("True", "Verified")
     assert Directory(bed).members("everybody") == {"alice"}
+    assert bed.get("LldapMembership", name, "people")["metadata"]["ownerReferences"]
 
-    # Kyverno deletes what it generated when a change of the user no longer matches.
-    (rule,) = spec["matchConstraints"]["resourceRules"]
-    assert rule["operations"] == ["CREATE", "UPDATE"]
-    (condition,) = spec["matchConditions"]
-    assert evaluated(condition, user)
-    user["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z"
-    assert not evaluated(condition, user)
+    bed.delete("LldapUser", "alice-object", "people")
+    bed.run(10)
+    assert not bed.exists("LldapMembership", name, "people")
+    assert Directory(bed).members("everybody") == set()
+
+
+def test_no_background_scan_deletes_the_memberships():
+    assert policy("default-group")["spec"]["evaluation"]["synchronize"] == {"enabled": False}
 
 
 def evaluated(holder, user):

@@ -118,14 +118,14 @@ def _member(namespace, name, says="", *groups):
     return Case("group-names", LLDAP_MEMBERSHIP, namespace, spec, says, groups)
 
 
-def _user(app, secret, says=""):
+def _user(app, secret, says="", namespace="team-x"):
     spec = {"username": "grafana", "email": "grafana@example.org"}
     if secret is None:
         spec["passwordPolicy"] = "Ignore"
     else:
         spec["passwordSecretRef"] = {"name": secret, "key": "password"}
     labels = {} if app is None else {APP: app}
-    return Case("own-secrets", LLDAP_USER, "team-x", spec, says, labels=labels)
+    return Case("own-secrets", LLDAP_USER, namespace, spec, says, labels=labels)
 
 
 ASCII = "may have only letters, digits and signs of ASCII"
@@ -147,6 +147,11 @@ CASES = [
     _member("team-x", "VPN", "", "network-team"),
     _member("team-x", "vpn", "may be named only by: hr-admins, network-team", "others"),
     _member("lldap-operator", "lldap_admin"),
+    _member("team-x", "lldap_strict_readonly"),
+    _member("team-x", "LLDAP_Password_Manager"),
+    _member("team-x", "lldap_mine", "must begin with team-x."),
+    _group("team-x", "lldap_admin", "must begin with team-x."),
+    _user(None, "alice-password", namespace="people"),
     _user("grafana", "grafana-lldap-login"),
     _user("grafana", None),
     _user(None, None),
@@ -158,7 +163,33 @@ CASES = [
 ]
 
 DENIED = [case for case in CASES if case.says]
-OLD = DENIED[0], DENIED[-1]
+
+# Objects that are older than the policies, and that the tenant could not create now.
+UNTIL = {"userName": "alice", "groupName": "vpn", "expiresAt": "2040-06-30"}
+OLD = {
+    "group": _group("team-x", "devs", "must begin with team-x."),
+    "kept-group": _group("team-x", "VPN", "the group vpn may be renamed only by: hr-admins"),
+    "member": _member("team-x", "vpn", "may be named only by"),
+    "guest": Case("group-names", LLDAP_MEMBERSHIP, "team-x", UNTIL, "may be named only by"),
+    "user": _user(None, "olga-password", "needs the label"),
+}
+LOCK_OUTS = [
+    ("user", {"disabled": True}),
+    ("user", {"expiresAt": "2020-01-01"}),
+    ("user", {"groups": []}),
+    ("member", {"expiresAt": "2020-01-01"}),
+    ("member", {"deletionPolicy": "Delete"}),
+    ("guest", {"expiresAt": "2020-01-01 12:00:00z"}),
+    ("guest", {"expiresAt": "2040-06-30T01:00:00+02:00"}),
+]
+DENIED_UPDATES = [
+    ("user", {"passwordSecretRef": {"name": "another"}}),
+    ("group", {"deletionPolicy": "Retain"}),
+    ("kept-group", {"displayName": "team-x.mine"}),
+    ("member", {"deletionPolicy": "Retain"}),
+    ("guest", {"expiresAt": None}),
+    ("guest", {"expiresAt": "2040-06-29T23:00:00-02:00"}),
+]
 
 
 @pytest.fixture(scope="module")
@@ -169,10 +200,10 @@ def guarded(server):
             answer = admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
             assert answer.status == 201, answer.body
             grant(admin, name, server)
-        for case in OLD:
-            obj = case.new("old")
-            obj["metadata"]["finalizers"] = [case.kind.finalizer]
-            assert admin.create(case.kind, obj).status == 201
+        for name, case in OLD.items():
+            for obj in (case.new(name), case.new(f"{name}-to-delete")):
+                obj["metadata"]["finalizers"] = [case.kind.finalizer]
+                assert admin.create(case.kind, obj).status == 201
         for name in PATTERNS[1:]:
             for document in as_admission_policy(policy(name)):
                 server._apply(session, document)
@@ -212,13 +243,61 @@ def test_who_may_write_what(case, guarded, session):
         assert answer.status == 201, answer.body
 
 
-@pytest.mark.parametrize("case", OLD, ids=str)
-def test_what_is_older_than_the_policy_is_not_held_up(case, guarded, session):
-    api, obj = as_tenant(guarded, session, case), case.new("old")
+def update(api, name, change):
+    case = OLD[name]
+    return api.patch(case.kind, case.new(name), {"spec": change}, dryRun="All")
+
+
+@pytest.mark.parametrize(("name", "change"), DENIED_UPDATES, ids=str)
+def test_an_update_does_not_get_around_a_policy(name, change, guarded, session):
+    assert_denied(update(as_tenant(guarded, session, OLD[name]), name, change), OLD[name])
+
+
+def test_a_keeper_may_rename_a_kept_group(guarded, session):
+    keeper = as_tenant(guarded, session, _group("team-x", "vpn", "", "hr-admins"))
+    assert update(keeper, "kept-group", {"displayName": "team-x.vpn"}).ok
+
+
+def test_no_policy_holds_up_a_lock_out_even_while_kyverno_is_down(guarded, session, admin):
+    """Each policy is also a webhook here, as Kyverno registers it, whose Service is missing."""
+    path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+    webhooks = [
+        {
+            "name": f"{name}.example.org",
+            "admissionReviewVersions": ["v1"],
+            "sideEffects": "None",
+            "clientConfig": {"service": {"namespace": "default", "name": "missing"}},
+            "failurePolicy": spec["failurePolicy"],
+            "rules": spec["matchConstraints"]["resourceRules"],
+            "matchConditions": spec["matchConditions"],
+        }
+        for name in PATTERNS[1:]
+        for spec in [policy(name)["spec"]]
+    ]
+    made = admin.call("POST", path, {"metadata": {"name": "down"}, "webhooks": webhooks})
+    assert made.ok, made.body
+    allowed = _user("grafana", "grafana-lldap-login")
+    tenant = as_tenant(guarded, session, allowed)
+
+    def creation_passes():
+        return tenant.create(allowed.kind, allowed.new("new"), dryRun="All").ok
+
+    try:
+        wait_until(lambda: not creation_passes(), "the webhook is in force")
+        for name, change in LOCK_OUTS:
+            answer = update(tenant, name, change)
+            assert answer.ok, (name, change, answer.body)
+    finally:
+        admin.call("DELETE", f"{path}/down")
+        wait_until(creation_passes, "the webhook is gone")
+
+
+@pytest.mark.parametrize("name", OLD)
+def test_an_object_that_is_older_than_the_policy_can_be_deleted(name, guarded, session):
+    case = OLD[name]
+    api, obj = as_tenant(guarded, session, case), case.new(f"{name}-to-delete")
     finalizers = {"metadata": {"finalizers": [case.kind.finalizer, "example.org/another"]}}
     assert api.patch(case.kind, obj, finalizers).status == 200
-    changed = {"spec": {"deletionPolicy": "Retain"}}
-    assert_denied(api.patch(case.kind, obj, changed, dryRun="All"), case)
     metadata = obj["metadata"]
     assert api.delete(case.kind, metadata["namespace"], metadata["name"]).status == 200
     off = [{"op": "remove", "path": "/metadata/finalizers"}]

@@ -1,5 +1,5 @@
 # Every LldapUser in the namespace `people` becomes a member of the group `everybody`, whose
-# LldapGroup is in that namespace too. When the user is deleted, so is the membership.
+# LldapGroup is in that namespace too. Needs Kyverno 1.19.
 apiVersion: policies.kyverno.io/v1
 kind: GeneratingPolicy
 metadata:
@@ -8,8 +8,10 @@ spec:
   evaluation:
     generateExisting:
       enabled: true
+    # With synchronize, Kyverno deletes and recreates the memberships at every background scan,
+    # which empties the group. The owner reference below deletes a membership with its user.
     synchronize:
-      enabled: true
+      enabled: false
   # A plain update would take the operator's finalizer off the membership.
   useServerSideApply: true
   matchConstraints:
@@ -19,7 +21,6 @@ spec:
     resourceRules:
       - apiGroups: [lldap-operator.lukidoescode.com]
         apiVersions: [v1alpha1]
-        # With CREATE alone, Kyverno deletes the membership at the next update of the user.
         operations: [CREATE, UPDATE]
         resources: [lldapusers]
   matchConditions:
@@ -33,7 +34,13 @@ spec:
           "kind": dyn("LldapMembership"),
           "metadata": dyn({
             "name": dyn(object.metadata.name + "--everybody"),
-            "namespace": dyn(object.metadata.namespace)
+            "namespace": dyn(object.metadata.namespace),
+            "ownerReferences": dyn([{
+              "apiVersion": dyn(object.apiVersion),
+              "kind": dyn(object.kind),
+              "name": dyn(object.metadata.name),
+              "uid": dyn(object.metadata.uid)
+            }])
           }),
           "spec": dyn({
             "userName": dyn(object.spec.username),
@@ -43,7 +50,7 @@ spec:
   generate:
     - expression: generator.Apply(object.metadata.namespace, variables.memberships)
 ---
-# The rights that Kyverno needs for it.
+# The permissions that Kyverno needs for this policy.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

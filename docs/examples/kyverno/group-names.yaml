@@ -1,8 +1,9 @@
-# Which groups an LldapGroup or an LldapMembership may name:
-# - a group in `keepers`: only if the person is in one of the Kubernetes groups beside it;
-# - any other group: if its name begins with the namespace and a dot (`team-x.admins` in `team-x`),
-#   or if the namespace is in `shared`.
-# The operator's namespace is left out, since it creates the objects of the built-in groups there.
+# Limits which groups an LldapGroup or an LldapMembership may name:
+# - A group in `keepers` may be used or renamed only by members of its Kubernetes groups.
+# - A membership may name a built-in group. The group's allowedNamespaces decides who gets in.
+# - Any other name must begin with the namespace and a dot (`team-x.admins` in `team-x`), unless the
+#   namespace is in `shared`.
+# The operator's namespace is left out, because it holds the objects of the built-in groups.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:
@@ -30,6 +31,17 @@ spec:
       expression: >-
         !has(object.metadata.deletionTimestamp) &&
         (request.operation == 'CREATE' || object.spec != oldObject.spec)
+    # An update that only shortens a membership passes without a call to Kyverno, so that access
+    # can always be taken away. `ends` holds the new and the old expiry.
+    - name: may-give-access
+      expression: >-
+        request.operation == 'CREATE' || object.kind == 'LldapGroup' ||
+        (object.spec.?deletionPolicy.orValue('') == 'Retain' &&
+        oldObject.spec.?deletionPolicy.orValue('') != 'Retain') ||
+        [[object.spec, oldObject.spec]
+        .map(s, has(s.expiresAt) && s.expiresAt != null ? string(s.expiresAt) : '9999-12-31')
+        .map(e, timestamp(e.size() == 10 ? e + 'T00:00:00Z' : e.upperAscii().replace(' ', 'T')))]
+        .exists(ends, ends[0] > ends[1])
   variables:
     - name: keepers
       expression: >-
@@ -44,6 +56,12 @@ spec:
         object.kind == 'LldapGroup' ? object.spec.displayName : object.spec.groupName
     - name: group
       expression: variables.written.lowerAscii()
+    - name: formerGroup
+      expression: >-
+        request.operation == 'UPDATE' && object.kind == 'LldapGroup'
+        ? oldObject.spec.displayName.lowerAscii() : ''
+    - name: builtIn
+      expression: '["lldap_admin", "lldap_password_manager", "lldap_strict_readonly"]'
   validations:
     # lldap ignores letter case in Unicode too, where the Kelvin sign is a k: allow ASCII only.
     - expression: variables.written.matches('^[ -~]+$')
@@ -55,7 +73,14 @@ spec:
         "the group " + variables.group + " may be named only by: " +
         variables.keepers[variables.group].join(", ")
     - expression: >-
+        !(variables.formerGroup in variables.keepers) ||
+        request.userInfo.groups.exists(g, g in variables.keepers[variables.formerGroup])
+      messageExpression: >-
+        "the group " + variables.formerGroup + " may be renamed only by: " +
+        variables.keepers[variables.formerGroup].join(", ")
+    - expression: >-
         variables.group in variables.keepers ||
+        (object.kind == 'LldapMembership' && variables.group in variables.builtIn) ||
         object.metadata.namespace in variables.shared ||
         variables.group.startsWith(object.metadata.namespace + '.')
       messageExpression: >-

@@ -1,6 +1,6 @@
-# Where several apps share a namespace, an LldapUser with the label
+# Where several applications share a namespace, an LldapUser with the label
 # `app.kubernetes.io/name: grafana` may only use Secrets whose names begin with `grafana-lldap-`.
-# It compares names, so that Kyverno needs no right to read Secrets.
+# It compares names, so that Kyverno needs no permission to read Secrets.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:
@@ -9,19 +9,25 @@ spec:
   validationActions: [Deny]
   failurePolicy: Fail
   matchConstraints:
+    # People belong to no application, so their namespace is left out.
+    namespaceSelector:
+      matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values: [people]
     resourceRules:
       - apiGroups: [lldap-operator.lukidoescode.com]
         apiVersions: [v1alpha1]
         operations: [CREATE, UPDATE]
         resources: [lldapusers]
   matchConditions:
-    # The operator's own updates and deletions pass.
-    - name: spec-changes
+    # Only a new reference to a Secret is checked. Every other update passes without a call to
+    # Kyverno, so that an account can always be disabled.
+    - name: names-a-new-secret
       expression: >-
-        !has(object.metadata.deletionTimestamp) &&
-        (request.operation == 'CREATE' || object.spec != oldObject.spec)
-    - name: names-a-secret
-      expression: has(object.spec.passwordSecretRef) && object.spec.passwordSecretRef != null
+        has(object.spec.passwordSecretRef) && object.spec.passwordSecretRef != null &&
+        (request.operation == 'CREATE' || !has(oldObject.spec.passwordSecretRef) ||
+        object.spec.passwordSecretRef != oldObject.spec.passwordSecretRef)
   variables:
     - name: app
       expression: >-
