@@ -24,6 +24,7 @@ validation:
   omitted_files: info
 nav:
   - Home: index.md
+  - Concepts: concepts.md
   - Quick start: quickstart.md
   - Guides:
       - Users: guides/users.md

@@ -2,7 +2,7 @@
 
 CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
 to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
-two releases, and ldap-utils for any image with ldapsearch.
+three releases, and ldap-utils for any image with ldapsearch.
 """
 
 import os
@@ -23,7 +23,7 @@ from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
 from tests.cluster.population import APPS, PEOPLE, Population, group, manifest, person, program
 from tests.support.docpages import DOCS, blocks
 
-FIRST_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c"
+FIRST_RELEASE, SECOND_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c", "84e69db"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
 ACCOUNT, APPLY, AUTHELIA, DEPLOYMENT, *_ = (
@@ -200,6 +200,33 @@ class Walk:
     def last_release(self):
         with self.checkout(LAST_RELEASE) as source:
             self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}")
+        self.people.add_team("recent")
+        self.people.declare(
+            group("recent-outer", includeGroups=["recent"]),
+            *person("recent-own", passwordPolicy="InitialOnly"),
+            *person("recent-gone", disabled=True),
+        )
+        self.people.wait_for_groups({"recent": ["recent", "recent-outer"]})
+        return "a shared and an included group, three password policies, a disabled user"
+
+    def upgrade_last(self):
+        with self.people.access_stays() as kept:
+            self.operator.kustomize()
+            seen = self.people.exercise("newest")
+        logins = [
+            bool(self.lldap.login(name, f"password of {name}"))
+            for name in ("recent", "recent-own", "recent-gone")
+        ]
+        assert logins == [True, True, False]
+        said = self.operator.execute(NAME, "access", "--user=recent")
+        assert "includes recent" in said, said
+        self.people.revoke_and_delete("recent-app")
+        self.uninstall()
+        return f"{kept}; {seen}, also what the old version made; access runs in the Pod"
+
+    def second_release(self):
+        with self.checkout(SECOND_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{SECOND_RELEASE}")
         self.people.declare(
             group("old", exactMembers=True),
             group("open"),
@@ -213,7 +240,7 @@ class Walk:
     def secret_owners(self):
         return self.place.kubectl("get", "secrets", "-A", "-o", "jsonpath={..ownerReferences}")
 
-    def upgrade_last(self):
+    def upgrade_second(self):
         with self.people.access_stays() as kept:
             self.operator.kustomize()
             wait(lambda: not self.secret_owners(), "Secrets without owner references")
@@ -347,6 +374,8 @@ def main():
         ("uninstall", test.uninstall),
         (f"install {LAST_RELEASE}", test.last_release),
         (f"upgrade from {LAST_RELEASE}", test.upgrade_last),
+        (f"install {SECOND_RELEASE}", test.second_release),
+        (f"upgrade from {SECOND_RELEASE}", test.upgrade_second),
         ("keep the objects", test.keep_objects),
         ("a namespace goes", test.one_namespace),
         ("operator deleted first", test.uninstall_backwards),
