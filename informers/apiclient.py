@@ -1,6 +1,7 @@
 """Requests to an API server over HTTP."""
 
 import contextlib
+import functools
 import http
 import io
 import threading
@@ -34,7 +35,7 @@ _T = TypeVar("_T")
 
 
 class ApiClientTransport:
-    """A Transport with the ApiClient's address, certificates, proxy, credentials and headers.
+    """Sends requests with an ApiClient's address, certificates, proxy, credentials and headers.
 
     The token is read for each call. If the server refuses the credentials (401), `renew` loads all
     of them again, and the call is repeated once over a new connection. `close` also ends calls in
@@ -51,7 +52,7 @@ class ApiClientTransport:
         monotonic: Callable[[], float] = time.monotonic,
         renew: "Callable[[], ApiClient | Server] | None" = None,
     ) -> None:
-        """`pool_size`: how many connections to keep alive. Raises ValueError for a SOCKS proxy."""
+        """Keep up to `pool_size` connections alive. Raises ValueError for a SOCKS proxy."""
         self._user_agent = user_agent
         self._pool_size = pool_size
         self._max_bytes = max_bytes
@@ -65,7 +66,7 @@ class ApiClientTransport:
 
     @property
     def host(self) -> str:
-        """Host and port of the server, as a label for metrics."""
+        """Return the server's host and port, as a label for metrics."""
         return self._endpoint.server.url.netloc or ""
 
     def request(
@@ -79,7 +80,7 @@ class ApiClientTransport:
         timeout: float,
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
-        """See Transport."""
+        """Send a request and read the whole answer within `timeout` seconds."""
         call = Call(f"{method} {path}", timeout, self._monotonic, before_send)
         answer = self._open(call, method, _target(path, query), headers, body)
         with contextlib.closing(answer):
@@ -94,7 +95,7 @@ class ApiClientTransport:
         timeout: float,
         read_timeout: float,
     ) -> "HTTPStream":
-        """GET; an answer other than 200 must come whole within `timeout`."""
+        """Send a GET. An answer other than 200 must come whole within `timeout`."""
         call = Call(f"GET {path}", timeout, self._monotonic)
         answer = self._open(call, "GET", _target(path, query), headers, None)
         if answer.status == http.HTTPStatus.OK:
@@ -160,7 +161,7 @@ class ApiClientTransport:
 
 
 class HTTPStream:
-    """An answer that is read piece by piece. Only `close` is thread-safe."""
+    """Reads an answer piece by piece. Only `close` is thread-safe."""
 
     def __init__(self, call: Call, response: BaseHTTPResponse) -> None:
         self.status = response.status
@@ -171,7 +172,7 @@ class HTTPStream:
         self._lock = threading.Lock()  # held while reading and closing
 
     def read(self) -> bytes:
-        """See RawStream."""
+        """Wait for the next bytes of the body. They are empty at its end."""
         try:
             with self._lock:
                 if not self._closed:
@@ -182,15 +183,15 @@ class HTTPStream:
         raise StreamClosed(self._call.name)
 
     def read_all(self, max_bytes: int) -> bytes:
-        """The whole body. Raises AnswerTooLarge too."""
+        """Read the whole body. Raises AnswerTooLarge, and what `read` raises."""
         body = io.BytesIO()  # gives its buffer away without a copy
         while body.tell() + (self._response.length_remaining or 0) <= max_bytes:
-            if not body.write(self.read()):
+            if not body.write(self.read()) or self._response.length_remaining == 0:
                 return body.getvalue()
         raise AnswerTooLarge(f"{self._call.name}: the answer is longer than {max_bytes} bytes")
 
     def close(self) -> None:
-        """See RawStream."""
+        """Close the connection, which also ends a `read` in another thread."""
         self._closed = True
         self._call.abort()  # a read that waits ends and releases the lock
         with self._lock:
@@ -207,11 +208,16 @@ def _with_defaults(own: Mapping[str, str], server: Server) -> HTTPHeaderDict:
 
 
 def _target(path: str, query: Query) -> str:
-    return f"{path}?{urllib.parse.urlencode(query)}" if query else path
+    return f"{path}?{_encoded(tuple(query))}" if query else path
+
+
+@functools.lru_cache(maxsize=64)  # all writes have the same few queries
+def _encoded(query: tuple[tuple[str, str], ...]) -> str:
+    return urllib.parse.urlencode(query)
 
 
 def _loaded(load: Callable[[], _T]) -> _T:
-    """The result of `load`, which runs code of plugins and reads files."""
+    """Return the result of `load`, which runs code of plugins and reads files."""
     try:
         return load()
     except ApiFailure:

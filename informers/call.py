@@ -19,7 +19,7 @@ _OTHER_NAME: Final = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADD
 
 
 class Call:
-    """The limits of a call, and how far it got. Only `abort` is thread-safe."""
+    """Tracks the limits of a call, and how far it got. Only `abort` is thread-safe."""
 
     def __init__(
         self,
@@ -40,7 +40,7 @@ class Call:
         self._sock: socket.socket | None = None
 
     def left(self) -> float:
-        """Seconds that the next step may take. Raises OSError if the call is over."""
+        """Return the seconds that the next step may take. Raises OSError if the call is over."""
         self.require_open()
         left = self.read_timeout or self._ends - self._monotonic()
         if left <= 0:
@@ -79,7 +79,7 @@ class Call:
                 socket.socket.shutdown(self._sock, socket.SHUT_RDWR)
 
     def failure(self, error: Exception, address: str = "") -> ApiFailure:
-        """What one of NETWORK_ERRORS means. It quotes no header."""
+        """Turn one of NETWORK_ERRORS into an ApiFailure that quotes no header."""
         what = self.name if self.sent else f"no connection to {address}"
         cause = _cause(error)
         if isinstance(cause, TimeoutError):
@@ -88,7 +88,7 @@ class Call:
 
 
 def _cause(error: BaseException) -> BaseException:
-    """The error that urllib3 has wrapped."""
+    """Return the error that urllib3 has wrapped."""
     for inner in (error.__cause__, *error.args):
         if isinstance(inner, BaseException):
             return _cause(inner)

@@ -84,7 +84,7 @@ class Endpoint:
         self._pool.close()
 
     def load_tls(self) -> ssl.SSLContext:
-        """The context for a new connection. Files that are gone or broken leave the last one."""
+        """Return the context for a new connection. If its files are broken, the last one stays."""
         try:
             self._tls = self.server.tls()
         except OSError:
@@ -106,7 +106,7 @@ def _pool_manager(server: Server, size: int) -> urllib3.PoolManager:
 
 
 class _TimedReader(io.RawIOBase):
-    """With the usual timeout, a server that sends a byte now and then holds a call for ever."""
+    """Keeps to the call's deadline, which a server that drips bytes would escape otherwise."""
 
     def __init__(self, raw: io.RawIOBase, sock: socket.socket) -> None:
         self._raw = raw

@@ -113,13 +113,13 @@ class StatusError(ApiFailure):
 
     @property
     def causes(self) -> list[Mapping[str, Any]]:
-        """`details.causes`, each with `reason`, `message` and `field` if the server sent them."""
+        """Return `details.causes`, each with the `reason`, `message` and `field` that was sent."""
         causes = self.details.get("causes")
         return [c for c in causes if isinstance(c, dict)] if isinstance(causes, list) else []
 
     @property
     def kind(self) -> StatusKind:
-        """The meaning of the code, the causes and the reason; only a Status has the latter two."""
+        """Classify the error by its code, and by the causes and the reason of a Status."""
         if self.code == 500 and _FIELD_UNKNOWN in self.message:
             return StatusKind.SCHEMA_MISMATCH
         causes = (str(cause.get("reason")) for cause in self.causes)
@@ -164,7 +164,7 @@ _KINDS = {
 def status_error(
     code: int, headers: Mapping[str, str], body: bytes, now: Callable[[], datetime.datetime]
 ) -> StatusError:
-    """The StatusError for an answer with any body.
+    """Return the StatusError for an answer with any body.
 
     `now` is the wall clock. It is needed if Retry-After is a date and the answer has no Date.
     """
@@ -181,7 +181,7 @@ def status_error(
 
 
 def status_error_of(status: Object) -> StatusError:
-    """The StatusError for a Status object; the code is 0 if `status` is something else."""
+    """Return the StatusError for a Status object; the code is 0 if `status` is something else."""
     details = status.get("details")
     details = details if isinstance(details, dict) else {}
     seconds = details.get("retryAfterSeconds")
@@ -212,7 +212,7 @@ def _text(value: object) -> str:
 
 
 def _retry_after(headers: Mapping[str, str], now: Callable[[], datetime.datetime]) -> float | None:
-    """The seconds in Retry-After, a number or an HTTP date (RFC 9110, 10.2.3)."""
+    """Return the seconds in Retry-After, a number or an HTTP date (RFC 9110, 10.2.3)."""
     value = (headers.get("Retry-After") or "").strip()
     if value.isascii() and value.isdigit():
         return float(value[:9])

@@ -25,17 +25,20 @@ class Handler(Protocol):
     """
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """A new object. `initial`: it existed before the informer or the handler started."""
+        """Handle a new object. If `initial`, it existed before the informer or handler started."""
 
     def on_update(self, old: Object, new: Object) -> None:
-        """An object changed. Both states have the same uid."""
+        """Handle a change of an object. Both states have the same uid."""
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """An object was deleted. `final_state_unknown`: its event was missed, `obj` may be old."""
+        """Handle a deletion.
+
+        If `final_state_unknown`, its event was missed and `obj` may be old.
+        """
 
 
 class Notification(NamedTuple):
-    """One call to a handler."""
+    """Holds one call to a handler."""
 
     call: str
     obj: Object
@@ -43,7 +46,7 @@ class Notification(NamedTuple):
 
 
 def notifications(old: Object | None, new: Object, *, initial: bool = False) -> list[Notification]:
-    """The calls for `new` replacing `old`; none if nothing changed.
+    """Return the calls that tell of `new` replacing `old`. There are none without a change.
 
     If the uid differs, the old object was deleted and another one created with its name.
     """
@@ -58,7 +61,7 @@ def notifications(old: Object | None, new: Object, *, initial: bool = False) -> 
 
 
 class Registration:
-    """One handler of an informer, with a queue of its notifications.
+    """Queues the notifications of one handler of an informer, and delivers them.
 
     Each notification is delivered once and in order, also after the handler raised. A slow handler
     delays no other one. The queue is not bounded.
@@ -81,11 +84,11 @@ class Registration:
 
     @property
     def pending(self) -> int:
-        """How many notifications wait for the handler."""
+        """Return how many notifications wait for the handler."""
         return len(self._pending)
 
     def has_synced(self) -> bool:
-        """Whether the handler has received the whole first list."""
+        """Tell whether the handler has received the whole first list."""
         return self._synced
 
     def on_pending(self, wake: Callable[[], None]) -> None:

@@ -25,7 +25,7 @@ from informers.store import IndexFunc, Lister, Store
 
 
 class Scope(NamedTuple):
-    """The target of one reflector: one namespace of an informer, or all of it."""
+    """Receives the objects of one reflector, for one namespace or for all."""
 
     receive: Callable[[Objects], Objects]
     replace: Callable[[Objects], None]
@@ -34,7 +34,7 @@ class Scope(NamedTuple):
 
 
 class SharedInformer:
-    """A store, the reflectors that fill it, and the handlers that receive its changes.
+    """Joins a store, the reflectors that fill it, and the handlers that receive its changes.
 
     - The cache shows states of an object in their order and may skip some. There is no order across
       objects.
@@ -63,7 +63,7 @@ class SharedInformer:
         logger: logging.Logger | None = None,
         last_answer: Callable[[], float] = lambda: -math.inf,
     ) -> None:
-        """`listwatch`: one for all namespaces, or one for each (see by_namespace)."""
+        """Take one `listwatch` for all namespaces, or one for each (see `by_namespace`)."""
         self.name = name
         self.store = Store(indexers)
         self.lister = Lister(self.store)
@@ -95,24 +95,24 @@ class SharedInformer:
 
     @property
     def registrations(self) -> tuple[Registration, ...]:
-        """The handlers that were added."""
+        """Return the handlers that were added."""
         with self._lock:
             return tuple(self._registrations)
 
     @property
     def last_error(self) -> ApiFailure | None:
-        """The last error of a reflector, None if all are watching."""
+        """Return the last error of a reflector, or None if all are watching."""
         errors = (reflector.last_error for reflector in self.reflectors)
         return next((error for error in errors if error is not None), None)
 
     @property
     def last_contact(self) -> float | None:
-        """The oldest `last_contact` of the reflectors; None until each has one."""
+        """Return the oldest `last_contact` of the reflectors, or None until each has one."""
         known = [at for each in self.reflectors if (at := each.last_contact) is not None]
         return min(known) if len(known) == len(self.reflectors) else None
 
     def has_synced(self) -> bool:
-        """Whether every reflector has stored its first list.
+        """Tell whether every reflector has stored its first list.
 
         A handler may still be behind: see `has_synced` of its registration.
         """
@@ -143,7 +143,7 @@ class SharedInformer:
                 registration.stop()
 
     def _receive(self, objects: list[Object]) -> list[Object]:
-        """The objects to keep of one page of a list. Empties `objects`.
+        """Return the objects to keep of one page of a list. Empties `objects`.
 
         Returns the stored object where it did not change, which is the case for most objects when
         a list is repeated; the new copies are freed.
@@ -202,7 +202,10 @@ class SharedInformer:
             registration.enqueue_locked(found)
 
     def _wake_handlers(self) -> None:
-        """Without the lock: who is woken may wait for another thread that asks the informer."""
+        """Wake the handlers.
+
+        Do not hold the lock: a woken thread may wait for one that needs it.
+        """
         for registration in self.registrations:
             registration.wake()
 
@@ -210,7 +213,7 @@ class SharedInformer:
 def by_namespace(
     namespaces: Sequence[str] | None, listwatch: Callable[[str | None], ListerWatcher]
 ) -> ListerWatcher | dict[str, ListerWatcher]:
-    """The `listwatch` argument of a SharedInformer for some namespaces, or for all (None).
+    """Make the `listwatch` of a SharedInformer for some namespaces, or for all (None).
 
     `listwatch` creates the source for one namespace, or for all (None). Raises ValueError if the
     sequence is empty.

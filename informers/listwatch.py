@@ -21,14 +21,14 @@ WATCH_MARGIN_SECONDS: Final = 15.0
 
 
 class WatchEvent(NamedTuple):
-    """One event. `type`: ADDED, MODIFIED, DELETED, BOOKMARK, ERROR or a future one."""
+    """Holds one event. `type` is ADDED, MODIFIED, DELETED, BOOKMARK, ERROR or a future one."""
 
     type: str
     object: Object
 
 
 class ListPage(NamedTuple):
-    """One page of a list; `continue_token` is "" on the last one."""
+    """Holds one page of a list; `continue_token` is "" on the last one."""
 
     items: list[Object]
     resource_version: str
@@ -36,7 +36,7 @@ class ListPage(NamedTuple):
 
 
 class WatchStream(Protocol):
-    """The events of one watch. Only `close` is thread-safe."""
+    """Yields the events of one watch. Only `close` is thread-safe."""
 
     def next(self) -> WatchEvent | None:
         """Wait for the next event. None: there is none now, from a source that cannot block.
@@ -49,7 +49,7 @@ class WatchStream(Protocol):
 
 
 class ListerWatcher(Protocol):
-    """A source of objects. Not thread-safe. Raises ApiFailure."""
+    """Lists and watches objects. It is not thread-safe, and its methods raise ApiFailure."""
 
     def list(self, resource_version: str, limit: int, continue_token: str) -> ListPage:
         """Get one page. `resource_version`: "" is the latest, "0" any. `limit` 0: no pages.
@@ -75,7 +75,7 @@ def decode_event(line: bytes) -> WatchEvent:
 
 
 class RestWatchStream:
-    """The events of one watch. Only `close` is thread-safe."""
+    """Reads the events of one watch from an HTTP answer. Only `close` is thread-safe."""
 
     def __init__(self, stream: RawStream, max_line: int = MAX_LINE_BYTES) -> None:
         self._stream = stream
@@ -84,7 +84,7 @@ class RestWatchStream:
         self._begun = b""  # a line whose end has not come yet
 
     def next(self) -> WatchEvent | None:
-        """See WatchStream. Waits up to the transport's `read_timeout`."""
+        """Wait for the next event, up to the transport's `read_timeout`."""
         while not self._lines:
             piece = self._stream.read()
             if piece is None:
@@ -129,7 +129,7 @@ class ListWatch:
         self._selectors = [(name, value) for name, value in selectors if value]
 
     def list(self, resource_version: str, limit: int, continue_token: str) -> ListPage:
-        """See ListerWatcher."""
+        """Get one page of the list."""
         query = [*self._selectors]
         if limit:
             query.append(("limit", str(limit)))
@@ -143,7 +143,7 @@ class ListWatch:
         return _page(answer, self._path)
 
     def watch(self, resource_version: str, timeout_seconds: int) -> RestWatchStream:
-        """See ListerWatcher."""
+        """Open a watch of the changes after `resource_version`."""
         query = [
             *self._selectors,
             ("watch", "true"),

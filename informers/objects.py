@@ -12,25 +12,25 @@ Objects = list[Object]
 
 
 def object_key(namespace: str | None, name: str) -> str:
-    """`namespace/name`, or only `name` for cluster-scoped objects."""
+    """Return `namespace/name`, or only `name` for cluster-scoped objects."""
     return f"{namespace}/{name}" if namespace else name
 
 
 def key_of(obj: Object) -> str:
-    """The key of `obj` in a store."""
+    """Return the key of `obj` in a store."""
     metadata = obj["metadata"]
     return object_key(metadata.get("namespace"), metadata["name"])
 
 
 def resource_version_of(obj: Object) -> str:
-    """`metadata.resourceVersion`, or ``""`` if it is missing or "0", which means any version."""
+    """Return the resourceVersion, or "" if it is missing or "0", which means any version."""
     metadata = obj.get("metadata")
     version = metadata.get("resourceVersion") if isinstance(metadata, dict) else None
     return version if isinstance(version, str) and version != "0" else ""
 
 
 def is_object(obj: object) -> bool:
-    """Whether `obj` has a name and is not a Status."""
+    """Tell whether `obj` has a name and is not a Status."""
     if not isinstance(obj, dict) or obj.get("kind") == "Status":
         return False
     metadata = obj.get("metadata")
@@ -44,7 +44,7 @@ def is_object(obj: object) -> bool:
 
 
 def unchanged(old: Object, new: Object) -> bool:
-    """Whether two states of an object are equal.
+    """Tell whether two states of an object are equal.
 
     Comparing the resourceVersion is not enough. With a new default in the CRD, objects change and
     keep their version. After etcd was restored from a backup, old versions are used again.
@@ -54,7 +54,7 @@ def unchanged(old: Object, new: Object) -> bool:
 
 
 def same_identity(old: Object, new: Object) -> bool:
-    """Whether two states belong to the same object, not to one that was created again."""
+    """Tell whether two states belong to the same object, not to one that was created again."""
     return bool(old["metadata"].get("uid") == new["metadata"].get("uid"))
 
 
@@ -63,7 +63,7 @@ Transform = Callable[[Object], Object]
 
 
 def compacted(objects: Objects) -> Objects:
-    """Copies of the objects that use half of the memory. Empties `objects`.
+    """Return copies of the objects that use half of the memory. Empties `objects`.
 
     The dropped parts of a parsed list leave gaps that Python cannot return to the system. Written
     and parsed again, the objects lie close together.
@@ -75,7 +75,7 @@ def compacted(objects: Objects) -> Objects:
 
 
 def drop_metadata(*fields: str) -> Transform:
-    """A transform that removes fields of `metadata`."""
+    """Return a transform that removes fields of `metadata`."""
 
     def drop(obj: Object) -> Object:
         metadata = obj["metadata"]

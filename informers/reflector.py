@@ -48,26 +48,26 @@ _UNANSWERED: Final = (ConnectionFailed, DeadlineExceeded)
 
 
 class Clock(Protocol):
-    """The time, passed in so that tests can control it."""
+    """Tells the time. It is passed in so that tests can control it."""
 
     def monotonic(self) -> float:
-        """Seconds from some fixed moment; never jumps."""
+        """Return the seconds since some fixed moment. They never jump."""
 
 
 class InformerMetrics(Protocol):
-    """Called by the parts of the informer `name`. Must not raise."""
+    """Counts what the informer `name` does. Its methods must not raise."""
 
     def listed(self, name: str, seconds: float, objects: int) -> None:
-        """A complete list replaced the cache."""
+        """Count a complete list that replaced the cache."""
 
     def event(self, name: str, event_type: str) -> None:
-        """A watch event arrived."""
+        """Count a watch event."""
 
     def failed(self, name: str, error: str) -> None:
-        """A list or watch failed. `error`: the error's class or the StatusKind."""
+        """Count a failed list or watch. `error` names the error's class or the StatusKind."""
 
     def handler_failed(self, name: str) -> None:
-        """A handler raised."""
+        """Count an error that a handler raised."""
 
 
 class NoMetrics:
@@ -92,14 +92,14 @@ class ReflectorTarget(Protocol):
         """Replace everything by the objects that `receive` returned. The target owns the list."""
 
     def upsert(self, obj: Object) -> None:
-        """An object was added or modified."""
+        """Store an object that was added or modified."""
 
     def delete(self, obj: Object) -> None:
-        """An object was deleted. `obj` is its last state."""
+        """Remove an object that was deleted. `obj` is its last state."""
 
 
 class State(enum.Enum):
-    """What the next step does."""
+    """Says what the next step does."""
 
     LISTING = "list everything and replace the store, then OPENING"
     OPENING = "open a watch from the last version, then WATCHING"
@@ -143,7 +143,7 @@ class Reflector:
         logger: logging.Logger | None = None,
         last_answer: Callable[[], float] = lambda: -math.inf,
     ) -> None:
-        """`last_answer`: when (clock.monotonic) the server last answered any client.
+        """Take as `last_answer` the monotonic time of the server's last answer to any client.
 
         A reflector that could not reach the server tries again as soon as another client can.
         """
@@ -218,7 +218,7 @@ class Reflector:
         return 0.0
 
     def _all_pages(self) -> tuple[list[Object], str]:
-        """The objects that the target keeps, and the version of the list."""
+        """Return the objects that the target keeps, and the version of the list."""
         objects: list[Object] = []
         version = "" if self.has_listed else "0"
         limit, token = PAGE_SIZE, ""
@@ -327,7 +327,7 @@ class Reflector:
         return self._wait(wait)
 
     def _pause(self, error: ApiFailure) -> float:
-        """Seconds to wait: the Retry-After if there is one, else the back-off."""
+        """Return the seconds to wait: the Retry-After if there is one, else the back-off."""
         if isinstance(error, StatusError) and error.retry_after:
             return min(error.retry_after, MAX_RETRY_AFTER_SECONDS)
         now = self._clock.monotonic()
@@ -347,7 +347,7 @@ class Reflector:
         return self._left()
 
     def _left(self) -> float:
-        """Seconds until the next try, or until the next check whether the server is back."""
+        """Return the seconds until the next try, or the next check whether the server is back."""
         left = max(0.0, self._not_before - self._clock.monotonic())
         return left if self._away_since == math.inf else min(left, AWAY_SECONDS)
 
@@ -364,12 +364,12 @@ class Reflector:
 
 
 def kind_of(error: ApiFailure) -> StatusKind | None:
-    """The kind of a StatusError, None for other errors."""
+    """Return the kind of a StatusError, or None for other errors."""
     return error.kind if isinstance(error, StatusError) else None
 
 
 def _keeps_version(error: ApiFailure) -> bool:
-    """Whether the next watch can continue from the last version.
+    """Tell whether the next watch can continue from the last version.
 
     Listing again would add load to a server that already refuses requests.
     """

@@ -27,7 +27,7 @@ NO_ANSWER: Final = "<error>"
 
 
 class PatchType(enum.StrEnum):
-    """The content types of PATCH. A strategic merge patch does not exist for custom kinds."""
+    """Lists the content types of PATCH. Custom kinds have no strategic merge patch."""
 
     JSON = "application/json-patch+json"
     MERGE = "application/merge-patch+json"
@@ -35,7 +35,7 @@ class PatchType(enum.StrEnum):
 
 
 class RestMetrics(Protocol):
-    """Called once for each request, in the thread that sent it. Must not raise."""
+    """Counts each request, in the thread that sent it. Its method must not raise."""
 
     def request(
         self,
@@ -47,16 +47,20 @@ class RestMetrics(Protocol):
         request_bytes: int,
         response_bytes: int,
     ) -> None:
-        """`code`: the status, or ``<error>`` without an answer. A watch ends with its headers."""
+        """Count a request.
+
+        `code` is the status, or ``<error>`` without an answer. A watch is counted when its headers
+        arrive.
+        """
 
 
 def utc_now() -> datetime.datetime:
-    """The machine's wall clock."""
+    """Return the time of the machine's wall clock."""
     return datetime.datetime.now(datetime.UTC)
 
 
 class RestClient:
-    """Sends one request and gives back parsed JSON. Any thread; retries nothing.
+    """Sends one request and returns parsed JSON. It is thread-safe and retries nothing.
 
     Every call takes at most `timeout` seconds, by default `call_seconds`. Raises the transport's
     ConnectionFailed, DeadlineExceeded and AnswerTooLarge, StatusError for every answer other than
@@ -76,7 +80,7 @@ class RestClient:
         now: Callable[[], datetime.datetime] = utc_now,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """`host` is a label for metrics. `now` serves a Retry-After that is a date."""
+        """Take `host` as a label for metrics, and `now` for a Retry-After that is a date."""
         self._transport = transport
         self._call_seconds = call_seconds
         self._fence = fence
@@ -88,11 +92,11 @@ class RestClient:
 
     @property
     def last_answer(self) -> float:
-        """When (`monotonic`) the server last answered, whatever it said."""
+        """Return the monotonic time of the server's last answer, whatever it said."""
         return self._answered[0]
 
     def fenced(self, fence: BeforeSend) -> "RestClient":
-        """The same client with another fence."""
+        """Return a copy of this client with another fence."""
         other = copy.copy(self)
         other._fence = fence  # noqa: SLF001 - of this class
         return other
@@ -105,23 +109,23 @@ class RestClient:
         accept: str = JSON,
         timeout: float | None = None,
     ) -> Object:
-        """One object, or a list."""
+        """Get one object, or a list."""
         return self._call("GET", path, query=query, accept=accept, timeout=timeout)
 
     def get_metadata(self, path: str) -> Object:
-        """One object without spec and status, whatever its size."""
+        """Get only the metadata of one object, which is small whatever the object's size."""
         return self.get(path, accept=METADATA_ONE)
 
     def post(
         self, path: str, body: Object, *, query: Query = (), timeout: float | None = None
     ) -> Object:
-        """Create; answers what the server made of it."""
+        """Create an object, and return it as the server stored it."""
         return self._call("POST", path, body, query=query, timeout=timeout)
 
     def put(
         self, path: str, body: Object, *, query: Query = (), timeout: float | None = None
     ) -> Object:
-        """Replace."""
+        """Replace an object."""
         return self._call("PUT", path, body, query=query, timeout=timeout)
 
     def patch(
@@ -135,7 +139,10 @@ class RestClient:
         query: Query = (),
         timeout: float | None = None,
     ) -> Object:
-        """Change; `content_type` is a PatchType. Only APPLY has `force`; it needs a manager."""
+        """Patch an object.
+
+        `content_type` is a PatchType. APPLY needs a `field_manager`, and only APPLY takes `force`.
+        """
         options = [*query]
         if field_manager:
             options.append(("fieldManager", field_manager))
@@ -153,7 +160,7 @@ class RestClient:
         query: Query = (),
         timeout: float | None = None,
     ) -> Object:
-        """Delete; `body` is a DeleteOptions. Answers a Status, or the object if it lives on."""
+        """Delete with the DeleteOptions in `body`. Return a Status, or the object if it remains."""
         return self._call("DELETE", path, body, query=query, timeout=timeout)
 
     def stream(

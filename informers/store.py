@@ -10,7 +10,7 @@ IndexFunc = Callable[[Object], Iterable[str]]
 
 
 class Store:
-    """Objects by key (see objects.key_of), with named indexes. Thread-safe.
+    """Holds objects by key (see objects.key_of), with named indexes. It is thread-safe.
 
     It returns the stored objects, not copies: they are read-only. Each change is atomic, including
     `replace`.
@@ -25,37 +25,40 @@ class Store:
         return len(self._objects)
 
     def get(self, key: str) -> Object | None:
-        """The object, or None."""
+        """Return the object, or None."""
         with self._lock:
             return self._objects.get(key)
 
     def keys(self) -> list[str]:
-        """All keys, unordered."""
+        """Return all keys, unordered."""
         with self._lock:
             return list(self._objects)
 
     def by_index(self, name: str, value: str) -> Objects:
-        """The objects with `value` in index `name`, unordered. KeyError for an unknown index."""
+        """Return the objects with `value` in index `name`, unordered.
+
+        Raises KeyError for an unknown index.
+        """
         with self._lock:
             return [self._objects[key] for key in self._indexes[name].keys(value)]
 
     def keys_by_index(self, name: str, value: str) -> list[str]:
-        """The keys of the objects that `by_index` returns."""
+        """Return the keys of the objects that `by_index` returns."""
         with self._lock:
             return list(self._indexes[name].keys(value))
 
     def index_values(self, name: str) -> list[str]:
-        """All values in index `name`. KeyError for an unknown index."""
+        """Return all values in index `name`. Raises KeyError for an unknown index."""
         with self._lock:
             return self._indexes[name].values()
 
     def list(self) -> Objects:
-        """All objects, unordered."""
+        """Return all objects, unordered."""
         with self._lock:
             return list(self._objects.values())
 
     def snapshot(self, prefix: str = "") -> dict[str, Object]:
-        """The objects whose key starts with `prefix`, by key."""
+        """Return the objects whose key starts with `prefix`, by key."""
         with self._lock:
             if not prefix:
                 return self._objects.copy()
@@ -92,7 +95,7 @@ Indexer = Store
 
 
 class _Index:
-    """Value to keys. A single key is stored without a set, which would need 200 bytes."""
+    """Maps values to keys. A single key is stored without a set, which would need 200 bytes."""
 
     __slots__ = ("_keys", "_of")
 
@@ -101,12 +104,12 @@ class _Index:
         self._keys: dict[str, str | set[str]] = {}
 
     def keys(self, value: str) -> Iterable[str]:
-        """The keys of the objects with `value`."""
+        """Return the keys of the objects with `value`."""
         found = self._keys.get(value, ())
         return (found,) if isinstance(found, str) else found
 
     def values(self) -> list[str]:
-        """All values."""
+        """Return all values."""
         return list(self._keys)
 
     def move(self, key: str, old: Object | None, new: Object | None) -> None:
@@ -136,7 +139,7 @@ class _Index:
 
 
 class Lister:
-    """Read access to a store. Thread-safe. The objects are read-only."""
+    """Reads from a store. It is thread-safe, and the objects are read-only."""
 
     __slots__ = ("_store",)
 
@@ -144,19 +147,19 @@ class Lister:
         self._store = store
 
     def get(self, namespace: str | None, name: str) -> Object | None:
-        """The object or None. `namespace` is None for cluster-scoped objects."""
+        """Return the object or None. `namespace` is None for cluster-scoped objects."""
         return self._store.get(object_key(namespace, name))
 
     def list(self, namespace: str | None = None) -> Objects:
-        """All objects, or those of a namespace, unordered."""
+        """Return all objects, or those of a namespace, unordered."""
         if namespace is None:
             return self._store.list()
         return list(self._store.snapshot(f"{namespace}/").values())
 
     def by_index(self, name: str, value: str) -> Objects:
-        """The objects with `value` in index `name`. KeyError for an unknown index."""
+        """Return the objects with `value` in index `name`. Raises KeyError for an unknown index."""
         return self._store.by_index(name, value)
 
     def index_values(self, name: str) -> Sequence[str]:
-        """All values in index `name`. KeyError for an unknown index."""
+        """Return all values in index `name`. Raises KeyError for an unknown index."""
         return self._store.index_values(name)

@@ -15,7 +15,7 @@ BeforeSend = Callable[[float], None]
 
 @dataclass(frozen=True, slots=True)
 class RawResponse:
-    """A complete answer. `headers.get` ignores case."""
+    """Holds a complete answer. `headers.get` ignores case."""
 
     status: int
     headers: Mapping[str, str]
@@ -23,18 +23,20 @@ class RawResponse:
 
 
 class RawStream(Protocol):
-    """An answer that is read piece by piece. Only `close` is thread-safe."""
+    """Reads an answer piece by piece. Only `close` is thread-safe."""
 
     @property
     def status(self) -> int:
-        """The HTTP status."""
+        """Return the HTTP status."""
 
     @property
     def headers(self) -> Mapping[str, str]:
-        """The HTTP headers; `get` ignores case."""
+        """Return the HTTP headers; `get` ignores case."""
 
     def read(self) -> bytes | None:
-        """The next bytes; ``b""`` at the end. None: nothing now, from a stream that cannot block.
+        """Return the next bytes, which are empty at the end.
+
+        A stream that cannot block returns None if it has nothing now.
 
         Raises ConnectionFailed, DeadlineExceeded after `read_timeout` without a byte, and
         StreamClosed after `close`.
@@ -77,4 +79,4 @@ class Transport(Protocol):
         timeout: float,
         read_timeout: float,
     ) -> RawStream:
-        """GET with `timeout` seconds until the headers and `read_timeout` for each read."""
+        """Send a GET, with `timeout` seconds for the headers and `read_timeout` for each read."""

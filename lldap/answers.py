@@ -46,7 +46,7 @@ _Known = dict[_Value, Any]  # texts by themselves
 
 
 def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> dict[str, Any]:
-    """The `data` of a GraphQL answer; raises the error that it is if it is one.
+    """Return the `data` of a GraphQL answer, or raise the error that the answer reports.
 
     Whatever came along with an error is no answer: lldap makes `data` null if one field fails.
     """
@@ -65,7 +65,7 @@ def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> di
 def json_object(
     asked: Asked, answer: Answer, read: Callable[[bytes], object] = orjson.loads
 ) -> dict[str, Any]:
-    """The JSON object that the body is; BadAnswer if it is none."""
+    """Parse the body as a JSON object. Raises BadAnswer if it is none."""
     try:
         document = read(answer.body)
     except WRONG_SHAPE:
@@ -86,17 +86,17 @@ def _messages(asked: Asked, errors: object) -> list[str]:
 
 
 def read(body: bytes) -> object:
-    """The JSON `body` with models in it. Raises WRONG_SHAPE."""
+    """Parse the JSON `body` into models. Raises WRONG_SHAPE."""
     return _Reader(digests=False).read(body)
 
 
 def read_in_bulk(body: bytes) -> object:
-    """The same, with digests for long values."""
+    """Parse the JSON `body` into models that have digests in place of long values."""
     return _Reader(digests=True).read(body)
 
 
 def understood(operation: str, read: Callable[[Any], _Result], found: object) -> _Result:
-    """What `read` makes of `found`; BadAnswer if it has another shape."""
+    """Return what `read` makes of `found`. Raises BadAnswer if `found` has another shape."""
     try:
         return read(found)
     except WRONG_SHAPE:
@@ -105,7 +105,7 @@ def understood(operation: str, read: Callable[[Any], _Result], found: object) ->
 
 
 def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUser]:
-    """The users in `lists` of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    """Return the users in `lists` of the answer to `documents.directory`. Raises WRONG_SHAPE."""
     found = [
         (user, tuple([_number(group_id) for (group_id,) in _tuples(groups)]))
         for name in lists
@@ -125,7 +125,7 @@ def listed_groups(data: Mapping[str, Any]) -> list[Group]:
 
 
 def directory(data: Mapping[str, Any], users: Sequence[ListedUser]) -> Directory:
-    """`users` with groups and schema of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    """Join `users` with the groups and the schema of an answer. Raises WRONG_SHAPE."""
     members: dict[int, list[str]] = defaultdict(list)
     for user, group_ids in users:
         for group_id in group_ids:
@@ -135,24 +135,24 @@ def directory(data: Mapping[str, Any], users: Sequence[ListedUser]) -> Directory
 
 
 def ids(raw: list[Any]) -> list[str]:
-    """The ids of users. Raises WRONG_SHAPE."""
+    """Return the ids of users. Raises WRONG_SHAPE."""
     return [_text(user_id) for (user_id,) in _tuples(raw)]
 
 
 def group_names(raw: list[Any]) -> dict[int, str]:
-    """The groups of a user: ids and names. Raises WRONG_SHAPE."""
+    """Return the names of groups by their ids. Raises WRONG_SHAPE."""
     return dict(_tuples(raw))
 
 
 def schema(raw: Mapping[str, Any]) -> Schema:
-    """The attributes that users and groups may have. Raises WRONG_SHAPE."""
+    """Return the attributes that users and groups may have. Raises WRONG_SHAPE."""
     return Schema(
         _by_name(raw["userSchema"]["attributes"]), _by_name(raw["groupSchema"]["attributes"])
     )
 
 
 def object_classes(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
-    """The LDAP object classes of all users and of all groups. Raises WRONG_SHAPE."""
+    """Return the LDAP object classes of all users and of all groups. Raises WRONG_SHAPE."""
     return {
         target: [_text(each["objectClass"]) for each in raw[name]["ldapObjectClasses"]]
         for target, name in ((Target.USER, "userSchema"), (Target.GROUP, "groupSchema"))
@@ -160,7 +160,7 @@ def object_classes(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
 
 
 def object_classes_before_0_6_2(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
-    """The same from an lldap that tells only those that were added. Raises WRONG_SHAPE."""
+    """Return all object classes of an lldap that lists only the added ones. Raises WRONG_SHAPE."""
     user, group = (raw[name]["extraLdapObjectClasses"] for name in ("userSchema", "groupSchema"))
     if type(user) is not list or type(group) is not list:
         raise TypeError
@@ -251,7 +251,10 @@ class _Reader:
         )
 
     def _attributes(self, columns: list[_Column], known: _Known) -> CompactAttributes:
-        """`known` are texts that the account has already: attributes repeat its fields."""
+        """Build compact attributes.
+
+        They share the texts in `known`, which the account's fields have already.
+        """
         names = tuple([name for name, _ in _tuples(columns)])
         shape = self._shapes.get(names) or self._new_shape(names)
         return CompactAttributes(shape, tuple([known.get(value, value) for _, value in columns]))
@@ -263,7 +266,7 @@ class _Reader:
 
 
 def _tuples(raw: list[Any]) -> list[Any]:
-    """`raw`, which must be a list of what was an object: JSON's own arrays are lists."""
+    """Check that `raw` is a list of parsed objects, which are tuples, and return it."""
     if type(raw) is not list or not _TUPLE.issuperset(map(type, raw)):
         raise TypeError
     return raw
@@ -276,7 +279,7 @@ def _text(raw: object) -> str:
 
 
 def _date(raw: object) -> str:
-    """A date as all others are printed: this one field ends in Z, and dates are compared."""
+    """Write a date that ends in Z as lldap writes all others, so that they can be compared."""
     text = _text(raw)
     return f"{text[:-1]}+00:00" if text.endswith("Z") else text
 

@@ -24,7 +24,7 @@ MAX_TEXT = 400  # characters of an answer that are looked at
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """What a call asked for: its GraphQL field or path, and the things that it named."""
+    """Says what a call asked for: its GraphQL field or path, and the things that it named."""
 
     operation: str
     user: str | None = None
@@ -37,7 +37,7 @@ _Make = Callable[[Asked, re.Match[str]], errors.LldapError | None]
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One row: `make` gives the error, or None if the text speaks of something else."""
+    """Holds one row: `make` gives the error, or None if the text speaks of something else."""
 
     statuses: Container[int]
     pattern: re.Pattern[str]
@@ -45,7 +45,7 @@ class Row:
     operations: frozenset[str] | None = None
 
     def error(self, asked: Asked, status: int, text: str) -> errors.LldapError | None:
-        """The error, if this row fits."""
+        """Return the error, if this row fits."""
         if status not in self.statuses:
             return None
         if self.operations is not None and asked.operation not in self.operations:
@@ -55,12 +55,15 @@ class Row:
 
 
 def graphql_error(asked: Asked, status: int, messages: Iterable[str]) -> errors.LldapError:
-    """The error for the messages of one GraphQL answer: the least final one, if they differ."""
+    """Return the least final of the errors that the messages of one GraphQL answer stand for."""
     return min((_first(asked, status, message) for message in messages), key=_finality)
 
 
 def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
-    """The error for an answer that is no GraphQL. Nothing of its body is kept: see `Conflict`."""
+    """Return the error for an answer that is no GraphQL.
+
+    Nothing of its body is kept: see `Conflict`.
+    """
     if answer.status == 409:
         return errors.Conflict(f"{asked.operation}: HTTP 409", _error_code(answer.body))
     error = _first(asked, answer.status, answer.body[:MAX_TEXT].decode(errors="replace"))
@@ -69,12 +72,12 @@ def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
 
 
 def is_password_refused(answer: Answer) -> bool:
-    """Whether lldap itself, and not a proxy before it, has refused a login."""
+    """Tell whether lldap itself, and not a proxy before it, has refused a login."""
     return answer.status == 401 and bool(re.match(_AUTHENTICATION, answer.body))
 
 
 def logout_error(asked: Asked, answer: Answer) -> errors.LldapError:
-    """The error of a call made in another user's name: it says nothing of the operator's login."""
+    """Classify a call in another user's name, which says nothing of the operator's login."""
     if answer.status == 429 or answer.status >= 500:
         return http_error(asked, answer)
     return errors.Unclassified(
@@ -92,7 +95,7 @@ def _first(asked: Asked, status: int, text: str) -> errors.LldapError:
 
 
 def _finality(error: errors.LldapError) -> int:
-    """A schema error means that nothing was carried out at all; a final no is believed last."""
+    """Rank an error. A schema error proves that nothing was done; a final no is believed last."""
     if isinstance(error, errors.Unsupported):
         return 0
     return 2 if isinstance(error, errors.Rejected) else 1
@@ -122,7 +125,7 @@ _KEYS: dict[str, Callable[[str], str]] = {
 
 
 def _absent(asked: Asked, found: re.Match[str]) -> errors.LldapError | None:
-    """NotFound if all that the text names is what was asked for."""
+    """Return NotFound if the text names only what the call asked for."""
     for thing, named in found.groupdict().items():
         wanted = getattr(asked, thing)
         if wanted is None or _KEYS[thing](named) != _KEYS[thing](str(wanted)):

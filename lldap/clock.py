@@ -6,20 +6,20 @@ from typing import Protocol
 
 
 class Clock(Protocol):
-    """Time as this package needs it. Any thread."""
+    """Tells the time. It must be thread-safe."""
 
     def monotonic(self) -> float:
-        """Seconds on a clock that never goes back."""
+        """Return the seconds on a clock that never goes back."""
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
         """Wait on `condition`, held by the caller. This package works with a clock without it."""
 
 
 class SystemClock:
-    """The machine's own clock. Any thread."""
+    """Tells the time by the machine's own clock."""
 
     def monotonic(self) -> float:
-        """Seconds on a clock that never goes back."""
+        """Return the seconds on a clock that never goes back."""
         return time.monotonic()
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
@@ -28,7 +28,7 @@ class SystemClock:
 
 
 class Deadline:
-    """The point in time at which something has to be over. One thread."""
+    """Marks the time at which something has to be over."""
 
     __slots__ = ("_clock", "_end")
 
@@ -37,5 +37,5 @@ class Deadline:
         self._end = clock.monotonic() + seconds
 
     def left(self) -> float:
-        """Seconds until then; below 0 when it is over."""
+        """Return the seconds until the deadline, which are negative after it."""
         return self._end - self._clock.monotonic()

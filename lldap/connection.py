@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from requests import PreparedRequest, Response
 from requests.adapters import HTTPAdapter
-from urllib3 import HTTPConnectionPool, HTTPResponse
+from urllib3 import BaseHTTPResponse, HTTPConnectionPool, HTTPResponse
 from urllib3.connection import HTTPConnection
 from urllib3.util import parse_url
 
@@ -29,7 +30,7 @@ ADDRESS_SECONDS = 1.0
 
 @dataclass(slots=True)
 class Call:
-    """The limits of a call, and how far it got."""
+    """Tracks the limits of a call, and how far it got."""
 
     deadline: Deadline
     before_send: Callable[[float], None] | None
@@ -39,7 +40,7 @@ class Call:
     answered: bool = False
 
     def left(self) -> float:
-        """Seconds until the deadline. Raises TimeoutError after it."""
+        """Return the seconds until the deadline. Raises TimeoutError after it."""
         if (left := self.deadline.left()) <= 0:
             raise TimeoutError
         return left
@@ -57,13 +58,24 @@ class Adapter(HTTPAdapter):
         parts = parse_url(url)
         trust = _Trust(ca_file) if parts.scheme == "https" else None
         host, port = parts.host or "", parts.port or (443 if trust else 80)
+        self._origin = "/".join(url.split("/")[:3])
         self.address = f"{host}:{port}"
         self._pool = HTTPConnectionPool(host, port, maxsize=pool_size, clock=clock, trust=trust)
         self._pool.ConnectionCls = _Connection
 
     def get_connection_with_tls_context(self, *_: object, **__: object) -> HTTPConnectionPool:
-        """The one pool."""
+        """Return the only pool."""
         return self._pool
+
+    def request_url(self, request: PreparedRequest, *_: object, **__: object) -> str:
+        """Return the path. There is no proxy, so the URL need not be parsed for each call."""
+        return (request.url or "").removeprefix(self._origin)
+
+    def build_response(self, req: PreparedRequest, resp: BaseHTTPResponse) -> Response:
+        """Wrap the answer without reading its cookies. Its headers are only in `raw`."""
+        response = Response()
+        response.request, response.status_code, response.raw = req, resp.status, resp
+        return response
 
     def cert_verify(self, *_: object, **__: object) -> None:
         """Do nothing: the connections verify, and not with certifi's CAs."""
@@ -74,7 +86,7 @@ class Adapter(HTTPAdapter):
 
 
 class _TimedSocket(socket.socket):
-    """With the usual timeout, a server that sends a byte now and then holds a call for ever."""
+    """Keeps to the call's deadline, which a server that drips bytes would escape otherwise."""
 
     def settimeout(self, value: float | None) -> None:
         """Round long ones down to tenths, so that few differ: setting one switches threads."""
@@ -102,7 +114,7 @@ class _TimedTlsSocket(_TimedSocket, ssl.SSLSocket):
 
 
 class _Trust:
-    """The TLS context for the last good content of a CA file, or for the system's CAs."""
+    """Keeps the TLS context for the last good content of a CA file, or for the system's CAs."""
 
     def __init__(self, ca_file: Path | None) -> None:
         self._file = ca_file
@@ -181,7 +193,10 @@ class _Connection(HTTPConnection):
 
 
 def _connect_to_any(host: str, port: int) -> socket.socket:
-    """urllib3 would give a dead node, or IPv6 that leads nowhere, all the time of the call."""
+    """Connect to the first address that answers.
+
+    urllib3 would give a dead node, or IPv6 that leads nowhere, all the time of the call.
+    """
     failure = OSError("the name has no address")
     addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
     for number, (family, kind, protocol, _, address) in enumerate(addresses, 1):

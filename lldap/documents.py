@@ -3,6 +3,7 @@
 Each asks for one field; its variables have the names of the field's arguments.
 """
 
+import functools
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
@@ -26,7 +27,7 @@ DIRECTORY_SECONDS = 300.0
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """One GraphQL document and the limits of its answer. `name` is the field that it asks for."""
+    """Holds a GraphQL document and the limits of its answer. `name` is the field it asks for."""
 
     name: str
     text: str
@@ -36,7 +37,7 @@ class Document:
     min_seconds: float = 0.0
 
     def body(self, variables: Mapping[str, Any]) -> bytes:
-        """The body of a request."""
+        """Return the body of a request."""
         return orjson.dumps({"query": self.text, "variables": variables})
 
 
@@ -54,7 +55,15 @@ _ATTRIBUTE_SCHEMA = (
 
 
 def directory(lists: Iterable[str], *, users_alone: bool = False) -> Document:
-    """Lists of users, each by the filter that has its name; all groups and the schema with them."""
+    """Build a query for lists of users, each filtered by the variable of its name.
+
+    Unless `users_alone`, it asks for all groups and the schema too.
+    """
+    return _directory(tuple(lists), users_alone=users_alone)
+
+
+@functools.lru_cache(maxsize=8)  # the same few are asked for again and again
+def _directory(lists: tuple[str, ...], *, users_alone: bool) -> Document:
     variables = {name: Arg(schema.RequestFilter) for name in lists}
     operation = Operation(schema.Query, variables=variables)
     for name in variables:
@@ -79,7 +88,8 @@ def _document(root: type, field: str, select: "_Select") -> Document:
         root, variables={name: Arg(arg.type) for name, arg in described.args.items()}
     )
     select(operation[field](**{name: Variable(name) for name in described.args}))
-    return Document(described.graphql_name, _text(operation), root is schema.Mutation)
+    reader = orjson.loads if select is _ok else read  # {ok: true} holds no model
+    return Document(described.graphql_name, _text(operation), root is schema.Mutation, reader)
 
 
 def _text(operation: Operation) -> str:

@@ -12,7 +12,7 @@ from lldap.documents import MAX_BYTES
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """A GraphQL document whose answer is plain JSON. `name` is the field that it asks for."""
+    """Holds a GraphQL document whose answer is plain JSON. `name` is the field it asks for."""
 
     name: str
     text: str
@@ -23,7 +23,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """A document with its variables, and what it asks for."""
+    """Holds a document with its variables, and what it asks for."""
 
     document: Document
     variables: Mapping[str, Any]

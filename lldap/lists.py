@@ -19,7 +19,7 @@ _BUILT_IN_BUT_STORED: Final = frozenset({"avatar", "first_name", "last_name"})
 
 
 class Columns:
-    """The attributes that lldap takes from an entry's own row, and therefore never leaves out."""
+    """Knows the attributes that lldap takes from an entry's own row, and so never leaves out."""
 
     def __init__(self) -> None:
         self._names = {each: BUILT_IN_ATTRIBUTES[each] - _BUILT_IN_BUT_STORED for each in Target}

@@ -27,7 +27,7 @@ SLOW_READ_SECONDS = 2.0
 
 @dataclass(frozen=True, slots=True)
 class Refreshed:
-    """What one refresh did.
+    """Says what one refresh did.
 
     What is named here was changed by us while lldap was read: the mirror shows our own version of
     it, and what the read said about it was left out.
@@ -41,7 +41,7 @@ class Refreshed:
 
 
 class _Change(NamedTuple):
-    """A change of ours. `kind` is the field of Refreshed that names what was changed."""
+    """Holds a change of ours. `kind` is the field of Refreshed that names what was changed."""
 
     kind: str
     name: Any
@@ -49,7 +49,7 @@ class _Change(NamedTuple):
 
 
 class Mirror:
-    """What was read from lldap plus our own confirmed changes. Any thread; no I/O but in `refresh`.
+    """Caches lldap and our own confirmed changes. It is thread-safe; only `refresh` does I/O.
 
     - Lookups take ids and names in any letter case, as lldap does, and do not depend on how much
       there is. What they return is immutable.
@@ -62,7 +62,7 @@ class Mirror:
     """
 
     def __init__(self, own_user: str, index: Index, *, clock: Clock) -> None:
-        """`own_user` is the operator's account.
+        """Start empty. `own_user` is the operator's account.
 
         `index` gives the value under which `users_by_index` and `groups_by_index` find an account
         or a group; None: they do not.
@@ -82,18 +82,18 @@ class Mirror:
 
     @property
     def generation(self) -> int:
-        """How often a read was taken over; 0 before the first."""
+        """Return how often the cache was refreshed."""
         with self._lock:
             return self._generation
 
     @property
     def loaded(self) -> bool:
-        """Whether anything was read at all."""
+        """Tell whether anything was read at all."""
         return self.generation > 0
 
     @property
     def age(self) -> float | None:
-        """Seconds since the read that is shown began; None before the first."""
+        """Return the seconds since the cached read began, or None before the first read."""
         with self._lock:
             since = self._shown_since
         return None if since is None else self._clock.monotonic() - since
@@ -149,92 +149,92 @@ class Mirror:
 
     @property
     def server_uuid(self) -> str | None:
-        """The uuid of lldap_admin, which tells one lldap from another; None before a read."""
+        """Return the uuid of lldap_admin, which identifies an lldap, or None before a read."""
         group = self.group_by_name(LLDAP_ADMIN)
         return None if group is None else group.uuid
 
     def users(self) -> tuple[User, ...]:
-        """All users."""
+        """Return all users."""
         with self._lock:
             return tuple(self._picture.users.values())
 
     def groups(self) -> tuple[Group, ...]:
-        """All groups."""
+        """Return all groups."""
         with self._lock:
             return tuple(self._picture.groups.values())
 
     def schema(self) -> Schema:
-        """All attributes."""
+        """Return all attributes."""
         with self._lock:
             schemas = self._picture.schemas
             return Schema(dict(schemas[Target.USER]), dict(schemas[Target.GROUP]))
 
     def user(self, user_id: str) -> User | None:
-        """The user of that id."""
+        """Return the user of that id."""
         with self._lock:
             return self._picture.users.get(user_key(user_id))
 
     def group(self, group_id: int) -> Group | None:
-        """The group of that id."""
+        """Return the group of that id."""
         with self._lock:
             return self._picture.groups.get(group_id)
 
     def group_by_name(self, display_name: str) -> Group | None:
-        """The group of that name."""
+        """Return the group of that name."""
         key = group_key(display_name)
         with self._lock:
             found = self._picture.group_ids_by_name.get(key)
             return None if found is None else self._picture.groups[found]
 
     def email_owner(self, email: str) -> str | None:
-        """The id of the user with that e-mail."""
+        """Return the id of the user with that e-mail."""
         key = email_key(email)
         with self._lock:
             return self._picture.user_ids_by_email.get(key)
 
     def groups_of(self, user_id: str) -> frozenset[int]:
-        """The ids of the groups that the user is in."""
+        """Return the ids of the groups that the user is in."""
         key = user_key(user_id)
         with self._lock:
             return frozenset(self._picture.group_ids_by_user.get(key, ()))
 
     def member(self, user_id: str, group_id: int) -> bool:
-        """Whether the user is in the group."""
+        """Tell whether the user is in the group."""
         key = user_key(user_id)
         with self._lock:
             return self._picture.has_edge(key, group_id)
 
     def members(self, group_id: int) -> frozenset[str]:
-        """The ids of the users in the group."""
+        """Return the ids of the users in the group."""
         with self._lock:
             return frozenset(self._picture.members.get(group_id, ()))
 
     def has_members(self, group_id: int) -> bool:
-        """Whether anybody is in the group."""
+        """Tell whether anybody is in the group."""
         with self._lock:
             return bool(self._picture.members.get(group_id))
 
     def attribute(self, target: Target, name: str) -> AttributeSchema | None:
-        """The attribute of that name."""
+        """Return the attribute of that name."""
         key = attribute_key(name)
         with self._lock:
             return self._picture.schemas[target].get(key)
 
     def users_by_index(self, value: str) -> tuple[User, ...]:
-        """The users for which the index has that value."""
+        """Return the users for which the index has that value."""
         with self._lock:
             picture = self._picture
             return tuple(picture.users[found] for found in picture.user_ids_by_index.get(value, ()))
 
     def groups_by_index(self, value: str) -> tuple[Group, ...]:
-        """The groups for which the index has that value."""
+        """Return the groups for which the index has that value."""
         with self._lock:
             picture = self._picture
             ids = picture.group_ids_by_index.get(value, ())
             return tuple(picture.groups[found] for found in ids)
 
     def holders(self, target: Target, name: str) -> list[str]:
-        """Names of the users or groups that have a value of the attribute."""
+        """Return the names of the users or groups that have a value of the attribute."""
         key = attribute_key(name)
         if target is Target.USER:
             return [user.id for user in self.users() if key in user.attributes]
@@ -243,17 +243,17 @@ class Mirror:
     # Our own changes, after lldap has confirmed them
 
     def put_user(self, user: User) -> None:
-        """The user is as given; its groups are as before."""
+        """Store the user. Its groups stay as they were."""
         shown = replace(user, attributes=digested(user.attributes))
         self._change("users", user.id, lambda picture: picture.put_user(shown))
 
     def drop_user(self, user_id: str) -> None:
-        """There is no such user, and nobody of that id in any group."""
+        """Remove the user and its memberships."""
         key = user_key(user_id)
         self._change("users", key, lambda picture: picture.drop_user(key))
 
     def set_groups(self, user_id: str, group_ids: Iterable[int]) -> None:
-        """The user is in these groups and in no other."""
+        """Store that the user is in these groups and in no other."""
         wanted = frozenset(group_ids)
         shown = self.groups_of(user_id)
         for group_id in wanted - shown:
@@ -262,32 +262,32 @@ class Mirror:
             self.remove_edge(user_id, group_id)
 
     def put_group(self, group: GroupWithMembers) -> None:
-        """The group is as given, its members too."""
+        """Store the group with its members."""
         shown = replace(group, attributes=digested(group.attributes))
         self._change("groups", group.id, lambda picture: picture.put_group(shown))
 
     def drop_group(self, group_id: int) -> None:
-        """There is no such group."""
+        """Remove the group and its memberships."""
         self._change("groups", group_id, lambda picture: picture.drop_group(group_id))
 
     def add_edge(self, user_id: str, group_id: int) -> None:
-        """The user is in the group. Not shown while the group is not."""
+        """Store that the user is in the group, unless the group is not cached."""
         key = user_key(user_id)
         self._change("edges", (key, group_id), lambda picture: picture.add_edge(key, group_id))
 
     def remove_edge(self, user_id: str, group_id: int) -> None:
-        """The user is not in the group."""
+        """Store that the user is not in the group."""
         key = user_key(user_id)
         self._change("edges", (key, group_id), lambda picture: picture.remove_edge(key, group_id))
 
     def put_attribute(self, target: Target, attribute: AttributeSchema) -> None:
-        """The attribute is in the schema."""
+        """Add the attribute to the schema."""
         shown = replace(attribute, name=attribute_key(attribute.name))
         name = (target, shown.name)
         self._change("attributes", name, lambda picture: picture.put_attribute(target, shown))
 
     def drop_attribute(self, target: Target, name: str) -> None:
-        """The attribute is not in the schema, and nobody has a value of it."""
+        """Remove the attribute from the schema, and everybody's values of it."""
         key = attribute_key(name)
         self._change(
             "attributes", (target, key), lambda picture: picture.drop_attribute(target, key)

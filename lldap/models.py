@@ -1,4 +1,4 @@
-"""lldap's things, named as in its schema. All immutable: any thread."""
+"""Users, groups and attributes, named as in lldap's schema. All of them are immutable."""
 
 import enum
 import hashlib
@@ -10,14 +10,14 @@ LARGE_VALUE = 512
 
 
 class Target(enum.Enum):
-    """What an attribute belongs to."""
+    """Says what an attribute belongs to."""
 
     USER = "USER"
     GROUP = "GROUP"
 
 
 class AttributeType(enum.Enum):
-    """The types of attributes, in lldap's words."""
+    """Lists the types of attributes, in lldap's words."""
 
     STRING = "STRING"
     INTEGER = "INTEGER"
@@ -36,14 +36,14 @@ class Digest(str):  # noqa: SLOT000 - a slot can have no default
 
     @classmethod
     def of(cls, value: str) -> "Digest":
-        """The digest of `value`, as lldap prints it."""
+        """Return the digest of `value`, as lldap prints it."""
         digest = cls("sha256:" + hashlib.sha256(value.encode()).hexdigest())
         digest.size = len(value)
         return digest
 
 
 def short(value: str) -> str:
-    """The value itself, or its Digest if it is long."""
+    """Return the value itself, or its Digest if it is long."""
     return Digest.of(value) if len(value) > LARGE_VALUE else value
 
 
@@ -55,12 +55,12 @@ An unset attribute has no entry; a list may be empty.
 
 
 class CompactAttributes(Mapping[str, tuple[str, ...]]):
-    """Attributes in little memory: accounts with the same attributes share one tuple of names."""
+    """Holds attributes in little memory: accounts with the same names share one tuple of them."""
 
     __slots__ = ("_names", "_values")
 
     def __init__(self, names: tuple[str, ...], values: tuple[str | tuple[str, ...], ...]) -> None:
-        """Names and their values, side by side; a bare string stands for a list of one."""
+        """Take names and their values side by side. A bare string stands for a list of one."""
         self._names = names
         self._values = values
 
@@ -78,7 +78,7 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
         return len(self._names)
 
     def has_plain_values(self) -> bool:
-        """Whether there is neither a digest nor a list, as in most accounts."""
+        """Tell whether there is neither a digest nor a list, as in most accounts."""
         return {str}.issuperset(map(type, self._values))
 
     def __repr__(self) -> str:
@@ -86,18 +86,18 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
 
 
 def compact(attributes: Attributes) -> Attributes:
-    """The same in little memory."""
+    """Return a copy of the attributes that needs little memory."""
     values = [value[0] if len(value) == 1 else value for value in attributes.values()]
     return CompactAttributes(tuple(attributes), tuple(values))
 
 
 def digested(attributes: Attributes) -> Attributes:
-    """The same with a Digest for each value longer than LARGE_VALUE."""
+    """Return the attributes with a Digest for each value longer than LARGE_VALUE."""
     return compact({name: tuple(map(short, value)) for name, value in attributes.items()})
 
 
 def digested_size(attributes: Attributes) -> int:
-    """Characters of all values that digests stand for."""
+    """Count the characters of all values that digests stand for."""
     if isinstance(attributes, CompactAttributes) and attributes.has_plain_values():
         return 0
     return sum(
@@ -106,14 +106,14 @@ def digested_size(attributes: Attributes) -> int:
 
 
 def single(attributes: Attributes, name: str) -> str | None:
-    """The value of a single-valued attribute; None if it is unset or a list of another size."""
+    """Return the attribute's only value, or None if it has none or several."""
     value = attributes.get(name, ())
     return value[0] if len(value) == 1 else None
 
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """An account. Unset names are empty strings.
+    """Holds an account. Unset names are empty strings.
 
     Dates are texts as lldap prints them in attributes: equal if they are the same moment.
     """
@@ -129,12 +129,12 @@ class User:
 
     @property
     def modified_date(self) -> str | None:
-        """When it was last changed."""
+        """Return when the user was last changed."""
         return single(self.attributes, "modified_date")
 
     @property
     def password_modified_date(self) -> str | None:
-        """When a password was last registered, by whoever; the creation date if none ever was.
+        """Return when anybody last registered a password, or else the creation date.
 
         None if this lldap does not tell.
         """
@@ -143,7 +143,7 @@ class User:
 
 @dataclass(frozen=True, slots=True)
 class AccountState:
-    """What decides whether somebody gets into an account, and with which rights."""
+    """Holds what decides whether somebody gets into an account, and with which rights."""
 
     uuid: str
     email: str
@@ -153,7 +153,7 @@ class AccountState:
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """A group."""
+    """Holds a group."""
 
     id: int
     display_name: str
@@ -163,11 +163,11 @@ class Group:
 
     @property
     def modified_date(self) -> str | None:
-        """When it was last changed."""
+        """Return when the group was last changed."""
         return single(self.attributes, "modified_date")
 
     def with_members(self, members: Iterable[str]) -> "GroupWithMembers":
-        """The same with the ids of its members."""
+        """Return this group with the ids of its members."""
         return GroupWithMembers(
             self.id,
             self.display_name,
@@ -180,14 +180,14 @@ class Group:
 
 @dataclass(frozen=True, slots=True)
 class GroupWithMembers(Group):
-    """A group and its `members`, which are user ids."""
+    """Holds a group and its `members`, which are user ids."""
 
     members: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
 class AttributeSchema:
-    """What an attribute is."""
+    """Describes an attribute: its name, its type, and who may see or edit it."""
 
     name: str
     attribute_type: AttributeType
@@ -200,19 +200,19 @@ class AttributeSchema:
 
 @dataclass(frozen=True, slots=True)
 class Schema:
-    """The attributes that users and groups may have, by attribute key."""
+    """Holds the attributes that users and groups may have, by attribute key."""
 
     user: Mapping[str, AttributeSchema] = field(default_factory=dict)
     group: Mapping[str, AttributeSchema] = field(default_factory=dict)
 
     def of(self, target: Target) -> Mapping[str, AttributeSchema]:
-        """The attributes of `target`."""
+        """Return the attributes of `target`."""
         return self.user if target is Target.USER else self.group
 
 
 @dataclass(frozen=True, slots=True)
 class Directory:
-    """All that lldap has, from one read. Values longer than LARGE_VALUE are digests."""
+    """Holds all that lldap has, from one read. Values longer than LARGE_VALUE are digests."""
 
     users: Sequence[User]
     groups: Sequence[GroupWithMembers]

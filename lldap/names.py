@@ -25,7 +25,7 @@ _ASCII_LOWER = {upper: upper + 32 for upper in range(ord("A"), ord("Z") + 1)}
 
 
 def user_key(user_id: str) -> str:
-    """The user id as lldap stores it: only ASCII letters lose their case."""
+    """Return the user id as lldap stores it: only ASCII letters lose their case."""
     return user_id.lower() if user_id.isascii() else user_id.translate(_ASCII_LOWER)
 
 
@@ -39,12 +39,12 @@ def may_collate_equally(one: str, other: str) -> bool:
 
 
 def attribute_key(name: str) -> str:
-    """The attribute name as lldap stores it: only ASCII letters lose their case."""
+    """Return the attribute name as lldap stores it: only ASCII letters lose their case."""
     return user_key(name)
 
 
 def group_key(display_name: str) -> str:
-    """What lldap takes for the same group name: Unicode lower case.
+    """Return the key by which lldap compares group names: their Unicode lower case.
 
     Python and Rust lower alike, final sigma and dotted I included. Rust knows newer letters (55
     that came after Unicode 14, the one of Python 3.11): names that differ in the case of those
@@ -54,12 +54,12 @@ def group_key(display_name: str) -> str:
 
 
 def email_key(email: str) -> str:
-    """What lldap takes for the same e-mail: Unicode lower case, as for `group_key`."""
+    """Return the key by which lldap compares e-mail addresses: their Unicode lower case."""
     return email.lower()
 
 
 def member_of_problem(display_name: str) -> str | None:
-    """Why an LDAP search by `memberOf` finds nobody in a group of this name; None if it does.
+    """Say why an LDAP search by `memberOf` finds nobody in a group of this name, or None.
 
     lldap splits the name in a filter at every comma and `=` and trims the parts.
     """

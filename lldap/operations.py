@@ -28,7 +28,7 @@ Values = Mapping[str, Sequence[str]]
 
 
 class _Named(TypedDict, total=False):
-    """What a call names, and what may so be absent."""
+    """Lists what a call names, and what may therefore be reported as absent."""
 
     user: str
     group: int
@@ -51,7 +51,7 @@ _DELETE_ATTRIBUTE = {
 
 
 class Client:
-    """lldap's queries and mutations, named as there. Any thread.
+    """Sends lldap's queries and mutations, which have lldap's names. It is thread-safe.
 
     Every method is one request (but for the bulk reads) and raises the errors of `lldap.errors`. A
     method that returns has lldap's own confirmation; an error of a mutation does not prove that
@@ -59,7 +59,7 @@ class Client:
     """
 
     def __init__(self, session: Session, *, ids_first: bool = False) -> None:
-        """`ids_first`: the first `read_directory` finds out who is there before it asks for values.
+        """With `ids_first`, the first `read_directory` asks who exists before it asks for values.
 
         That takes up to three more requests, and spares lldap an answer with all photos in it.
         """
@@ -81,7 +81,7 @@ class Client:
         return self._bulk.directory({user_key(user) for user in known})
 
     def account_states(self, user_ids: Iterable[str]) -> dict[str, AccountState]:
-        """The states of those users that exist, by their ids as lldap stores them.
+        """Return the states of those users that exist, by their ids as lldap stores them.
 
         One request for 10,000 users, and one more for every 6 MiB of their photos.
         """
@@ -94,15 +94,15 @@ class Client:
         }
 
     def user(self, user_id: str) -> User:
-        """One user; NotFound if there is none of that id."""
+        """Read one user. Raises NotFound if there is none of that id."""
         return self.user_with_groups(user_id)[0]
 
     def user_groups(self, user_id: str) -> dict[int, str]:
-        """Ids and names of the groups that the user is in; NotFound if there is no such user."""
+        """Read the ids and names of a user's groups. Raises NotFound if there is no such user."""
         return self.user_with_groups(user_id)[1]
 
     def own_groups(self) -> dict[int, str]:
-        """Ids and names of the groups that the operator's own account is in."""
+        """Read the ids and names of the groups that the operator's own account is in."""
         return self.user_groups(self._session.login().username)
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
@@ -123,19 +123,19 @@ class Client:
             return self._call(documents.USER, argument, read, user=user_id)
 
     def find_user_by_email(self, email: str) -> str | None:
-        """The id of the user with that e-mail, in any letter case; None if nobody has it."""
+        """Return the id of the user with that e-mail in any letter case, or None."""
         filters = {"eq": {"field": "email", "value": email}}
         found = self._call(documents.USER_IDS, {"filters": filters}, answers.ids)
         return next(iter(found), None)
 
     def find_group_by_name(self, display_name: str) -> int | None:
-        """The id of the group of that name, in any letter case; None if there is none."""
+        """Return the id of the group of that name, in any letter case, or None if there is none."""
         names = self._call(documents.GROUP_NAMES, {}, answers.group_names)
         wanted = group_key(display_name)
         return next((each for each, name in names.items() if group_key(name) == wanted), None)
 
     def group(self, group_id: int) -> GroupWithMembers:
-        """One group and its members; NotFound if there is none of that id."""
+        """Read one group and its members. Raises NotFound if there is none of that id."""
 
         def read(found: object) -> GroupWithMembers:
             if isinstance(found, GroupWithMembers) and found.id == group_id:
@@ -146,11 +146,11 @@ class Client:
         return self._call(document, {"groupId": group_id}, read, group=group_id)
 
     def schema(self) -> Schema:
-        """The attributes that users and groups may have."""
+        """Return the attributes that users and groups may have."""
         return self._call(documents.SCHEMA, {}, answers.schema)
 
     def object_classes(self) -> dict[Target, list[str]]:
-        """The LDAP object classes that all users and all groups have."""
+        """Return the LDAP object classes that all users and all groups have."""
         if not self._is_before_0_6_2:
             try:
                 return self._call(documents.OBJECT_CLASSES, {}, answers.object_classes)
@@ -290,7 +290,7 @@ class Client:
     def _change(
         self, document: Document, variables: Mapping[str, Any], **named: Unpack[_Named]
     ) -> None:
-        """A mutation whose whole answer is {ok: true}."""
+        """Send a mutation whose whole answer is {ok: true}."""
         self._call(document, variables, _confirmed, **named)
 
     def _call(
@@ -300,7 +300,7 @@ class Client:
         read: Callable[[Any], _Result],
         **named: Unpack[_Named],
     ) -> _Result:
-        """What `read` makes of the answer."""
+        """Send a document, and return what `read` makes of the answer."""
         data = self._session.graphql(document, variables, Asked(document.name, **named))
         return answers.understood(document.name, read, data.get(document.name))
 

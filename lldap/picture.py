@@ -24,7 +24,7 @@ _Id = TypeVar("_Id")
 
 
 class Picture:
-    """A directory that can be changed. The caller holds the lock of whoever owns it.
+    """Holds a directory that can be changed. The caller holds the lock of whoever owns it.
 
     An edge is kept in the `members` of its group, whether the user is known or not; an edge of a
     group that is not known is not kept. They are no part of the group: it is given out, and each
@@ -46,7 +46,7 @@ class Picture:
 
     @classmethod
     def of(cls, directory: Directory, index: Index) -> "Picture":
-        """The picture of `directory`."""
+        """Return the picture of `directory`."""
         picture = cls(index, directory.schema)
         for user in directory.users:
             picture.put_user(user)
@@ -82,7 +82,7 @@ class Picture:
             _remove(self.group_ids_by_user, user_id, group_id)
 
     def has_edge(self, user_id: str, group_id: int) -> bool:
-        """Whether the user is shown as a member."""
+        """Tell whether the user is shown as a member."""
         return user_id in self.members.get(group_id, ())
 
     def add_edge(self, user_id: str, group_id: int) -> None:

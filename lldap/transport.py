@@ -30,7 +30,7 @@ _OTHER_NAME = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MI
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """A whole HTTP answer, whatever its status. The body may hold a token: it has no repr."""
+    """Holds a whole HTTP answer, whatever its status. The body may hold a token: it has no repr."""
 
     status: int
     content_type: str
@@ -38,7 +38,7 @@ class Answer:
 
 
 class Transport(Protocol):
-    """One HTTP exchange. Any thread."""
+    """Sends one HTTP request and reads its answer. It must be thread-safe."""
 
     def send(
         self,
@@ -63,7 +63,7 @@ class Transport(Protocol):
 
 
 class HttpTransport:
-    """A Transport over HTTP/1.1 with kept-alive connections. Any thread.
+    """Sends over HTTP/1.1 with kept-alive connections. It is thread-safe.
 
     `base_url` may have a sub-path. Looks neither at proxies nor at ~/.netrc, sends no cookies.
     `ca_file` (default: what the system trusts) is read again when it changes; one that is gone or
@@ -99,7 +99,7 @@ class HttpTransport:
         max_bytes: int,
         before_send: BeforeSend | None = None,
     ) -> Answer:
-        """See Transport."""
+        """Send once, and read the whole answer within `timeout` seconds."""
         call = Call(Deadline(self._clock, timeout), before_send)
         previous = CALL.set(call)
         try:
@@ -125,7 +125,8 @@ class HttpTransport:
         if body is not None and len(body) > COMPRESSED_ABOVE:
             body = gzip.compress(body, compresslevel=1)
             request.headers["Content-Encoding"] = "gzip"
-        request.prepare_content_length(body)
+        if body:
+            request.headers["Content-Length"] = str(len(body))
         request.body = body or None  # requests would send an empty one in chunks
         return request
 
@@ -162,23 +163,23 @@ def _read_answer(response: Response, max_bytes: int) -> Answer:
             continue
         if not body.tell() and _broke_off(response):
             raise OutcomeUnknown(_BROKEN)
-        content_type = response.headers.get("Content-Type", "")
+        content_type = response.raw.headers.get("Content-Type", "")
         return Answer(response.status_code, content_type, body.getvalue())
     raise AnswerTooLarge(f"an answer of more than {max_bytes} bytes")
 
 
 def _broke_off(response: Response) -> bool:
-    """Whether an answer without a body has only half a head, which http.client takes for whole.
+    """Tell whether an answer without a body has only half a head, which http.client accepts.
 
     Nobody can tell for HTTP/1.0, whose answers may end with the connection.
     """
-    headers = response.headers
+    headers = response.raw.headers
     says_its_length = "Content-Length" in headers or "Transfer-Encoding" in headers
     return not says_its_length and response.status_code != 204 and response.raw.version > 10
 
 
 def _cause(error: BaseException) -> BaseException:
-    """The error that requests and urllib3 have wrapped."""
+    """Return the error that requests and urllib3 have wrapped."""
     for inner in (error.__cause__, *error.args):
         if isinstance(inner, BaseException):
             return _cause(inner)
@@ -186,7 +187,7 @@ def _cause(error: BaseException) -> BaseException:
 
 
 def _describe(error: BaseException) -> str:
-    """Why no connection came about, without anything of the request."""
+    """Say why no connection came about, without quoting the request."""
     if isinstance(error, ssl.SSLCertVerificationError):
         wrong = "is not signed by the CA that is trusted here"
         if error.verify_code in _OUT_OF_DATE:

@@ -2,7 +2,7 @@
 
 lldap parses values and prints them anew (`+007` comes back as `7`), so texts differ where values
 do not. `parse` takes what lldap takes and refuses, before any call, what lldap would refuse; of a
-photo it sees only that it begins like a JPEG. Pure functions: any thread.
+photo it sees only that it begins like a JPEG. All functions are pure.
 """
 
 import base64
@@ -25,7 +25,7 @@ class _Instant(NamedTuple):
 
 
 class Instant(_Instant):
-    """A second in UTC, and nanoseconds in it (from 10⁹ on: the leap second after it)."""
+    """Holds a second in UTC, and nanoseconds in it (from 10⁹ on: the leap second after it)."""
 
     __slots__ = ()
 
@@ -36,7 +36,7 @@ class Instant(_Instant):
         *,
         seconds: int | None = None,
     ) -> Self:
-        """The second is a datetime, or a number like the property `seconds`."""
+        """Take the second as a datetime, or as a number like the property `seconds`."""
         second = seconds if second is None else second
         if second is None:
             raise TypeError("Instant() needs second or seconds")
@@ -46,7 +46,7 @@ class Instant(_Instant):
 
     @property
     def seconds(self) -> int:
-        """The date's ordinal times 86,400, plus the seconds of the day."""
+        """Return the date's ordinal times 86,400, plus the seconds of the day."""
         return (self.second - _FIRST_DAY) // datetime.timedelta(seconds=1) + _DAY
 
 
@@ -67,7 +67,7 @@ _JPEG_BEGINS = b"\xff\xd8"
 
 
 def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
-    """The value that lldap makes of `values`; None if they mean that the attribute is unset.
+    """Return the value that lldap makes of `values`, or None if they unset the attribute.
 
     One empty string means unset, for lists too: updateUser takes it so. Raises InvalidValue.
     """
@@ -84,7 +84,7 @@ def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
 
 
 def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
-    """`value` as lldap prints it; the value must be one of `parse` with the same schema."""
+    """Write a result of `parse` as lldap prints it. The schema must be the same."""
     print_one = _PRINTERS[schema.attribute_type]
     return tuple([print_one(scalar) for scalar in value])
 
@@ -92,7 +92,9 @@ def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
 def equal(
     schema: AttributeSchema, wanted: Sequence[str] | None, live: Sequence[str] | None
 ) -> bool:
-    """Whether `live`, as read from lldap, is the value of `wanted`. None is an unset attribute.
+    """Tell whether `live`, as read from lldap, is the value of `wanted`.
+
+    None is an unset attribute.
 
     `live` may hold digests. Raises InvalidValue if `wanted` is none of the type.
     """
@@ -108,7 +110,7 @@ def equal(
 
 
 def _equals_digests(wanted: Sequence[str], live: Sequence[str]) -> bool:
-    """Only texts and photos are long enough for a digest, and lldap prints both as written."""
+    """Compare by digests. Only texts and photos are that long, and lldap prints them as given."""
     shortened = [short(text) for text in wanted]
     return shortened == list(live) and list(map(type, shortened)) == list(map(type, live))
 
@@ -118,7 +120,7 @@ def _parse_string(text: str) -> str:
 
 
 def _parse_integer(text: str) -> int:
-    """As Rust reads an i64: one sign, ASCII digits, leading zeros, no blanks."""
+    """Parse as Rust reads an i64: one sign, ASCII digits, leading zeros, no blanks."""
     found = _INTEGER.fullmatch(text)
     if found and (number := int(found[1] + found[2])) in _INTEGER_RANGE:
         return number
@@ -126,7 +128,7 @@ def _parse_integer(text: str) -> int:
 
 
 def _parse_date_time(text: str) -> Instant:
-    """As chrono reads RFC 3339: a time zone is needed, digits after the ninth are dropped."""
+    """Parse as chrono reads RFC 3339: it needs a time zone, and drops digits after the ninth."""
     found = _DATE_TIME.fullmatch(text)
     if not found:
         raise ValueError("is not a date and time of RFC 3339, such as 2024-02-29T12:00:00Z")
@@ -160,7 +162,7 @@ def _print_date_time(instant: Instant) -> str:
 
 
 def _fraction(nanoseconds: int) -> str:
-    """In groups of three digits, as many as are needed."""
+    """Write the fraction of a second in as many groups of three digits as it needs."""
     if not nanoseconds:
         return ""
     digits = f"{nanoseconds:09}"

@@ -23,7 +23,7 @@ USER_AGENT = f"lldap-operator/{VERSION}"
 
 @contextmanager
 def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Iterator[RestClient]:
-    """The API server that a kubeconfig, or the service account, leads to. Raises ConfigError."""
+    """Connect to the API server of a kubeconfig or the service account. Raises ConfigError."""
     transport = connect(kubeconfig, user_agent=USER_AGENT)
     try:
         yield RestClient(
@@ -34,7 +34,7 @@ def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Ite
 
 
 def lldap_transport(config: Config, clock: Clock, pool_size: int = 20) -> HttpTransport:
-    """The way to the lldap of a configuration. Raises ConfigError."""
+    """Return the transport to the lldap of a configuration. Raises ConfigError."""
     try:
         return HttpTransport(
             config.lldap_url, clock=clock, ca_file=config.lldap_ca_file, pool_size=pool_size
@@ -58,7 +58,7 @@ class AdminCredentials(OwnCredentials):
 
 
 def own_credentials(config: Config) -> AdminCredentials:
-    """The operator's account of a configuration."""
+    """Return the credentials of the operator's own account."""
 
     def read() -> tuple[str, ...]:
         readings = config.admin_passwords()
@@ -73,7 +73,7 @@ def own_credentials(config: Config) -> AdminCredentials:
 def lldap_server(
     config: Config, clock: Clock, before_write: Callable[[float], None] | None = None
 ) -> Iterator[tuple[Session, OwnCredentials]]:
-    """A session with the lldap of a configuration, not logged in yet. Raises ConfigError."""
+    """Yield a session with the configured lldap, not logged in yet. Raises ConfigError."""
     transport, own = lldap_transport(config, clock), own_credentials(config)
     session = Session(
         transport,
@@ -90,7 +90,10 @@ def lldap_server(
 
 
 def opaque_clients(permits: int = 1) -> list[opaque.Client]:
-    """The two versions of OPAQUE, which prove so many passwords at once. Raises ConfigError."""
+    """Return a client for each version of OPAQUE.
+
+    `permits` limits the key stretchings that run at once. Raises ConfigError.
+    """
     try:
         ristretto255.load()
     except OSError as error:
@@ -106,7 +109,7 @@ PAGE = 500
 
 
 def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Resource]]:
-    """The objects of our kinds in a namespace, or in all; none of a kind that is not served.
+    """List our objects in one namespace or in all. A kind that is not served has none.
 
     Raises what the REST client raises.
     """
@@ -122,7 +125,7 @@ def listed(rest: RestClient, namespace: str | None) -> Iterator[tuple[Kind, Reso
 
 
 def pages(source: ListWatch) -> Iterator[ListPage]:
-    """All pages of one list."""
+    """Yield all pages of one list."""
     page = source.list("", PAGE, "")
     yield page
     while page.continue_token:
@@ -131,7 +134,7 @@ def pages(source: ListWatch) -> Iterator[ListPage]:
 
 
 def whole_directory(client: Client, own_user: str) -> Directory:
-    """All that lldap has; NotAdmin if it does not show everything, and what `client` raises."""
+    """Read all of lldap. Raises NotAdmin if lldap may not show everything to this account."""
     directory = client.read_directory()
     for group in directory.groups:
         if group.display_name == LLDAP_ADMIN and user_key(own_user) in group.members:

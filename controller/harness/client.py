@@ -40,7 +40,7 @@ class ObjectClient:
         field_manager: str,
         condition_types: Collection[str] | None = None,
     ) -> None:
-        """`plurals` are by kind. Give `condition_types` if others write conditions too."""
+        """Take the plural of each kind. Give `condition_types` if others write conditions too."""
         self.condition_types = condition_types
         self._rest = rest
         self._api_version = api_version
@@ -50,7 +50,7 @@ class ObjectClient:
         self._versions: deque[str] = deque(maxlen=KEPT)  # of our last writes, newest first
 
     def path(self, kind: str, namespace: str, name: str = "") -> str:
-        """The path of an object or, without `name`, of all objects."""
+        """Return the path of an object or, without `name`, of all objects."""
         scope = f"/namespaces/{path_segment(namespace)}" if namespace else ""
         base = f"/apis/{self._api_version}{scope}/{self._plurals[kind]}"
         return f"{base}/{path_segment(name)}" if name else base
@@ -64,7 +64,7 @@ class ObjectClient:
         return list(self.iter_objects(kind, namespace, selector))
 
     def iter_objects(self, kind: str, namespace: str, selector: str = "") -> Iterator[Object]:
-        """The same, with one page in memory at a time."""
+        """Yield the objects of one kind in a namespace, with one page in memory at a time."""
         query = {"limit": str(PAGE_SIZE)} | ({"labelSelector": selector} if selector else {})
         while True:
             answer = self._rest.get(self.path(kind, namespace), query=list(query.items()))
@@ -109,7 +109,7 @@ class ObjectClient:
         )
 
     def apply(self, kind: str, namespace: str, name: str, body: Object) -> Object:
-        """Server-side apply of an object of ours, with force."""
+        """Apply one of our objects on the server side, with force."""
         return self._apply(self.path(kind, namespace, name), body)
 
     def create(self, kind: str, namespace: str, body: Object) -> Object:
@@ -137,5 +137,8 @@ class ObjectClient:
         return answer
 
     def wrote(self, obj: Object) -> bool:
-        """Whether this version is one of our last writes. An event can come before its answer."""
+        """Tell whether this version is one of our last writes.
+
+        An event can come before its answer.
+        """
         return obj["metadata"]["resourceVersion"] in self._versions

@@ -29,23 +29,23 @@ CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-
 
 
 class StatusObject(Protocol):
-    """Whatever has a status to write: `status` is a draft, `generation` that of its spec."""
+    """Has a draft `status` to write, and the `generation` of its spec."""
 
     status: Object
 
     @property
     def generation(self) -> int:
-        """What the draft was computed from."""
+        """Return the generation that the draft was computed from."""
         ...
 
 
 def escape_controls(text: str) -> str:
-    """`text` on one line, with control characters written as Python escapes them."""
+    """Return `text` on one line, with control characters written as Python escapes them."""
     return CONTROL_CHARACTERS.sub(lambda found: ascii(found[0])[1:-1], text)
 
 
 def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
-    """`text` in at most `limit` bytes of UTF-8, with control characters escaped.
+    """Return `text` in at most `limit` bytes of UTF-8, with control characters escaped.
 
     A long message loses its middle: it begins with what it is about and ends with what to do.
     """
@@ -58,7 +58,7 @@ def bounded(text: str, limit: int = MAX_CONDITION_MESSAGE_BYTES) -> str:
 
 
 def quoted(text: str) -> str:
-    """The words of a server in quotation marks that nothing else uses.
+    """Put a server's words into quotation marks that nothing else uses.
 
     `same_words` ignores ids and times in there. A long text is cut, so that the message still has
     room for what to do.
@@ -68,7 +68,7 @@ def quoted(text: str) -> str:
 
 
 def same_words(one: str, other: str) -> bool:
-    """Whether two messages say the same, apart from ids and numbers in quoted texts."""
+    """Tell whether two messages say the same, apart from ids and numbers in quoted texts."""
     return one == other or _QUOTATION.sub(_gist, one) == _QUOTATION.sub(_gist, other)
 
 
@@ -77,7 +77,7 @@ def _gist(quotation: re.Match[str]) -> str:
 
 
 def find(status: Object, kind: str) -> Condition | None:
-    """The condition of type `kind`, if the status has one."""
+    """Return the condition of type `kind`, if the status has one."""
     for condition in status.get("conditions") or ():
         if condition.get("type") == kind:
             found: Condition = condition
@@ -86,17 +86,17 @@ def find(status: Object, kind: str) -> Condition | None:
 
 
 def ready_of(status: Object) -> Condition:
-    """The Ready condition, empty where there is none yet."""
+    """Return the Ready condition, or an empty one if there is none yet."""
     return find(status, READY) or {}
 
 
 def timestamp(when: datetime.datetime) -> str:
-    """Whole seconds in UTC, as the API server writes them."""
+    """Format a time in whole seconds and UTC, as the API server does."""
     return when.strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def seconds_since(text: object, now: Now) -> float:
-    """How long ago a `timestamp` was; endless if the text is no time."""
+    """Return the seconds since a `timestamp`, or infinity if the text is no time."""
     try:
         return (now() - datetime.datetime.fromisoformat(str(text))).total_seconds()
     except (ValueError, TypeError):  # no time, or one without a zone
@@ -147,12 +147,12 @@ def remove_condition(obj: StatusObject, kind: str) -> None:
 
 
 def ready_true(obj: StatusObject, reason: str, message: str, *, now: Now) -> None:
-    """Ready=True: only after the state was seen to be what the object asks for."""
+    """Set Ready to True. Call it only after the state was seen to be what the object asks for."""
     set_condition(obj, READY, "True", reason, message, now=now)
 
 
 def ready_false(obj: StatusObject, reason: str, message: str, *, now: Now) -> None:
-    """Ready=False."""
+    """Set Ready to False."""
     set_condition(obj, READY, "False", reason, message, now=now)
 
 

@@ -20,7 +20,7 @@ MapFunction = Callable[[Object], Iterable[str]]
 
 @dataclass(frozen=True, slots=True)
 class ControllerTuning:
-    """Workers and back-off, to be shared by the controllers of an operator. Delays in seconds."""
+    """Sets workers and back-off for all controllers of an operator. Delays are in seconds."""
 
     max_concurrent_reconciles: int = 1
     base_delay: float = 0.005
@@ -29,14 +29,17 @@ class ControllerTuning:
 
 @dataclass(frozen=True, slots=True)
 class ControllerOptions:
-    """The same for one controller, which needs a rate limiter of its own."""
+    """Holds the workers and the rate limiter of one controller."""
 
     max_concurrent_reconciles: int
     rate_limiter: RateLimiter[str]
 
 
 def controller_options(tuning: ControllerTuning | None = None) -> ControllerOptions:
-    """Options with an exponential back-off. Raises ValueError for numbers that cannot work."""
+    """Return options with an exponential back-off.
+
+    Raises ValueError for numbers that cannot work.
+    """
     tuning = tuning or ControllerTuning()
     workers = tuning.max_concurrent_reconciles
     if workers < 1:
@@ -47,7 +50,7 @@ def controller_options(tuning: ControllerTuning | None = None) -> ControllerOpti
 def map_secret_to_requests(
     lister: Lister, secret_names: Callable[[Resource], Iterable[str]]
 ) -> MapFunction:
-    """Maps a Secret to the objects of its namespace that name it.
+    """Return a function that maps a Secret to the objects of its namespace that name it.
 
     Each call goes through all objects. With many thousands, map by an index of the informer.
     """
@@ -63,24 +66,24 @@ def map_secret_to_requests(
 
 @dataclass(frozen=True, slots=True)
 class EnqueueRequests:
-    """A handler of an informer that queues the keys that `requests` gives for each change."""
+    """Handles an informer's changes by queueing the keys that `requests` returns."""
 
     queue: RateLimitingQueue[str]
     requests: MapFunction
     is_relevant: Callable[[Object, Object], bool] = lambda _old, _new: True
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """See informers.Handler."""
+        """Queue the keys for a new object."""
         del initial
         self._enqueue(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
-        """See informers.Handler."""
+        """Queue the keys for the old and the new state, if the change is relevant."""
         if self.is_relevant(old, new):
             self._enqueue(old, new)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """See informers.Handler."""
+        """Queue the keys for a deleted object."""
         del final_state_unknown
         self._enqueue(obj)
 
@@ -119,7 +122,7 @@ class Controller:
             loops.run(f"{self._informer.name}-{number}", self.step, on_stop=self.queue.shut_down)
 
     def step(self, timeout: float | None = None) -> float:
-        """Wait for a key and work on it; the seconds until the next step. Any thread."""
+        """Wait for a key and reconcile it. Return the seconds until the next step."""
         try:
             item = self.queue.get(timeout)
         except ShutDown:

@@ -48,7 +48,7 @@ _LOG = logging.getLogger("controller.objects")
 
 
 def about(resource: Resource, reason: str) -> dict[str, Any]:
-    """The `extra` of a record about an object: fields that both formats show."""
+    """Return the `extra` of a log record about an object: the fields that both formats show."""
     fields = {
         "kind": resource.kind,
         "namespace": resource.namespace,
@@ -82,18 +82,18 @@ def emit_warning(recorder: Recorder | None, resource: Resource, reason: str, not
 
 
 class EventClient(Protocol):
-    """What is needed of a REST client; raises ApiFailure."""
+    """Sends events, as a REST client does. Its methods raise ApiFailure."""
 
     def post(self, path: str, body: Object) -> Object:
-        """POST."""
+        """Create an object."""
 
     def patch(self, path: str, body: Object, *, content_type: str) -> Object:
-        """PATCH."""
+        """Patch an object."""
 
 
 @dataclass(slots=True, eq=False)
 class _Series:
-    """An event and its repetitions."""
+    """Holds an event and its repetitions."""
 
     event: Object
     last_seen: float
@@ -109,9 +109,9 @@ class EventRecorder:
     An event that repeats is counted up in its `series`. Without the right to patch events it is
     created anew instead, a Warning at most every REPEAT_SECONDS.
 
-    `normal`, `warning` and `record`: any thread; they neither wait nor fail. `step` and `flush`:
-    one thread. `count` is told "created", "updated", "failed" or "dropped". The client must be
-    allowed to write while this replica does not lead: one that stops still reports.
+    `normal`, `warning` and `record` are thread-safe, and neither wait nor fail. Call `step` and
+    `flush` in one thread. `count` is told "created", "updated", "failed" or "dropped". The client
+    must be allowed to write while this replica does not lead, because it reports while it stops.
     """
 
     def __init__(
@@ -125,7 +125,7 @@ class EventRecorder:
         instance: str,
         count: Callable[[str], None] = lambda _outcome: None,
     ) -> None:
-        """`api_version` is that of the objects. `instance` says which replica, usually its Pod."""
+        """Take the objects' `api_version`, and as `instance` the name of the replica's Pod."""
         self._api_version = api_version
         self._controller = controller
         self._client = client
@@ -141,11 +141,11 @@ class EventRecorder:
         self._no_patch_until = -math.inf
 
     def normal(self, resource: Resource, reason: str, note: str) -> None:
-        """Something was done."""
+        """Record a Normal event: something was done."""
         self.record(resource, "Normal", reason, note)
 
     def warning(self, resource: Resource, reason: str, note: str) -> None:
-        """Something that a person should look at."""
+        """Record a Warning: a person should look at something."""
         self.record(resource, "Warning", reason, note)
 
     def record(self, resource: Resource, kind: EventType, reason: str, note: str) -> None:
@@ -174,7 +174,7 @@ class EventRecorder:
             pass
 
     def _is_news_locked(self, uid: str, kind: EventType, note: str, now: float) -> bool:
-        """What was done is; after it each warning is news again."""
+        """Tell whether to log the event. After a Normal event, each warning is new again."""
         warned = self._warned.pop(uid, None) or OrderedDict()
         if kind == "Normal":
             return True
@@ -237,7 +237,10 @@ class EventRecorder:
         }
 
     def _send_next(self, due_by: float) -> bool | None:
-        """Whether the API server answered; None if there is nothing to send."""
+        """Send one event or count, and tell whether the API server answered.
+
+        Return None if there is nothing to send.
+        """
         if self._unsent:
             return self._send_oldest()
         with self._lock:
@@ -273,7 +276,10 @@ class EventRecorder:
         return True
 
     def _send_oldest(self) -> bool:
-        """Whether the API server answered; if not, the event waits for another turn."""
+        """Send the oldest event, and tell whether the API server answered.
+
+        If not, the event is queued again.
+        """
         since, event = self._unsent.popleft()
         outcome, answered = "created", True
         try:

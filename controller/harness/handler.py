@@ -32,11 +32,11 @@ __all__ = [
 
 
 class Handler(Protocol[C_contra]):
-    """A base class whose objects, unless it is overridden, leave nothing to delete."""
+    """Gives a handler defaults with which its objects leave nothing to delete."""
 
     @property
     def finalizer(self) -> str:
-        """Its name."""
+        """Return the name of the finalizer."""
         ...
 
     def converge(self, resource: Resource, client: C_contra) -> Outcome:
@@ -44,11 +44,11 @@ class Handler(Protocol[C_contra]):
         ...
 
     def plan(self, resource: Resource, client: C_contra) -> list[str]:
-        """What `converge` would do, in words; changes and calls nothing."""
+        """Describe what `converge` would do, without changing or calling anything."""
         ...
 
     def deletion_policy(self, resource: Resource) -> DeletionPolicy:
-        """What deleting this object means."""
+        """Return Retain, so that deleting the object deletes nothing."""
         del resource
         return DeletionPolicy.RETAIN
 
@@ -57,9 +57,9 @@ class Handler(Protocol[C_contra]):
         del resource, client
 
     def let_go(self, resource: Resource) -> None:
-        """The former name of `retain`."""
+        """Do nothing. This is the former name of `retain`."""
         del resource
 
     def owns(self, _resource: Resource) -> bool:
-        """Whether deleting the object would delete something; calls nothing."""
+        """Tell whether deleting the object would delete something, without calling anything."""
         return False

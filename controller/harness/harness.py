@@ -54,12 +54,12 @@ class Harness(lifecycle.Harness[C]):
         self.uninstalling, self.recorder = config.uninstalling, config.recorder
 
     def run(self, resource: Resource, handler: Handler[C]) -> Result:
-        """One pass over the object."""
+        """Reconcile the object once."""
         return super().run(resource, _for_config(handler) if self._has_own_config else handler)
 
 
 def _for_config(handler: Handler[C]) -> Handler[C]:
-    """The handler as `Harness(config)` saw it: its base class had no defaults such as Retain."""
+    """Hide the defaults of the handler's base class, which `Harness(config)` did not have."""
     optional = ["plan", "deletion_policy", "owns", "cleanup", "retain", "migrate"]
     if not hasattr(handler, "cleanup"):  # which calls let_go itself
         optional.append("let_go")

@@ -18,14 +18,14 @@ C = TypeVar("C")
 
 
 class DeleteSemantics(enum.Enum):
-    """What a failed delete in the remote system does to the finalizer."""
+    """Says what a failed delete in the remote system does to the finalizer."""
 
     HOLD_UNTIL_SUCCESS = enum.auto()  # it stays; the taxonomy says when to try again
     BEST_EFFORT_RELEASE = enum.auto()  # it goes after one try, whatever came of it
 
 
 class ObservedGenPolicy(enum.Enum):
-    """When status.observedGeneration takes the generation of the pass."""
+    """Says when status.observedGeneration takes the generation of the pass."""
 
     ON_ALL_SUCCESS = enum.auto()  # after any pass without an error, a progressing one included
     ON_CONVERGED_ONLY = enum.auto()
@@ -34,7 +34,7 @@ class ObservedGenPolicy(enum.Enum):
 
 @dataclass(frozen=True, slots=True, init=False)
 class ConditionStyle:
-    """Types of the conditions kept beside Ready; an empty one is not kept.
+    """Names the conditions that are kept beside Ready. An empty name is not kept.
 
     `emit_progressing` is there, with status True, while an outcome is not converged,
     `emit_degraded` during a terminal failure; otherwise they are absent.
@@ -61,7 +61,7 @@ Recorder = Callable[[Resource, EventType, str, str], None]
 
 @dataclass(frozen=True, kw_only=True)
 class HarnessConfig(Generic[C]):
-    """One for an operator, shared by its kinds. `C` is the client of the external system."""
+    """Configures the harness for all kinds. `C` is the client of the external system."""
 
     kube: ObjectClient
     status: StatusWriter | None = None

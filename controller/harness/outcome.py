@@ -6,7 +6,7 @@ from typing import Self
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """The report of one `converge`.
+    """Reports the result of one `converge`.
 
     `converged` is only said after the external state was read back or confirmed by the
     server's own answer; the harness, never the handler, makes a Ready condition of it.
@@ -19,23 +19,23 @@ class Outcome:
     requeue_after: float | None = None
 
     def after(self, seconds: float) -> Self:
-        """The same outcome, looked at again after `seconds`."""
+        """Return this outcome with the next reconcile after `seconds`."""
         return replace(self, requeue_after=seconds)
 
 
 def converged(reason: str, message: str) -> Outcome:
-    """The external state was seen to be what the object asks for."""
+    """Report that the external state was seen to be what the object asks for."""
     return Outcome(True, reason, message)
 
 
 def progressing(reason: str, message: str) -> Outcome:
-    """On the way: nothing failed, but it is not true yet."""
+    """Report that nothing failed, but that the external state is not right yet."""
     return Outcome(False, reason, message)
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """What becomes of the key after one pass.
+    """Says what becomes of the key after one pass.
 
     With `rate_limited` it comes back after the queue's own back-off. Otherwise its failures
     are forgotten, and it comes back after `requeue_after` seconds (None: when something

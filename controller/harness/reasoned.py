@@ -8,7 +8,7 @@ UNTIL_WOKEN: Final = math.inf
 
 
 class ReasonedError(Exception):
-    """A failure with the reason and the message that the object's Ready condition shows.
+    """Carries the reason and the message that the object's Ready condition shows.
 
     The text is shown to people: it names the object, what is wrong and what to do next, and
     never quotes a secret. `requeue_transient` retries on the transient cadence, even if the
@@ -31,23 +31,23 @@ class ReasonedError(Exception):
         self.after = after
 
     def looked_at_after(self, seconds: float) -> Self:
-        """The same failure, looked at again after `seconds` instead of its reason's cadence."""
+        """Retry this failure after `seconds` instead of its reason's cadence, and return it."""
         self.after = seconds
         return self
 
 
 def fail(reason: str, message: str, *, after: float | None = None) -> ReasonedError:
-    """A failure that is retried as the taxonomy says for its reason, or `after` seconds."""
+    """Return a failure that is retried as the taxonomy says for its reason, or `after` seconds."""
     return ReasonedError(reason, message, after=after)
 
 
 def fail_requeue(reason: str, message: str) -> ReasonedError:
-    """A failure that shows `reason` and is looked at again on the transient cadence."""
+    """Return a failure that shows `reason` and is retried on the transient cadence."""
     return ReasonedError(reason, message, requeue_transient=True)
 
 
 def reasoned(error: BaseException) -> ReasonedError | None:
-    """The first reasoned error of the chain of causes.
+    """Return the first reasoned error of the chain of causes.
 
     Only what was raised `from` another is its consequence: an error that merely came up while
     another was handled is a fault of its own.
@@ -63,12 +63,12 @@ def reasoned(error: BaseException) -> ReasonedError | None:
 
 
 def reason_of(error: BaseException) -> str | None:
-    """The reason that an error carries, if any of its causes carries one."""
+    """Return the reason that an error carries, if any of its causes carries one."""
     found = reasoned(error)
     return found.reason if found else None
 
 
 def requeue_transient_of(error: BaseException) -> bool:
-    """Whether the error asks for the transient cadence whatever its reason says."""
+    """Tell whether the error asks for the transient cadence whatever its reason says."""
     found = reasoned(error)
     return found.requeue_transient if found else False

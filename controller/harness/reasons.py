@@ -27,7 +27,7 @@ ORDINARY_WAIT_SECONDS = PATIENCE[Reason.DEPENDENCY_NOT_READY]
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A row of the table. `ready` is the status of Ready that goes with the reason."""
+    """Describes one reason. `ready` is the status of Ready that goes with it."""
 
     reason: Reason
     ready: str

@@ -6,4 +6,4 @@ from controller.harness.handler import Handler
 
 
 class Reconciler(Handler[Any], Protocol):
-    """A handler with `deletion_policy` and `let_go`."""
+    """Describes a handler with `deletion_policy` and `let_go`."""

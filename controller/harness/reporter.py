@@ -30,7 +30,7 @@ _LOG = logging.getLogger("controller.harness.harness")
 
 
 class Reporter:
-    """The only writer of Ready. Any thread, one thread an object.
+    """Sets Ready, which nothing else may do. One thread at a time works on an object.
 
     If the API server does not take a status, an event says so and the Result asks for a retry.
     """

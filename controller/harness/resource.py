@@ -9,10 +9,11 @@ _OFF = frozenset({"", "0", "f", "false", "n", "no", "off"})
 
 
 class Resource:
-    """What the lister holds of one object, and a draft of the status to write for it.
+    """Holds one cached object and a draft of the status to write for it.
 
     `raw` and `metadata` are shared with the lister and never changed. `status` is this pass's own:
-    its values are replaced, never edited in place, so a shallow copy is enough. One thread.
+    its values are replaced, never edited in place, so a shallow copy is enough. A Resource is not
+    thread-safe.
     """
 
     __slots__ = ("metadata", "raw", "status")
@@ -29,62 +30,62 @@ class Resource:
 
     @property
     def namespace(self) -> str:
-        """Its namespace."""
+        """Return the object's namespace."""
         return str(self.metadata.get("namespace", ""))
 
     @property
     def name(self) -> str:
-        """Its name there."""
+        """Return the object's name."""
         return str(self.metadata["name"])
 
     @property
     def key(self) -> str:
-        """`namespace/name`, as the queues have it."""
+        """Return `namespace/name`, the object's key in a queue."""
         return f"{self.namespace}/{self.name}"
 
     @property
     def kind(self) -> str:
-        """Its kind."""
+        """Return the object's kind."""
         return str(self.raw.get("kind", ""))
 
     @property
     def uid(self) -> str:
-        """Differs from that of an earlier object of the same name."""
+        """Return the uid, which differs from that of an earlier object of the same name."""
         return str(self.metadata["uid"])
 
     @property
     def generation(self) -> int:
-        """Counts the changes of its spec."""
+        """Return the generation, which counts the changes of the spec."""
         return int(self.metadata.get("generation", 0))
 
     @property
     def resource_version(self) -> str:
-        """Changes with every write. Only equality means something."""
+        """Return the version, which changes with every write. Only compare it for equality."""
         return str(self.metadata["resourceVersion"])
 
     @property
     def labels(self) -> dict[str, str]:
-        """Its labels."""
+        """Return the object's labels."""
         return self.metadata.get("labels") or {}
 
     @property
     def annotations(self) -> dict[str, str]:
-        """Its annotations."""
+        """Return the object's annotations."""
         return self.metadata.get("annotations") or {}
 
     @property
     def finalizers(self) -> list[str]:
-        """Everybody's finalizers."""
+        """Return all finalizers, those of other controllers too."""
         return self.metadata.get("finalizers") or []
 
     @property
     def owners(self) -> list[Object]:
-        """References to the objects that it goes with."""
+        """Return the object's owner references."""
         return self.metadata.get("ownerReferences") or []
 
     @property
     def as_owner(self) -> Object:
-        """The reference of what goes with this object of ours."""
+        """Return the owner reference for something that is to be deleted with this object."""
         return {
             "apiVersion": self.raw["apiVersion"],
             "kind": self.kind,
@@ -95,27 +96,27 @@ class Resource:
 
     @property
     def deleting(self) -> bool:
-        """Whether somebody has deleted it and finalizers still hold it."""
+        """Tell whether the object was deleted and finalizers still hold it."""
         return "deletionTimestamp" in self.metadata
 
     @property
     def created(self) -> str:
-        """RFC 3339 in whole seconds, which sorts as text."""
+        """Return the time of creation in RFC 3339 and whole seconds, which sorts as text."""
         return str(self.metadata.get("creationTimestamp", ""))
 
     @property
     def recorded(self) -> Object:
-        """The status as the server has it; none before an operator has written one."""
+        """Return the stored status, which is empty until an operator has written one."""
         status: Object = self.raw.get("status") or {}
         return {} if len(status) == 1 and _is_crd_default(status) else status
 
     @property
     def spec(self) -> Object:
-        """The spec, not validated."""
+        """Return the spec, which is not validated."""
         return self.raw.get("spec") or {}
 
     def asks_for(self, annotation: str) -> bool:
-        """See `is_on`."""
+        """Tell whether the object has this annotation with a value that does not mean "no"."""
         return is_on(self.annotations.get(annotation))
 
     def __repr__(self) -> str:
@@ -123,7 +124,7 @@ class Resource:
 
 
 def is_on(word: str | None) -> bool:
-    """Whether an annotation like `paused` is on: with any value that does not mean "no".
+    """Tell whether an annotation like `paused` is on. Any value counts that does not mean "no".
 
     Both annotations hold the operator back, and somebody who writes "yes" wants that.
     """
@@ -131,5 +132,5 @@ def is_on(word: str | None) -> bool:
 
 
 def _is_crd_default(status: Object) -> bool:
-    """Whether its conditions are the placeholder that a CRD can give: one, dated 1970."""
+    """Tell whether the only condition is a CRD's placeholder, which is dated 1970."""
     return [each.get("lastTransitionTime") for each in status.get("conditions") or ()] == [_EPOCH]

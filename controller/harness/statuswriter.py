@@ -33,7 +33,7 @@ class NoStatusSubresource(ApiFailure):
 
 
 def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object:
-    """What the operator applies: the fields, and conditions of these types (None: of all)."""
+    """Return our part of a status: its fields, and the conditions of `types` (None for all)."""
     conditions = [
         c for c in status.get("conditions") or [] if types is None or c.get("type") in types
     ]
@@ -42,7 +42,7 @@ def ours(status: Object, types: Collection[str] | None = _USUAL_TYPES) -> Object
 
 
 class StatusWriter:
-    """Server-side apply of statuses. Any thread.
+    """Writes statuses by server-side apply. It is thread-safe.
 
     `on_status_write` observes the result of every write: None, or the error.
     """
@@ -52,7 +52,7 @@ class StatusWriter:
         self._observe = on_status_write or (lambda _resource, _error: None)
 
     def observed_by(self, observer: OnStatusWrite) -> "StatusWriter":
-        """A writer that tells `observer` too."""
+        """Return a writer that tells `observer` too."""
 
         def tell_both(resource: Resource, error: BaseException | None) -> None:
             self._observe(resource, error)
@@ -108,7 +108,7 @@ class StatusWriter:
 def status_update_best_effort(
     writer: StatusWriter, resource: Resource
 ) -> ApiFailure | StaleObject | None:
-    """Like `persist`, but returns the error of the write. Only ObjectGone is raised."""
+    """Call `persist` and return its error instead of raising it. Only ObjectGone is raised."""
     try:
         writer.persist(resource)
     except (StaleObject, ApiFailure) as error:

@@ -6,7 +6,7 @@ from dataclasses import dataclass, fields
 
 
 class Disposition(enum.Enum):
-    """How a failure is looked at again."""
+    """Says how a failure is looked at again."""
 
     TERMINAL = "Terminal"  # stays until something changes; looked at again after a long while
     FIXED_REQUEUE = "FixedRequeue"  # after a fixed time
@@ -15,7 +15,7 @@ class Disposition(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """Disposition of one reason; `seconds` overrides the cadence of its phase."""
+    """Gives a reason its disposition. `seconds` overrides the cadence of its phase."""
 
     disposition: Disposition
     seconds: float | None = None
@@ -42,7 +42,7 @@ class Taxonomy:
         return reason in self.rules
 
     def of(self, reason: str) -> Rule:
-        """The rule of a reason."""
+        """Return the rule of a reason."""
         return self.rules.get(reason, self.default)
 
     def overridden_by(self, other: "Taxonomy") -> "Taxonomy":
@@ -62,7 +62,7 @@ def _rule(given: object) -> Rule:
 
 @dataclass(frozen=True, slots=True)
 class Cadences:
-    """Seconds until an object is looked at again, by phase.
+    """Holds the seconds until the next reconcile, for each phase.
 
     `ready` is for converged objects and `terminal` for terminal failures; 0 means only after a
     change. Unfinished work must come back, so for the other two 0 means the default.

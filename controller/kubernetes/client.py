@@ -16,7 +16,7 @@ def _secrets(namespace: str) -> str:
 
 
 class Kube(ObjectClient):
-    """The client for the four kinds, and for Secrets, CRDs and namespaces."""
+    """Reads and writes the four kinds, and Secrets, CRDs and namespaces."""
 
     def __init__(self, rest: RestClient) -> None:
         plurals = {kind.kind: kind.plural for kind in KINDS}

@@ -64,7 +64,7 @@ def _choose_loader(kubeconfig: str | None, now: Callable[[], float]) -> Callable
 
 
 class ClusterId:
-    """The cluster's name in owner attributes: LLDAP_CLUSTER_ID or the uid of kube-system.
+    """Finds the cluster's name in owner attributes: LLDAP_CLUSTER_ID or the uid of kube-system.
 
     `step` asks until the API server answers. If the operator may not read that namespace, `mistake`
     is set. Call `step` in one thread; the rest is thread-safe.
@@ -79,11 +79,11 @@ class ClusterId:
 
     @property
     def decided(self) -> bool:
-        """Whether `value` or `mistake` is set."""
+        """Tell whether `value` or `mistake` is set."""
         return self.value is not None or self.mistake is not None
 
     def check(self) -> str | None:
-        """The reason why the operator is not ready, or None."""
+        """Return the reason why the operator is not ready, or None."""
         return None if self.value is not None else self._failure
 
     def step(self) -> float:

@@ -16,7 +16,7 @@ from kubernetes.config.kube_config import ConfigNode
 
 
 class ExecCredential(NamedTuple):
-    """What a plugin gave, as fields of a kubeconfig's user, and when that expires (Unix time)."""
+    """Holds a plugin's answer as fields of a kubeconfig's user, and its expiry in Unix time."""
 
     fields: dict[str, str]
     expires: float

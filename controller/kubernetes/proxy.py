@@ -14,7 +14,7 @@ from informers.server import Server, http_url
 
 
 def with_proxy(server: Server, environ: Mapping[str, str]) -> Server:
-    """The server with the environment's proxy, unless it has its own. Raises ConfigError."""
+    """Return the server with the environment's proxy, unless it has its own. Raises ConfigError."""
     if server.proxy or not (variable := proxy_variable(server.url.url, environ)):
         return server
     try:
@@ -24,7 +24,7 @@ def with_proxy(server: Server, environ: Mapping[str, str]) -> Server:
 
 
 def proxy_variable(server: str, environ: Mapping[str, str]) -> str | None:
-    """The name of the variable whose proxy applies to the URL `server`, if any."""
+    """Return the name of the variable whose proxy applies to the URL `server`, if any."""
     url = urlsplit(server)
     host, port = url.hostname or "", url.port or (443 if url.scheme == "https" else 80)
     if host == "localhost":
@@ -38,7 +38,10 @@ def proxy_variable(server: str, environ: Mapping[str, str]) -> str | None:
 
 
 def _covers(entry: str, host: str, port: int) -> bool:
-    """An entry is `*`, a network, or an address or a domain with an optional port."""
+    """Tell whether a NO_PROXY entry covers the server.
+
+    An entry is `*`, a network, or an address or a domain with an optional port.
+    """
     if entry == "*":
         return True
     if entry.count(":") == 1 or "]:" in entry:

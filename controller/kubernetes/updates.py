@@ -26,7 +26,7 @@ __all__ = [
 
 
 def ours(status: Object) -> Object:
-    """The part of a status that the operator applies, without the conditions of others."""
+    """Return the part of a status that the operator applies, without the conditions of others."""
     return statuswriter.ours(status, CONDITION_TYPES)
 
 
