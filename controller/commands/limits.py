@@ -7,9 +7,11 @@ from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reference import size_rows, table
 from controller.commands.migrate.bootstrapfolder import LARGEST_FILE
 from controller.commands.migrate.manifest import LARGEST_OBJECT
+from controller.commands.plan.formats import MAX_COMMENT_CHARACTERS
 from controller.commands.plan.simulation import MAX_ROUNDS
 from controller.commands.reading.documents import MAX_DEPTH, MAX_EXPANSION, MAX_VALUES
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
+from controller.commands.reading.kustomize import BUILD_SECONDS
 from controller.commands.validate.findings import MAX_SUGGESTIONS
 from controller.commands.validate.objects import MAX_ANNOTATION_BYTES, MAX_STORED_BYTES
 from controller.commands.validate.references import MAX_NESTED_GROUPS
@@ -68,6 +70,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "nesting": f"{MAX_DEPTH} levels",
             "a document with its aliases written out": f"{MAX_EXPANSION} times its size",
             "`validate`: groups below one group that include others": f"{MAX_NESTED_GROUPS:,}",
+            "the time of Kustomize for `-k`": f"{BUILD_SECONDS} s",
             "`plan`: rounds of changes that wait for each other": f"{MAX_ROUNDS}",
             "`import-bootstrap`: a JSON file": _size(LARGEST_FILE),
             "an object that `export` or `import-bootstrap` writes": _size(LARGEST_OBJECT),
@@ -100,6 +103,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         {
             "the message of a condition": _size(MAX_CONDITION_MESSAGE_BYTES),
             f"events that wait, of which {EVENTS_A_SECOND} are sent a second": f"{MAX_UNSENT:,}",
+            "`plan --output markdown`": f"{MAX_COMMENT_CHARACTERS:,} characters",
             "unknown names for which `validate` suggests a known one": f"{MAX_SUGGESTIONS}",
         },
     ),

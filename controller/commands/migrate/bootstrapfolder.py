@@ -140,8 +140,18 @@ class BootstrapFolder:
     A file that cannot be read, and what is no object, is reported and left out.
     """
 
-    def __init__(self, path: Path, folders: Mapping[str, str | None], report: Report) -> None:
-        """`folders` are those with other names, by the usual ones. Raises FolderError."""
+    def __init__(
+        self,
+        path: Path,
+        folders: Mapping[str, str | None],
+        report: Report,
+        required: Container[str] = (),
+    ) -> None:
+        """`folders` maps usual names to other ones. Raises FolderError.
+
+        An absent folder is passed over, as bootstrap.sh does, unless its part is `required`.
+        """
+        self._required = required
         self._path = path
         self._report = report
         self._used: set[Path] = set()
@@ -167,9 +177,19 @@ class BootstrapFolder:
             for place, value in self._parse(name, content):
                 record = Record(f"{name}, {place}", {}, self._report)
                 if isinstance(value, dict) and value:
-                    yield replace(record, fields=value)
+                    if self._belongs(replace(record, fields=value), part):
+                        yield replace(record, fields=value)
                 elif value not in ({}, None):
                     record.left_out("it is not an object: write it in { }")
+
+    def _belongs(self, record: Record, part: str) -> bool:
+        """Return whether an entry is of its folder's kind, and report it if nothing reads it."""
+        kind, parts = _kind_of(record.fields, part)
+        if part in parts:
+            return True
+        if all(self._folders[each].resolve() != self._folders[part].resolve() for each in parts):
+            record.left_out(f"it describes {kind}: move it to {' or '.join(parts)}")
+        return False
 
     def report_unread(self) -> None:
         """Name all that was not read; call it last. Raises FolderError."""
@@ -199,14 +219,15 @@ class BootstrapFolder:
         raise NoFile("the file that it names is not here")
 
     def _folder(self, part: str, given: str | None) -> Path:
-        if given is None:
+        if not given:  # bootstrap.sh takes an empty variable for an unset one.
             return self._path / part
         folder = next((path for path in self._candidates(given) if path.is_dir()), None)
-        if folder is None:
-            raise FolderError(
-                f"{given}: there is no such folder. Correct --{part} or {PARTS[part]}"
-            )
-        return folder
+        if folder is not None:
+            return folder
+        if part in self._required:
+            raise FolderError(f"{given}: there is no such folder. Correct --{part}")
+        self._report.note(f"{PARTS[part]} is passed over: there is no folder {quoted(given)}")
+        return Path(os.devnull)
 
     def _candidates(self, name: str) -> Iterator[Path]:
         """Where a path may lead: bootstrap.sh runs in a container that has it all in /bootstrap."""
@@ -252,6 +273,21 @@ class BootstrapFolder:
         for note in notes:
             self._report.note(f"{name}, {note}")
         return values
+
+
+def _kind_of(fields: Mapping[str, object], part: str) -> tuple[str, tuple[str, ...]]:
+    """Tell by its fields what an entry describes, and name the folders for such entries."""
+    names = set(map(spelling, fields))
+    has_id = not names.isdisjoint({"id", "userid"})
+    if "attributetype" in names and not has_id:
+        return "an attribute", (USER_SCHEMAS, GROUP_SCHEMAS)
+    # A group may have attributes of any name, but only a user has no name of its own.
+    of_users = names & {"id", "userid", "email", "mail", "password", "passwordfile", "groups"}
+    if (of_users and "name" not in names) or (has_id and len(of_users) > 1):
+        return "a user", (USER_CONFIGS,)
+    if names == {"name"} or ("name" in names and part == USER_CONFIGS and not of_users):
+        return "a group", (GROUP_CONFIGS,)
+    return "", (part,)
 
 
 def _entries(folder: Path) -> list[Path]:

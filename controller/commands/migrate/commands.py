@@ -232,7 +232,8 @@ def _read_folder(
         part: flags[part.replace("-", "_")] or environ.get(variable)
         for part, variable in PARTS.items()
     }
-    folder = BootstrapFolder(arguments.directory, names, report)
+    given = [part for part in PARTS if flags[part.replace("-", "_")]]
+    folder = BootstrapFolder(arguments.directory, names, report, required=given)
     own = load_some(["lldap_admin_username"], environ, flags, {})["lldap_admin_username"]
     return bootstrap.read_content(folder, own, report, passwords=arguments.passwords)
 
@@ -242,7 +243,7 @@ def _place(arguments: argparse.Namespace, environ: Mapping[str, str]) -> Place:
     require_own_namespace(environ, vars(arguments))
     detected = detect(environ, terminal=False)
     found = load_some(("pod_namespace", *_PLACE), environ, vars(arguments), detected)
-    if arguments.namespace:
+    if arguments.namespace is not None:
         try:
             namespace(arguments.namespace)
         except ValueError as error:

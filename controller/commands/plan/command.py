@@ -25,6 +25,7 @@ from controller.configuration.config import (
     CredentialsError,
     add_flags,
     load,
+    mistaken,
     require_own_namespace,
 )
 from controller.configuration.rules import Rules
@@ -32,7 +33,7 @@ from controller.configuration.values import read_hash_key
 from controller.harness import ReasonedError
 from controller.kubernetes.cluster import ClusterId
 from controller.process.clock import SystemClock
-from informers import ApiFailure
+from informers import ApiFailure, StatusError, StatusKind
 from lldap import LldapError
 from lldap.passwords import Passwords
 
@@ -40,6 +41,9 @@ NOTHING_TO_DO: Final = 0
 CHANGES: Final = 1
 ERROR: Final = 2
 
+_BIND_THE_ROLE: Final = (
+    "Bind the ClusterRole lldap-operator-plan of deploy/plan-role to your account"
+)
 _LOG = logging.getLogger("controller.commands.plan")
 
 
@@ -78,9 +82,7 @@ def run_plan(
     except (ConfigError, CredentialsError) as error:
         errors.append(str(error))
     except (ApiFailure, LldapError, ReasonedError) as error:
-        server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
-        advice = "" if "doctor" in str(error) else ". lldap-operator doctor says more"
-        errors.append(printable(f"{server} cannot be read: {error}{advice}"))
+        errors.append(printable(_explain_failed_read(error)))
     except UnsettledError:
         errors.append(f"the changes do not end within {MAX_ROUNDS} rounds: plan fewer at a time")
     except Exception:  # noqa: BLE001 - Python's own exit code, 1, would mean changes
@@ -98,6 +100,14 @@ def run_plan(
         plan.warnings.extend(each.replace(Level.WARNING.value, "", 1) for each in remarks)
     say(FORMATS[arguments.output](plan))
     return CHANGES if plan.has_changes else NOTHING_TO_DO
+
+
+def _explain_failed_read(error: Exception) -> str:
+    server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
+    if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
+        return f"{server} cannot be read: {error}. {_BIND_THE_ROLE}"
+    advice = "" if "doctor" in str(error) else ". lldap-operator doctor says more"
+    return f"{server} cannot be read: {error}{advice}"
 
 
 def _check_and_plan(
@@ -130,8 +140,11 @@ def connect_sources(
     ):
         cluster = ClusterId(config.lldap_cluster_id, rest)
         cluster.step()
+        if cluster.mistake is not None:
+            why = f"is not set, and the namespace kube-system cannot be read. {_BIND_THE_ROLE}"
+            raise mistaken("LLDAP_CLUSTER_ID", why)
         if cluster.value is None:
-            raise cluster.mistake or ApiFailure(cluster.check())
+            raise ApiFailure(cluster.check())
         yield Sources(
             rules=Rules.of(config, cluster.value),
             rest=rest.fenced(refuse_write),

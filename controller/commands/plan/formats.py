@@ -7,8 +7,11 @@ from dataclasses import asdict
 from typing import Final
 
 from controller.commands.plan.result import Action, Entry, GroupChange, Plan
-from controller.commands.words import printable, quoted
+from controller.commands.words import counted, printable, quoted
 
+MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
+
+_RANKS: Final = {"! ": 0, "- ": 2, "~ ": 3, "+ ": 4}
 _SIGNS: Final = {Action.CREATE: "+", Action.CHANGE: "~", Action.DELETE: "-"}
 _PLAIN: Final = re.compile(r"[\w@.:+*/-]+")
 _NAME_WIDTHS: Final = (8, 30)
@@ -34,10 +37,23 @@ def format_errors(output: str, errors: Sequence[str]) -> str | None:
 
 def _comment(headline: str, lines: Iterable[str]) -> str:
     """Put the lines into a code block, where nothing becomes a link, a mention or HTML."""
-    text = "\n".join(map(printable, lines))
+    text = "\n".join(_shortened(list(map(printable, lines))))
     fence = "`" * (max(map(len, re.findall("``+", text)), default=2) + 1)
     block = f"\n\n{fence}diff\n{text}\n{fence}" if text else ""
     return f"**lldap: {headline}**{block}"
+
+
+def _shortened(lines: list[str]) -> list[str]:
+    """Leave out lines that do not fit into a comment; creations and ordinary changes go first."""
+    room, kept = MAX_COMMENT_CHARACTERS, set()
+    for index in sorted(range(len(lines)), key=lambda each: _RANKS.get(lines[each][:2], 1)):
+        room -= len(lines[index]) + 1
+        if room < 0:
+            break
+        kept.add(index)
+    more = len(lines) - len(kept)
+    note = [f"{counted(more, 'more line')}: see them with --output text"] if more else []
+    return [line for index, line in enumerate(lines) if index in kept] + note
 
 
 def as_json(plan: Plan) -> str:

@@ -13,7 +13,7 @@ from controller.api import (
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
-from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.api.names import RESET_PASSWORD_ANNOTATION, SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.commands.plan.result import Blocked, Entry, FieldChange
 from controller.commands.plan.staging import Staging
@@ -40,9 +40,16 @@ def diff_objects(staging: Staging) -> Iterator[Entry]:
         for name in now if old else _ACCESS:
             if was.get(name) != now[name]:
                 entry.fields.append(FieldChange(name + suffix, was.get(name), now[name]))
+        reset, last_reset = (_reset_of(each) for each in (new, old or new))
+        if reset not in {None, last_reset}:
+            entry.fields.append(FieldChange("reset-password-at", last_reset, reset))
         if old and kind == LLDAP_USER.kind and _hides_email(old, new):
             entry.fields.insert(0, FieldChange("email", old["spec"]["email"], new["spec"]["email"]))
         yield entry
+
+
+def _reset_of(obj: Object) -> str | None:
+    return Resource(obj).annotations.get(RESET_PASSWORD_ANNOTATION)
 
 
 def _hides_email(old: Object, new: Object) -> bool:

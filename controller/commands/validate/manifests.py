@@ -106,7 +106,7 @@ def _typed(item: Fields, of: Fields) -> Fields:
 
 def _list_problem(value: Fields, items: list[Fields]) -> str | None:
     """Say why kubectl refuses a list."""
-    if not value.get("apiVersion") or not str(value.get("kind")).endswith("List"):
+    if value.get("apiVersion") is None or not str(value.get("kind")).endswith("List"):
         return "a list of objects needs apiVersion: v1 and kind: List"
     if not isinstance(value["items"], list) or len(items) < len(value["items"]):
         return "items must be a list, and each of its entries an object"

@@ -6,8 +6,9 @@ from typing import Any, Final
 
 import orjson
 
-from controller.api import API_VERSION, GROUP, INSTANCE_LABEL
+from controller.api import API_VERSION, GROUP, INSTANCE_LABEL, LLDAP_USER
 from controller.api.fields import Array, Object, Type
+from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import METADATA
 from controller.api.specs import find_violations
 from controller.commands.reading.files import mapping_in
@@ -49,6 +50,9 @@ def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
             if path not in misspelt:
                 findings.mistake(each, path, message)
         _warn_of_misspelt_keys(each, findings)
+        if each.resource.kind == LLDAP_USER.kind and each.knows("spec.passwordPolicy"):
+            for path, message in find_ignored_user_fields(each.resource.spec).items():
+                findings.warning(each, path, message)
         is_named = each.knows("metadata.name", "metadata.namespace")
         first = seen.setdefault(str(each), each) if is_named else each
         if first is each:

@@ -258,6 +258,8 @@ class References:
         for path, name in _entries(group, "includeGroups", str):
             if (included := self._find_group(group, path, name)) and _knows_namespaces(group):
                 self._check_allowed(group, path, group.resource, included.namespace)
+                if is_built_in(name):
+                    self._check_allowed(group, path, included, group.resource.namespace)
 
     def _check_nesting(self) -> None:
         graph = {

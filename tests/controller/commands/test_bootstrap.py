@@ -329,9 +329,31 @@ def test_folders_may_have_other_names(folder):
     assert command(folder, **variables).kinds == ["LldapGroup", "LldapUser"]
     flag = f"--user-configs={folder.path / 'people'}"
     assert command(folder, flag, USER_CONFIGS_DIR="nowhere").kinds == ["LldapUser"]
-    wrong = command(folder, USER_CONFIGS_DIR="nowhere")
+    wrong = command(folder, "--user-configs=nowhere")
     assert wrong.code == 2
-    assert "nowhere: there is no such folder. Correct --user-configs or USER_CONFIGS" in wrong.said
+    assert "nowhere: there is no such folder. Correct --user-configs" in wrong.said
+
+
+def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
+    folder.user()
+    folder.write("package.json", '{"name": "web"}')
+    monkeypatch.chdir(folder.path)
+    ran = command(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
+    assert (ran.code, ran.kinds) == (0, ["LldapUser"])
+    assert "USER_SCHEMAS_DIR is passed over" in ran.said
+    assert command(folder, "--namespace=").code == 2
+
+
+def test_one_kind_of_entry_is_never_taken_for_another(folder):
+    folder.group("crew")
+    folder.schema("phone", part="group-configs")
+    folder.add("group-configs", {"id": "tom", "email": "tom@example.org", "displayName": "Tom"})
+    ran = command(folder)
+    assert (ran.code, ran.kinds) == (1, ["LldapGroup"])
+    assert "it describes an attribute: move it to user-schemas or group-schemas" in ran.said
+    assert "it describes a user: move it to user-configs" in ran.said
+    shared = command(folder, USER_CONFIGS_DIR="group-configs", USER_SCHEMAS_DIR="group-configs")
+    assert (shared.code, shared.kinds) == (0, ["LldapAttributeSchema", "LldapGroup", "LldapUser"])
 
 
 def test_the_command_has_exit_codes_for_mistakes(folder, tmp_path):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
@@ -194,3 +194,115 @@ def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event
     apply(bed, files)
     bed.run(700, step=100)
     assert bed.events.reasons().count("NameNotSearchable") == 1
+
+
+def test_a_long_comment_keeps_what_matters(bed, monkeypatch):
+    monkeypatch.setattr("controller.commands.plan.formats.MAX_COMMENT_CHARACTERS", 200)
+    bed.settle()
+    files = [ADMINS, *map(user, "abc"), user("z", groups=["lldap_admin"])]
+    found = lines(bed, files, "--output=markdown")[3:-1]
+    assert [line[0] for line in found] == ["!", "!", "4"]
+    assert found[-1] == "4 more lines: see them with --output text"
+
+
+def admin(metadata=(), **spec):
+    return user("ida", None, metadata, **{"groups": ["lldap_admin"]} | spec)
+
+
+def until(day=None, **spec):
+    return membership("ida", "lldap_admin", **({"expiresAt": day} if day else {}), **spec)
+
+
+def admins(**spec):
+    return ADMINS | {"spec": ADMINS["spec"] | spec}
+
+
+LATER, PLAIN, KEY = "2099-06-01", user("ida"), [{"name": "sshPublicKey", "value": ["x"]}]
+MARKS = {
+    "! ends later": ([PLAIN, until(DAY)], [PLAIN, until(LATER)]),
+    "~ ends sooner": ([PLAIN, until(LATER)], [PLAIN, until(DAY)]),
+    "! never ends": ([PLAIN, until(DAY)], [PLAIN, until()]),
+    "! replaced by spec.groups": ([PLAIN, until(DAY)], [admin()]),
+    "! retained": ([PLAIN, until(DAY)], [PLAIN, until(DAY, deletionPolicy="Retain")]),
+    "! account ends later": ([admin(expiresAt=DAY)], [admin()]),
+    "~ account ends": ([admin()], [admin(expiresAt=DAY)]),
+    "! paused": ([admin()], [admin({"annotations": {PAUSED_ANNOTATION: "true"}})]),
+    "! e-mail": ([admin()], [admin(email="other@example.org")]),
+    "! key": ([schema("sshPublicKey"), admin()], [schema("sshPublicKey"), admin(attributes=KEY)]),
+    "! unmanaged": ([admin(deletionPolicy="Retain")], []),
+    "~ name": ([admin()], [admin(firstName="Ida")]),
+    "~ disabled": ([admin()], [admin(disabled=True)]),
+    "~ no admin": ([CREW, user("ida", expiresAt=DAY)], [CREW, PLAIN]),
+    "! not exact": ([admins(exactMembers=True)], []),
+    "~ closed": ([], [admins(allowedNamespaces=[])]),
+}
+
+
+@pytest.mark.parametrize("case", MARKS)
+def test_a_change_is_marked_if_privileges_grow_last_longer_or_change_hands(bed, case):
+    before, after = MARKS[case]
+    apply(bed, [ADMINS, *before])
+    files = after if case == "~ closed" else [ADMINS, *after]
+    assert lines(bed, files, "--prune")[0][0] == case[0]
+
+
+def test_a_variable_is_no_value(bed):
+    apply(bed, [CREW, group("ops"), user("ida", groups=["crew", "ops"]), user("wiki-bind")])
+    files = [
+        CREW,
+        group("ops"),
+        user("ida", email="ida@${DOMAIN}", groups=["${TEAM:=x}ew"], disabled="${OFF}"),
+        user("${APP}-bind"),
+    ]
+    assert lines(bed, files, "--prune") == [
+        "~ ida leaves ops",
+        "unknown: all that LldapUser team-a/${APP}-bind does: it cannot be planned without ${APP}",
+        *(
+            f"unknown: whether spec.{name} of LldapUser team-a/ida changes: it has the variable {v}"
+            for name, v in (("disabled", "${OFF}"), ("email", "${DOMAIN}"), ("groups", "${TEAM}"))
+        ),
+        "0 to create, 1 to change, 0 to delete",
+    ]
+    other = user("ida", email="eve@${DOMAIN}", groups=["crew", "ops"])
+    assert lines(bed, [other])[0] == '~ ida email: ida@example.org → "eve@${DOMAIN}"'
+    literal = user("new", None, {"labels": {"kustomize.toolkit.fluxcd.io/substitute": "disabled"}})
+    literal["spec"]["firstName"] = "${NAME}"
+    assert len(lines(bed, [literal])) == 2
+
+
+EXTERNAL = {
+    "kind": "ExternalSecret",
+    "metadata": {"name": "x"},
+    "spec": {"target": {"name": "ida"}},
+}
+
+
+@pytest.mark.parametrize(
+    "hidden",
+    [
+        password("**SOPS**"),
+        secret("ida", data={"password": "KipTT1BTKio="}),
+        secret("ida", data={"password": "${P}"}),
+        password("<path:secret/ida#password>"),
+        secret("${APP}", stringData={"password": "long enough"}),
+        EXTERNAL,
+    ],
+)
+def test_a_password_that_comes_later_is_unknown_and_blocks_nothing(bed, hidden):
+    assert lines(bed, [MANAGED, hidden])[-1] == "1 to create, 0 to change, 0 to delete"
+    apply(bed, [MANAGED, password("her password")])
+    *_, unknown, summary = lines(bed, [MANAGED, hidden], "--prune")
+    assert unknown.startswith("unknown: whether the password of ida changes")
+    assert summary == "no known changes, 1 unknown"
+
+
+def test_an_object_that_lldap_refused_before_is_no_change(bed):
+    damaged = [{"name": "avatar", "value": ["/9j/4AAQSkZJRg=="]}]
+    apply(bed, [CREW, user("hugo")])
+    files = [CREW, user("hugo", attributes=damaged), user("new", attributes=damaged)]
+    apply(bed, files)
+    code, text = plan(bed, files)
+    assert (code, text.splitlines()[-1]) == (0, "nothing to do, 2 blocked")
+    assert lines(bed, [membership("hugo", "crew"), user("ida")])[-1].startswith("1 to create")
+    retried = lines(bed, [user("hugo", attributes=damaged, firstName="Hugo")])
+    assert "unknown: whether lldap accepts LldapUser team-a/hugo now" in retried[-2]

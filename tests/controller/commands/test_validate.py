@@ -73,6 +73,9 @@ MISTAKES = {
     "add other to spec.allowedNamespaces": [group("g"), user("a", "other", groups=["g"])],
     "of LldapGroup lldap-operator/default--lldap-admin": [user("a", groups=["lldap_admin"])],
     "of LldapGroup default/top": [group("top", includeGroups=["g"]), group("g", "other")],
+    'namespace default may not join "lldap_admin"': [
+        group("top", includeGroups=["lldap_admin"], allowedNamespaces=["lldap-operator"])
+    ],
     "the object of this built-in group is": [group("admins", **ADMINS)],
     "cycle a → b → a": [group("a", includeGroups=["b"]), group("b", includeGroups=["A"])],
     "more than 8 levels": chain(9),
@@ -91,6 +94,7 @@ MISTAKES = {
     "\\u001b[2J": [user("a", **{"\x1b[2J": 1})],
 }
 WARNINGS = {
+    "has no effect": [user("a", passwordSecretRef={"name": "s"})],
     "filter by memberOf": [group("g", displayName=" Crew")],
     "/dry-run": [user("a", None, {"annotations": {f"{GROUP}/dryrun": "true"}})],
     "does not belong into labels": [user("a", None, {"labels": {f"{GROUP}/paused": "true"}})],

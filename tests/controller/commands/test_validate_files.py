@@ -89,6 +89,11 @@ def test_size_and_number_of_values_have_limits(tmp_path, monkeypatch):
     assert "more than 25 keys and values" in validate(TEXT)[1][0]
 
 
+def test_too_many_values_are_refused_before_they_are_parsed(monkeypatch):
+    monkeypatch.setattr(yaml, "parse", None)
+    assert "more than 5,000,000 keys and values" in validate(f"[{'1,' * 5_000_000}1]")[1][0]
+
+
 def test_a_folder_is_read_to_any_depth_and_each_file_once(tmp_path):
     for name in ("a/b/people.YML", ".git/people.yaml", "people.yaml.txt"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)

@@ -1,18 +1,22 @@
 """`validate` refuses what a real API server refuses, and nothing else of a single object."""
 
 import json
+from contextlib import suppress
 
 import pytest
+import yaml
 
-from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api import API_VERSION, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
 from tests.controller.api.test_crds import ACCEPTED, REFUSED, each
 from tests.controller.crd_samples import SPECS, changed
+from tests.support.appliers import run
 from tests.support.envtest import collection
-from tests.support.manifestfiles import manifest, stream_of
+from tests.support.kustomize import KUBECTL, NO_KUBECTL
+from tests.support.manifestfiles import group, manifest, stream_of
 
 pytestmark = pytest.mark.envtest
 
@@ -81,3 +85,29 @@ def test_the_verdicts_are_those_of_the_server(crds):
         }
     assert 80 < sum(verdicts.values()) < len(verdicts) - 80
     assert [(ok, text[50:300]) for text, ok in verdicts.items() if passes(text) != ok] == []
+
+
+def forms():
+    a, b = (yaml.safe_dump(group(name)) for name in "ab")
+    bare = {"metadata": {"name": "a"}, "spec": {"displayName": "a"}}
+    for between in ("---\n\ufeff", "\ufeff---\n", "---\n---\n\ufeff", "--- !!map\n", "---# x\n"):
+        yield a + between + b
+    yield from (f"---\n\ufeff{a}", f"%YAML 1.1\n---\n{a}")
+    of_groups = {"apiVersion": API_VERSION, "kind": "LldapGroupList", "items": [bare]}
+    plain = {"apiVersion": "v1", "kind": "List", "items": [group("a")]}
+    changes = [{"kind": "list"}, {"apiVersion": None}, {"spec": {}}]
+    changes += [{"items": [group("b"), each]} for each in (plain, bare, None)]
+    yield from map(json.dumps, (of_groups, *(plain | each for each in changes)))
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
+def test_separators_and_lists_are_read_as_kubectl_reads_them(crds):
+    def is_applied(text):
+        with suppress(AssertionError):
+            return bool(run(crds, KUBECTL, "apply", "--dry-run=server", "-f-", stdin=text))
+        return False
+
+    verdicts = {text: is_applied(text) for text in forms()}
+    assert sum(verdicts.values()) == 4
+    assert {text: passes(text) for text in verdicts} == verdicts

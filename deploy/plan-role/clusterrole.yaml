@@ -1,0 +1,15 @@
+# What `lldap-operator plan` reads. Bind it with a ClusterRoleBinding. It does not allow reading
+# Secrets, so plan reports changes of passwords as unknown.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-plan
+rules:
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapusers, lldapgroups, lldapmemberships, lldapattributeschemas]
+    verbs: [list]
+  # The uid of kube-system identifies the cluster that owns an account in lldap.
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: [kube-system]
+    verbs: [get]

@@ -1,0 +1,267 @@
+"""`validate` and `plan` on repositories in the styles of Flux, Argo CD and Helm."""
+
+import base64
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from controller.api import API_VERSION, GROUP, VERSION
+from sandbox.lldap.http import LldapServer
+from tests.support import appliers
+from tests.support.bed import ADMIN_PASSWORD, HASH_KEY
+from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.envtest import wait_until
+from tests.support.helm import HELM, helm
+from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL, build
+from tests.support.manifestfiles import user, validate
+from tests.support.planning import apply, foreseen, happened, observe, plan
+from tests.support.realbed import RealBed
+
+pytestmark = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
+
+PRODUCTION = "people/overlays/production"
+
+
+@pytest.fixture
+def checkout(tmp_path, monkeypatch):
+    """Copy a repository and go into it."""
+
+    def copy(style):
+        shutil.copytree(ROOT / "tests/data/repositories" / style, tmp_path / style)
+        monkeypatch.chdir(tmp_path / style)
+
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/kubectl").symlink_to(KUBECTL)
+    monkeypatch.setenv("PATH", f"{tmp_path / 'bin'}:{os.environ['PATH']}")
+    return copy
+
+
+def edit(file, old, new):
+    text = Path(file).read_text()
+    assert old in text
+    Path(file).write_text(text.replace(old, new, 1))
+
+
+def check(style):
+    """Run validate as the guide says for that style."""
+    if style == "helm":
+        return validate(helm("template", "people", "people"))
+    return validate(paths=["."] if style == "flux" else ["-k", PRODUCTION])
+
+
+@pytest.mark.parametrize(("style", "count"), [("flux", 5), ("argocd", 4), ("helm", 4)])
+def test_a_correct_repository_gives_no_warning(checkout, style, count):
+    checkout(style)
+    code, lines = check(style)
+    assert (code, lines[-1]) == (0, f"{count} objects, 0 mistakes, 0 warnings")
+
+
+def test_it_says_which_fields_a_tool_fills_in(checkout):
+    checkout("flux")
+    assert check("flux")[1][:-1] == [
+        (
+            "apps/people/app/alice.yaml:8: not checked: LldapUser team-a/alice and 1 more object: "
+            "spec.email: it has the variable ${DOMAIN}"
+        ),
+        (
+            "apps/wiki/app/bind.yaml:9: not checked: LldapUser team-a/wiki: "
+            "spec.passwordSecretRef: the Secret is made from its ExternalSecret"
+        ),
+    ]
+
+
+@pytest.mark.parametrize(("style", "says"), [("argocd", "Give -k"), ("helm", "helm template")])
+def test_without_the_build_one_line_asks_for_it(checkout, style, says):
+    checkout(style)
+    line, _summary = validate(paths=["."])[1]
+    assert says in line
+
+
+PLANTED = {
+    "flux": {
+        'write "family"': ("apps/people/app/alice.yaml", "[family]", "[famliy]"),
+        "write username": ("apps/people/app/bob.yaml", "username", "userName"),
+        "cycle media → media": ("apps/people/app/groups.yaml", "[family]", "[media]"),
+        "declares the same": ("apps/wiki/app/bind.yaml", "username: wiki", "username: Alice"),
+    },
+    "argocd": {
+        'write "family"': ("people/base/alice.yaml", "[family]", "[famliy]"),
+        "has this address too": (f"{PRODUCTION}/bob.yaml", "bob@", "alice@"),
+        "write includeGroups": ("people/base/groups.yaml", "includeGroups", "includes"),
+    },
+    "helm": {
+        'write "media"': ("people/values.yaml", "{groups: [media]}", "{groups: [meida]}"),
+        "must be true or false": ("people/values.yaml", "alice: {", "alice: {disabled: 'no', "),
+        "write displayName": ("people/templates/groups.yaml", "displayName", "displayname"),
+    },
+}
+
+
+@pytest.mark.parametrize(("style", "says"), [(s, says) for s in PLANTED for says in PLANTED[s]])
+def test_a_planted_mistake_is_found(checkout, style, says):
+    checkout(style)
+    edit(*PLANTED[style][says])
+    code, lines = check(style)
+    assert code == 1
+    assert says in "\n".join(lines)
+
+
+# --- plan, and then the tool -----------------------------------------------------------------
+
+DONE = {
+    ("alice", "disable"),
+    ("alice", "leaves", "family"),
+    ("alice", "leaves", "media"),
+    ("bob", "delete"),
+    ("carol", "create"),
+    ("carol", "joins", "family"),
+    ("carol", "joins", "media"),
+}
+CAROL = user("carol", "team-a", groups=["family"])
+
+
+@pytest.fixture
+def cluster(crds):
+    with RealBed(crds) as bed:
+        apply(bed, [user("neighbour")])
+        yield bed
+
+
+def compare(bed, sync, objects, *flags):
+    """Plan, let the tool work, and return what happened. Afterwards no change is left."""
+    flags = (*flags, "--prune", "--output=json")
+    before, said = observe(bed), json.loads(plan(bed, objects, *flags)[1])
+    sync()
+    bed.settle()
+    done = set(happened(before, observe(bed)))
+    assert set(foreseen(said)) == done
+    assert (said["blocked"], plan(bed, objects, *flags)[0]) == ([], 0)
+    return done
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+def test_the_plan_is_what_flux_does(checkout, cluster):
+    inventory = set()
+
+    def sync():
+        built = subprocess.check_output([KUBECTL, "kustomize", "apps/people/app"])
+        objects = list(yaml.safe_load_all(built.replace(b"${DOMAIN}", b"example.org")))
+        for each in objects:
+            appliers.flux(cluster, each)
+        applied = {(each["kind"], each["metadata"]["name"]) for each in objects}
+        for gone in inventory - applied:
+            cluster.delete(*gone)
+        inventory.clear()
+        inventory.update(applied)
+
+    checkout("flux")
+    flags = ("-k", "apps/people/app", "--selector=kustomize.toolkit.fluxcd.io/name=people")
+    assert ("bob", "joins", "media") in compare(cluster, sync, None, *flags)
+    edit("apps/people/app/alice.yaml", "spec:\n", "spec:\n  disabled: true\n")
+    edit("apps/people/app/kustomization.yaml", "bob", "carol")
+    Path("apps/people/app/carol.yaml").write_text(yaml.safe_dump(CAROL))
+    assert compare(cluster, sync, None, *flags) == DONE
+    appliers.patch(cluster, CAROL, {"spec": {"disabled": True}})
+    cluster.settle()
+    assert ("carol", "enable") in compare(cluster, sync, None, *flags)
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+def test_the_plan_is_what_a_client_side_apply_of_an_overlay_does(checkout, cluster, crds):
+    flags = ("-k", PRODUCTION, "--selector=app=people")
+    kinds = [f"--prune-allowlist={GROUP}/{VERSION}/Lldap{each}" for each in ("User", "Group")]
+
+    def sync():
+        manager = "--field-manager=argocd-controller"
+        appliers.run(crds, KUBECTL, "apply", manager, "--prune", *kinds, *flags)
+
+    checkout("argocd")
+    assert ("bob", "joins", "media") in compare(cluster, sync, None, *flags)
+    edit("people/base/kustomization.yaml", "bob", "carol")
+    Path("people/base/carol.yaml").write_text(yaml.safe_dump(CAROL))
+    disabled = {"apiVersion": API_VERSION, "kind": "LldapUser", "metadata": {"name": "alice"}}
+    Path(PRODUCTION, "bob.yaml").write_text(json.dumps(disabled | {"spec": {"disabled": True}}))
+    assert plan(cluster, None, ".")[0] == 2
+    assert compare(cluster, sync, None, *flags) == DONE
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+def test_the_plan_is_what_helm_does(checkout, cluster, crds):
+    def sync():
+        appliers.run(crds, HELM, "upgrade", "--install", "people", "people", "--namespace=team-a")
+
+    checkout("helm")
+    flag = "--selector=app.kubernetes.io/managed-by=Helm"
+    assert ("bob", "joins", "media") in compare(cluster, sync, helm("template", "people"), flag)
+    edit("people/values.yaml", "alice: {", "alice: {disabled: true, ")
+    edit("people/values.yaml", "bob: {groups: [media]}", "carol: {groups: [family]}")
+    assert compare(cluster, sync, helm("template", "people"), flag) == DONE
+
+
+# --- the job of the guide --------------------------------------------------------------------
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+def test_the_job_of_the_guide_plans_with_the_shipped_role(checkout, cluster, crds, tmp_path):
+    page = DOCS / "guides/validate-and-plan.md"
+    workflow = next(each.text for each in blocks(page) if "pull_request" in each.text)
+    step = next(s for s in yaml.safe_load(workflow)["jobs"]["plan"]["steps"] if "run" in s)
+    (tmp_path / "bin/lldap-operator").write_text(f'#!/bin/sh\n{sys.executable} -m controller "$@"')
+    (tmp_path / "bin/lldap-operator").chmod(0o755)
+    checkout("argocd")
+    Path("people/kustomization.yaml").write_text("resources: [overlays/production]")
+
+    def job(url):
+        given = {
+            "LLDAP_URL": url,
+            "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system",
+            "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
+            "HASH_KEY_BASE64": base64.b64encode(HASH_KEY).decode(),
+            "KUBECONFIG_TEXT": crds.write_kubeconfig(crds.tenant).read_text(),
+        }
+        assert given.keys() == step["env"].keys()
+        given |= {"PATH": os.environ["PATH"], "PYTHONPATH": ROOT, "RUNNER_TEMP": tmp_path}
+        ran = subprocess.run(
+            ["/bin/bash", "-ec", step["run"]], env=given, capture_output=True, check=False
+        )
+        return ran.returncode, (tmp_path / "plan.md").read_text()
+
+    def kubectl(*words):
+        return appliers.run(crds, KUBECTL, *words)
+
+    (role,) = build("plan-role")
+    name = role["metadata"]["name"]
+    with LldapServer(cluster.lldap) as server:
+        code, comment = job(server.url)
+        assert (code, f"Bind the ClusterRole {name}" in comment) == (1, True)
+        kubectl("apply", "-k", DEPLOY / "plan-role")
+        kubectl("create", "clusterrolebinding", name, "--clusterrole", name, "--user=tenant")
+        try:
+            with crds.session(crds.tenant) as session:
+                path = f"{crds.url}/api/v1/namespaces/kube-system"
+                wait_until(lambda: session.get(path, timeout=10).ok, "the binding counts")
+            code, comment = job(server.url)
+        finally:
+            kubectl("delete", "clusterrolebinding", name)
+    assert code == 0
+    assert "create; email: bob@example.org; joins media" in comment
+
+
+def test_the_pre_commit_hook_checks_the_whole_repository(checkout):
+    (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
+    assert f"id: {hook['id']}" in (DOCS / "guides/validate-and-plan.md").read_text()
+    assert (hook["entry"], hook["pass_filenames"]) == ("lldap-operator validate", False)
+    checkout("flux")
+    assert validate(paths=hook["args"])[0] == 0
+    Path("apps/people/app/groups.yaml").unlink()
+    assert validate(paths=hook["args"])[0] == 1

@@ -1,0 +1,125 @@
+"""What `validate` reports of a folder with kustomizations, and of files that a tool completes."""
+
+import pytest
+import yaml
+
+from tests.support.manifestfiles import group, schema, secret, user, validate
+
+IDA = user("ida", passwordPolicy="Manage", passwordSecretRef={"name": "pw"}, groups=["crew"])
+FILES = {
+    "app/people.yaml": [group("crew"), IDA],
+    "app/kustomization.yaml": {"resources": ["people.yaml"]},
+}
+PATCH = {"kind": "LldapUser", "metadata": {"name": "ida"}, "spec": {"disabled": True}}
+FLUX = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization"}
+
+
+@pytest.fixture
+def check(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def write_and_validate(files, *flags, path="."):
+        for name, content in files.items():
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            documents = content if isinstance(content, list) else [content]
+            text = content if isinstance(content, str) else yaml.safe_dump_all(documents)
+            (tmp_path / name).write_text(text)
+        return validate("", *flags, paths=[path])
+
+    return write_and_validate
+
+
+def overlay(**fields):
+    return {"prod/kustomization.yaml": {"resources": ["../app"], **fields}}
+
+
+def targeting(**target):
+    return overlay(patches=[{"target": target, "patch": "[]"}])
+
+
+CHANGING = {
+    "namespace": overlay(namespace="people"),
+    "prefix": overlay(namePrefix="x-"),
+    "annotations": overlay(commonAnnotations={"a": "b"}),
+    "patch file": overlay(patches=[{"path": "p.yaml"}]) | {"prod/p.yaml": PATCH},
+    "inline patch": overlay(patchesStrategicMerge=[yaml.safe_dump(PATCH)]),
+    "pattern": targeting(kind="Lldap.*"),
+    "any kind": targeting(labelSelector="a=b"),
+    "replacement": overlay(replacements=[{"targets": [{"select": {"kind": "LldapGroup"}}]}]),
+    "transformer": overlay(transformers=["t.yaml"]),
+    "password": overlay(secretGenerator=[{"name": "pw"}]),
+    "component": overlay(components=["../c"]) | {"c/Kustomization": {"nameSuffix": "-x"}},
+    "left out": {"app/kustomization.yaml": {"resources": []}},
+    "broken": {"app/kustomization.yaml": "resources: ["},
+    "remote base": targeting(kind="LldapUser")
+    | {"app/kustomization.yaml": {"resources": ["git@x"]}},
+    "two overlays": {f"b/{name[4:]}": content for name, content in FILES.items()},
+    "Flux": {"ks.yaml": FLUX | {"spec": {"path": "./app", "targetNamespace": "people"}}},
+}
+HARMLESS = {
+    "the same namespace": overlay(namespace="default"),
+    "other kinds": targeting(kind="(Deployment|Job)"),
+    "another name": targeting(name="web"),
+    "another Secret": overlay(secretGenerator=[{"name": "web"}], images=[{"name": "x"}]),
+    "other objects": {"web/kustomization.yaml": {"namePrefix": "x-", "resources": ["."]}},
+    "Flux": {"ks.yaml": FLUX | {"spec": {"path": "./app", "targetNamespace": "default"}}},
+}
+
+
+@pytest.mark.parametrize("case", CHANGING)
+def test_a_kustomization_that_may_change_our_objects_gives_one_line(check, case):
+    code, (line, _summary) = check(FILES | CHANGING[case])
+    assert code == 0
+    assert " -k " in line
+
+
+@pytest.mark.parametrize("case", HARMLESS)
+def test_one_that_does_not_gives_none(check, case):
+    assert check(FILES | HARMLESS[case]) == (0, ["2 objects, 0 mistakes, 0 warnings"])
+
+
+def test_a_base_outside_the_folder_is_noticed(check):
+    line, summary = check(FILES | overlay(), path="prod")[1]
+    assert ("-k prod" in line, summary) == (True, "0 objects, 0 mistakes, 1 warning")
+
+
+def test_what_the_build_cannot_change_is_still_checked(check):
+    typos = {"app/people.yaml": [group("crew"), user("ida", groups=["crow"], firstname="Ida")]}
+    moved = "\n".join(check(FILES | typos | overlay(namespace="people"))[1])
+    patched = "\n".join(check(targeting(kind="LldapUser"))[1])
+    assert ('write "crew"' in moved, 'write "crew"' in patched) == (True, False)
+    assert "write firstName" in patched
+
+
+def test_a_failed_build_is_a_mistake(check, monkeypatch):
+    assert "-k needs a folder" in check({}, path="-kgone")[1][0]
+    monkeypatch.setenv("PATH", "/nonexistent")
+    code, lines = check(FILES, path="-kapp")
+    assert (code, "needs kubectl or kustomize" in lines[0]) == (1, True)
+
+
+def test_excluded_files_and_folders_are_not_read(check):
+    files = {"a/people.yaml": [user("a")], "a/old/x.yaml": [user("a")], "b.tpl.yaml": [user("a")]}
+    assert check(files, "--exclude=a/old/", "--exclude=*.tpl.yaml")[0] == 0
+    assert check(files, "--exclude=ld", "--exclude=*.tpl.yaml")[0] == 1
+
+
+def test_a_file_that_cannot_be_parsed_says_which_check_it_prevents(check):
+    broken = yaml.safe_dump(secret("pw")) + "data: [\n"
+    line, summary = check(FILES | {"pw.yaml": broken, "other.json": "{,"})[1]
+    assert line.endswith(
+        "spec.passwordSecretRef: pw.yaml may hold the Secret, and is not valid YAML"
+    )
+    assert summary == "2 objects, 0 mistakes, 0 warnings"
+
+
+def test_a_variable_hides_only_the_mistakes_that_its_value_could_mend():
+    objects = [
+        group("g", displayName="${APP}-users", allowedNamespaces=["${NAMESPACE}"]),
+        schema("badge", "Integer"),
+        user("a", "b", groups=["${APP}-users", "wiki-users", "famliy"], disabled="${OFF:=false}"),
+        user("c", attributes=[{"name": "badge", "value": ["${BADGE}"]}], expiresAt="${END}"),
+    ]
+    mistakes = [line for line in validate(objects)[1][:-1] if ": not checked: " not in line]
+    assert len(mistakes) == 1
+    assert 'no LldapGroup has the displayName "famliy"' in mistakes[0]

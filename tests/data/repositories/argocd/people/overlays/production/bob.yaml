@@ -1,0 +1,6 @@
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapUser
+metadata:
+  name: bob
+spec:
+  email: bob@example.org

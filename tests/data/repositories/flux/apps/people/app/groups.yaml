@@ -1,0 +1,16 @@
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapGroup
+metadata:
+  name: family
+  namespace: team-a
+spec:
+  displayName: family
+---
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapGroup
+metadata:
+  name: media
+  namespace: team-a
+spec:
+  displayName: media
+  includeGroups: [family]

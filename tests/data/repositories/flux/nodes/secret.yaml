@@ -1,0 +1,4 @@
+kind: Secret
+metadata: {name: node}
+stringData:
+  token: {{ token }}

@@ -1,0 +1,6 @@
+groups:
+  family: []
+  media: [family]
+users:
+  alice: {groups: [family]}
+  bob: {groups: [media]}

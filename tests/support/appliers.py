@@ -1,0 +1,73 @@
+"""Applies objects as kubectl, Flux and Helm do, so that a plan can be compared with the result."""
+
+import json
+import os
+import subprocess
+
+from controller.commands.plan.managers import FLUX
+from informers import PatchType
+from tests.support.kustomize import KUBECTL
+
+
+def run(plane, program, *arguments, stdin=""):
+    """Run kubectl or helm as an administrator of a server, and return what it prints."""
+    kubeconfig = plane.write_kubeconfig(plane.admin)
+    ran = subprocess.run(
+        [program, *map(str, arguments)],
+        env={"KUBECONFIG": str(kubeconfig), "HOME": str(kubeconfig.parent), "PATH": os.defpath},
+        input=stdin,
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=False,
+    )
+    assert ran.returncode == 0, ran.stderr
+    return ran.stdout
+
+
+def kubectl_apply(plane, body, *flags):
+    run(plane, KUBECTL, "apply", "--filename=-", *flags, stdin=json.dumps(body))
+
+
+def _path(bed, body):
+    return bed.path(body["kind"], body["metadata"].get("namespace", ""), body["metadata"]["name"])
+
+
+def server_side(bed, body, manager):
+    bed.admin.patch(
+        _path(bed, body), body, content_type=PatchType.APPLY, field_manager=manager, force=True
+    )
+
+
+def patch(bed, body, change, manager="kubectl-patch"):
+    bed.admin.patch(_path(bed, body), change, content_type=PatchType.MERGE, field_manager=manager)
+
+
+def flux(bed, body, name="people"):
+    """Take over the fields of kubectl's managers, and apply with the Kustomization's labels."""
+    metadata = body["metadata"]
+    live = bed.find(body["kind"], metadata["name"], metadata.get("namespace", ""))
+    entries = live["metadata"]["managedFields"] if live else []
+    theirs = [each for each in entries if each["manager"].startswith("kubectl")]
+    if theirs and metadata.get("annotations", {}).get(f"{FLUX}/ssa") != "Merge":
+        own = next(each for each in entries if each["manager"] == "kustomize-controller")
+        for each in theirs:
+            own["fieldsV1"] = _union(own["fieldsV1"], each["fieldsV1"])
+        kept = [each for each in entries if each not in theirs]
+        patch(bed, body, {"metadata": {"managedFields": kept}}, "kustomize-controller")
+    labels = metadata.get("labels", {}) | {f"{FLUX}/name": name, f"{FLUX}/namespace": "flux-system"}
+    server_side(bed, body | {"metadata": metadata | {"labels": labels}}, "kustomize-controller")
+
+
+def _union(first, second):
+    return {key: _union(first.get(key, {}), second.get(key, {})) for key in first | second}
+
+
+def helm_3(bed, old, new):
+    """Create the object, or send the fields of the spec in which two manifests differ."""
+    if old is None:
+        bed.admin.post(bed.path(new["kind"]), new, query=[("fieldManager", "helm")])
+        return
+    was, now = old["spec"], new["spec"]
+    spec = {name: now.get(name) for name in was | now if was.get(name) != now.get(name)}
+    patch(bed, new, {"spec": spec}, "helm")
