@@ -1,5 +1,6 @@
 """Puts the parts of one operator together."""
 
+import logging
 import math
 import random
 from collections import Counter
@@ -32,6 +33,7 @@ from controller.lifecycle.uninstall import UninstallGuard, UninstallPoller
 from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute, owner_uid
 from controller.ownership.ownership import Ownership, moved_command
+from controller.ownership.passwordrecord import PASSWORD_SHAPE
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.records import Records
 from controller.ownership.seal import Sealer
@@ -53,8 +55,11 @@ from controller.watching.queues import (
 )
 from controller.watching.watching import KindHandler, SecretHandler
 from informers import ListWatch, RestClient, SharedInformer, Transform, by_namespace
-from lldap import Client, Mirror, Session, Target
+from lldap import Client, LldapError, Mirror, Session, Target
 from lldap.passwords import Passwords
+from lldap.serverkey import ServerKey
+
+_LOG = logging.getLogger("controller.operator")
 
 SECRETS = "secrets"
 WAITED_SECONDS = 0.5  # after lldap is back, until those that waited for it are tried again
@@ -189,13 +194,22 @@ class Operator:
         parts, rules = self._parts, self._parts.rules
         client = parts.client or Client(parts.session, ids_first=True)
         mirror = Mirror(rules.own_user, owner_uid, clock=parts.clock)
+        server_key = ServerKey(parts.session)
+
+        def after_read() -> None:
+            add_object_classes(rules, client)
+            try:
+                server_key.refresh()
+            except LldapError as error:  # All but passwords works without the paths of OPAQUE.
+                _LOG.warning("lldap's key was not checked: %s", explain_probe(error).message)
+
         connection = Connection(
             parts.session,
             client,
             mirror,
             self.cache.usernames,
             self.compare_all,
-            read=lambda: add_object_classes(rules, client),
+            read=after_read,
             period=parts.resync_seconds or math.inf,
             clock=parts.clock,
         )
@@ -227,6 +241,8 @@ class Operator:
             mirror=mirror,
             gate=gate,
             owner_attribute=OperatorAttribute(client, mirror, SHAPE, list(Target)),
+            password_attribute=OperatorAttribute(client, mirror, PASSWORD_SHAPE, [Target.USER]),
+            server_key=server_key,
             refresh=connection.refresh,
         )
 

@@ -21,6 +21,9 @@ from lldap.names import user_key
 from lldap.opaque import Client, InvalidMessage, KeptKey, Version
 from lldap.session import Credentials, Session
 
+LOGIN_START = "/auth/opaque/login/start"
+OLD_LOGIN_START = "/auth/opaque/v07/login/start"
+
 MAX_BYTES = 4096
 ADVISED_CHARACTERS = 8
 
@@ -160,7 +163,7 @@ class PasswordExchange:
             "registration_start_request": _encoded(registration.request),
         }
         answer = self._session.post(REGISTER_START, start, authenticated=True, write=False)
-        upload = registration.finish(_decoded(answer, "registration_response"))
+        upload = registration.finish(decoded_field(answer, "registration_response"))
         finish = {
             "server_data": _field(answer, "server_data"),
             "registration_upload": _encoded(upload),
@@ -182,12 +185,13 @@ class PasswordExchange:
         A server that was upgraded asks for a proof in 0.7 while the user's record still is of 0.7.
         """
         try:
-            return self._proof("/auth/opaque/login/start", username, password, version, kept)
+            return self._proof(LOGIN_START, username, password, version, kept)
         except Conflict as conflict:
             if conflict.error_code != _OLD_RECORD_CODE:
                 raise
-        path = "/auth/opaque/v07/login/start"
-        return by_old_record and self._proof(path, username, password, Version.V0_7, kept)
+        return by_old_record and self._proof(
+            OLD_LOGIN_START, username, password, Version.V0_7, kept
+        )
 
     def prove_current(
         self, username: str, password: bytes, version: Version, kept: KeptKey
@@ -204,14 +208,15 @@ class PasswordExchange:
         proof = self._clients[version].begin_proof(password, kept)
         start = {"username": user_key(username), "login_start_request": _encoded(proof.request)}
         answer = self._session.post(path, start, authenticated=False, write=False)
-        return proof.check(_decoded(answer, "credential_response"))
+        return proof.check(decoded_field(answer, "credential_response"))
 
 
 def _encoded(message: bytes) -> str:
     return base64.b64encode(message).decode("ascii")
 
 
-def _decoded(answer: dict[str, Any], name: str) -> bytes:
+def decoded_field(answer: dict[str, Any], name: str) -> bytes:
+    """Return a binary field of an answer. Raises InvalidMessage if it is missing or malformed."""
     try:
         return base64.b64decode(_field(answer, name), validate=True)
     except ValueError:

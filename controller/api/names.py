@@ -124,6 +124,17 @@ class PasswordPolicy(StrEnum):
     IGNORE = "Ignore"
 
 
+class PasswordState(StrEnum):
+    """What the operator knows of a user's password."""
+
+    NOT_SET = "NotSet"
+    INITIAL = "Initial"
+    CHANGED = "Changed"
+    MANAGED = "Managed"
+    REVOKED = "Revoked"
+    UNKNOWN = "Unknown"
+
+
 class DeletionPolicy(StrEnum):
     """What becomes of the thing in lldap when its object is deleted."""
 

@@ -16,7 +16,7 @@ from controller.api.fields import (
     String,
     columns,
 )
-from controller.api.names import BINDING_ENTRIES, GROUP, GROUPS_READY, PasswordPolicy
+from controller.api.names import BINDING_ENTRIES, GROUP, GROUPS_READY, PasswordPolicy, PasswordState
 from controller.api.shared import (
     EXPIRES,
     EXPIRY_IS_A_TIME,
@@ -154,10 +154,12 @@ _SPEC: Final = Object(
             type=String(enum=tuple(PasswordPolicy)),
             default=PasswordPolicy.MANAGE.value,
             description=(
-                "Manage: lldap's password is kept equal to the Secret's. Generate: the same, and "
-                "the operator makes the password and writes the Secret. InitialOnly: it is set "
-                "once, for an account that the operator creates, and people change it themselves. "
-                "Ignore: the operator never touches it."
+                "Who sets the password. Manage: the operator keeps it equal to the Secret. "
+                "Generate: the same, and the operator makes the password and writes the Secret. "
+                "GenerateOnce: the operator makes a first password and writes the Secret, which it "
+                "deletes when the person has changed the password. InitialOnly: the Secret is the "
+                "first password of a new account, and the person changes it. Ignore: the operator "
+                "sets no password."
             ),
         ),
         Field(
@@ -165,8 +167,8 @@ _SPEC: Final = Object(
             type=_SECRET_REF,
             nullable=True,
             description=(
-                "Where the password is; with passwordPolicy Generate, where the operator puts it. "
-                "Required unless passwordPolicy is Ignore."
+                "The Secret that holds the password. With Generate and GenerateOnce the operator "
+                "creates it. Required unless passwordPolicy is Ignore."
             ),
         ),
         Field(
@@ -174,8 +176,8 @@ _SPEC: Final = Object(
             type=_SECRET_TEMPLATE,
             nullable=True,
             description=(
-                "With passwordPolicy Generate: labels and annotations that the Secret always has, "
-                "for tools that copy Secrets or restart Pods."
+                "Labels and annotations for the Secret of Generate and GenerateOnce, for tools "
+                "that copy Secrets or restart Pods."
             ),
         ),
         Field(
@@ -237,11 +239,11 @@ _SPEC: Final = Object(
         Rule(
             field="passwordSecretRef",
             expression=(
-                "self.passwordPolicy != 'Generate' || !has(self.passwordSecretRef) || "
+                "!self.passwordPolicy.startsWith('Generate') || !has(self.passwordSecretRef) || "
                 f"!(self.passwordSecretRef.key in {list(BINDING_ENTRIES)})"
             ),
             holds=lambda spec: (
-                spec["passwordPolicy"] != PasswordPolicy.GENERATE
+                not spec["passwordPolicy"].startswith(PasswordPolicy.GENERATE)
                 or spec.get("passwordSecretRef", {}).get("key") not in BINDING_ENTRIES
             ),
             message=(
@@ -258,6 +260,18 @@ _STATUS: Final = status(
     Field(name="userId", type=String(), description="The user id in lldap."),
     UUID,
     ORIGIN,
+    Field(
+        name="passwordState",
+        type=String(),
+        description=(
+            f"What is known of the password. {PasswordState.NOT_SET}: nobody can log in with one "
+            f"yet. {PasswordState.INITIAL}: the first password is still in use. "
+            f"{PasswordState.CHANGED}: somebody has set another one in lldap. "
+            f"{PasswordState.MANAGED}: the operator keeps it equal to the Secret. "
+            f"{PasswordState.REVOKED}: the account is disabled. {PasswordState.UNKNOWN}: the "
+            "operator cannot tell, as for an adopted account."
+        ),
+    ),
     Field(
         name="passwordHash",
         type=String(),
@@ -289,6 +303,30 @@ _STATUS: Final = status(
         name="passwordRevokedDate",
         type=String(format="date-time"),
         description="lldap's date of the password that nobody knows, set to disable the account.",
+    ),
+    Field(
+        name="passwordServerKey",
+        type=String(),
+        description="Fingerprint of lldap's private key. A password works only under that key.",
+    ),
+    Field(
+        name="passwordInvalidDate",
+        type=String(format="date-time"),
+        description="lldap's date of a password that stopped working when lldap's key changed.",
+    ),
+    Field(
+        name="passwordResetAt",
+        type=String(),
+        description="The last value of the annotation reset-password-at that the operator took up.",
+    ),
+    Field(
+        name="lostGroups",
+        type=Array(items=String()),
+        description=(
+            "Groups that the account left when it was disabled, and that no manifest brings back "
+            "(at most 1,000). A name goes when the account is in the group again, or with a new "
+            "value of the annotation reconcile-at after the account was enabled."
+        ),
     ),
     Field(
         name="binding",

@@ -21,6 +21,8 @@ from controller.api.names import (
     ACCOUNT_ANNOTATION,
     API_VERSION,
     FIELD_MANAGER,
+    RESET_PASSWORD_ANNOTATION,
+    SECRET_NAME_ANNOTATION,
     SUCCESSOR_ANNOTATION,
 )
 from controller.kubernetes.resource import (
@@ -39,6 +41,7 @@ OUR_ANNOTATIONS: Final = (
     DRY_RUN_ANNOTATION,
     PAUSED_ANNOTATION,
     RECONCILE_AT_ANNOTATION,
+    RESET_PASSWORD_ANNOTATION,
     SUCCESSOR_ANNOTATION,
 )
 
@@ -215,9 +218,11 @@ def metadata_only(obj: Object) -> Object:
     kept = ("name", "namespace", "uid", "resourceVersion")
     found: Object = {"metadata": {name: metadata[name] for name in kept if name in metadata}}
     if (metadata.get("labels") or {}).items() >= GENERATED_LABELS.items():
-        account = (metadata.get("annotations") or {}).get(ACCOUNT_ANNOTATION)
+        annotations = metadata.get("annotations") or {}
+        account = annotations.get(ACCOUNT_ANNOTATION)
+        is_copy = annotations.get(SECRET_NAME_ANNOTATION, metadata["name"]) != metadata["name"]
         found[ACCOUNT] = [owner["uid"] for owner in user_owners(metadata)]
-        if account is not None:
+        if account is not None and not is_copy:
             found[ACCOUNT].append(f"{metadata['namespace']}/{account}")
     return found
 

@@ -37,6 +37,7 @@ class Stage(enum.StrEnum):
     SETTING = "setting"  # The first password is being sent, and may have arrived.
     FIRST = "first"  # The first password was set and proved.
     OWN = "own"  # The password is the person's own.
+    UNKNOWN = "unknown"  # The password may be the person's own, or there may be none.
     MANAGED = "managed"  # The password follows a Secret.
     REVOKING = "revoking"  # The account is being locked out.
     REVOKED = "revoked"  # The account is locked out: nobody knows its password.
@@ -88,6 +89,23 @@ def _parse(text: str) -> PasswordRecord | None:
 def password_date(user: User) -> str:
     """Return when the password was last changed, or the creation date before lldap 0.6.3."""
     return user.password_modified_date or user.creation_date
+
+
+def has_exact_date(user: User) -> bool:
+    """Return whether the password's date has a fraction, so that no two changes share it."""
+    return "." in (user.password_modified_date or "")
+
+
+def is_locked_out(user: User) -> bool:
+    """Return whether the record says that the password is revoked, and no date contradicts it."""
+    record = read_record(user)
+    return record is not None and record.stage is Stage.REVOKED and not record.is_outdated(user)
+
+
+def may_be_locked_out(user: User) -> bool:
+    """Return whether a lock-out was begun or finished, and the account not enabled since."""
+    record = read_record(user)
+    return record is not None and record.stage in {Stage.REVOKING, Stage.REVOKED}
 
 
 def policy_of(user: Resource) -> str:

@@ -29,6 +29,7 @@ class Reconcilers:
             parts.records,
             self.user.generated,
             self.user.disabling,
+            self.user.passwords.secret,
             self.group.members.exact,
         )
         self._built_in_keys = virtual_groups(parts.rules)

@@ -31,6 +31,7 @@ class EventReason(enum.StrEnum):
         "The object was deleted; its account or group stays. A Warning for an adopted account.",
     )
     DISABLED = "Disabled", "An account lost its password, its address and its sessions."
+    ENABLED = "Enabled", "A disabled or expired account was enabled again.", "Warning"
     GROUPS_LOST = (
         "GroupsLost",
         "A disabled account leaves groups that no manifest will bring back; the text names them.",
@@ -42,7 +43,7 @@ class EventReason(enum.StrEnum):
         "An account left a built-in group, but its open sessions keep the rights for up to a day.",
         "Warning",
     )
-    SECRET_DELETED = "SecretDeleted", "A generated Secret went with its account, or was renamed."
+    SECRET_DELETED = "SecretDeleted", "A generated Secret was deleted: it is no longer in use."
     SECRET_LEFT = (
         "SecretLeft",
         "The operator may not delete a generated Secret, or not take its owner reference off.",
@@ -57,7 +58,7 @@ class EventReason(enum.StrEnum):
     REMOVED = "Removed", "A user was taken out of a group."
     SECRET_WRITTEN = (
         "SecretWritten",
-        "passwordPolicy Generate: a Secret was written; the text says if its password is new.",
+        "A generated Secret was written; the text says if its password is new.",
     )
     TAKEN_OUT = (
         "TakenOut",
@@ -72,6 +73,22 @@ class EventReason(enum.StrEnum):
     PASSWORD_SET = (
         "PasswordSet",
         "A password was set, and a test login worked.",
+    )
+    PASSWORD_RESET = "PasswordReset", "An account got a new first password, and was logged out."
+    PASSWORD_NOT_SET = (
+        "PasswordNotSet",
+        "No first password was set, because the account may have a password of its own.",
+        "Warning",
+    )
+    RESET_IGNORED = (
+        "ResetIgnored",
+        "The annotation `reset-password-at` does nothing with this policy, or while disabled.",
+        "Warning",
+    )
+    KEY_CHANGED = (
+        "KeyChanged",
+        "lldap's private key has changed, so the person's password no longer works.",
+        "Warning",
     )
     PASSWORD_ODD = (
         "PasswordOdd",

@@ -172,10 +172,12 @@ spec:
                   maxLength: 255
                 nullable: true
               passwordPolicy:
-                description: 'Manage: lldap''s password is kept equal to the Secret''s. Generate: the
-                  same, and the operator makes the password and writes the Secret. InitialOnly: it is
-                  set once, for an account that the operator creates, and people change it themselves.
-                  Ignore: the operator never touches it. Default: Manage.'
+                description: 'Who sets the password. Manage: the operator keeps it equal to the Secret.
+                  Generate: the same, and the operator makes the password and writes the Secret. GenerateOnce:
+                  the operator makes a first password and writes the Secret, which it deletes when the
+                  person has changed the password. InitialOnly: the Secret is the first password of a
+                  new account, and the person changes it. Ignore: the operator sets no password. Default:
+                  Manage.'
                 type: string
                 enum:
                 - Manage
@@ -185,8 +187,8 @@ spec:
                 - Ignore
                 default: Manage
               passwordSecretRef:
-                description: Where the password is; with passwordPolicy Generate, where the operator puts
-                  it. Required unless passwordPolicy is Ignore.
+                description: The Secret that holds the password. With Generate and GenerateOnce the operator
+                  creates it. Required unless passwordPolicy is Ignore.
                 type: object
                 required:
                 - name
@@ -207,8 +209,8 @@ spec:
                     default: password
                 nullable: true
               secretTemplate:
-                description: 'With passwordPolicy Generate: labels and annotations that the Secret always
-                  has, for tools that copy Secrets or restart Pods.'
+                description: Labels and annotations for the Secret of Generate and GenerateOnce, for tools
+                  that copy Secrets or restart Pods.
                 type: object
                 properties:
                   labels:
@@ -270,8 +272,9 @@ spec:
               fieldPath: .passwordSecretRef
               reason: FieldValueRequired
               message: 'passwordSecretRef is required: name the Secret, or set passwordPolicy to Ignore'
-            - rule: self.passwordPolicy != 'Generate' || !has(self.passwordSecretRef) || !(self.passwordSecretRef.key
-                in ['type', 'provider', 'username', 'host', 'port', 'uri', 'base-dn', 'bind-dn'])
+            - rule: '!self.passwordPolicy.startsWith(''Generate'') || !has(self.passwordSecretRef) ||
+                !(self.passwordSecretRef.key in [''type'', ''provider'', ''username'', ''host'', ''port'',
+                ''uri'', ''base-dn'', ''bind-dn''])'
               fieldPath: .passwordSecretRef
               reason: FieldValueInvalid
               message: 'passwordSecretRef.key must not be one of type, provider, username, host, port,
@@ -319,6 +322,12 @@ spec:
                 enum:
                 - Created
                 - Adopted
+              passwordState:
+                description: 'What is known of the password. NotSet: nobody can log in with one yet. Initial:
+                  the first password is still in use. Changed: somebody has set another one in lldap.
+                  Managed: the operator keeps it equal to the Secret. Revoked: the account is disabled.
+                  Unknown: the operator cannot tell, as for an adopted account.'
+                type: string
               passwordHash:
                 description: 'Fingerprint of the password that lldap was given last: with a hash key HMAC-SHA-256,
                   without one plain SHA-256.'
@@ -341,6 +350,25 @@ spec:
                 description: lldap's date of the password that nobody knows, set to disable the account.
                 type: string
                 format: date-time
+              passwordServerKey:
+                description: Fingerprint of lldap's private key. A password works only under that key.
+                type: string
+              passwordInvalidDate:
+                description: lldap's date of a password that stopped working when lldap's key changed.
+                type: string
+                format: date-time
+              passwordResetAt:
+                description: The last value of the annotation reset-password-at that the operator took
+                  up.
+                type: string
+              lostGroups:
+                description: Groups that the account left when it was disabled, and that no manifest brings
+                  back (at most 1,000). A name goes when the account is in the group again, or with a
+                  new value of the annotation reconcile-at after the account was enabled.
+                type: array
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
               binding:
                 description: The generated Secret, as the Service Binding specification asks for it.
                 type: object

@@ -112,6 +112,13 @@ class Lldap:
         """Begin anew at the same address: other keys, other uuids, nobody but the admin."""
         self._install(self._passwords.speaks)
 
+    def change_key(self, seed: bytes | None = None) -> bytes:
+        """Start with another key seed, and return the former one. Only the admin can log in."""
+        former = self._passwords.seed
+        self._passwords.use_seed(seed or self._rng.randbytes(32))
+        self.set_password(ADMIN, self._admin_password)
+        return former
+
     def upgrade(self) -> None:
         """Speak OPAQUE 4.0 from now on."""
         self._passwords.upgrade()

@@ -1,11 +1,12 @@
 """The end of a run, field by field, with what differs from run to run told by its meaning."""
 
 import base64
+import re
 from collections.abc import Mapping
 from typing import Any
 
 from controller.api import MARK_ATTRIBUTE
-from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES
+from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, PASSWORD_ATTRIBUTE
 from tests.faults.stores import SEALER, key_of, sealed_edge
 from tests.faults.stores import sealed_account as sealed
 from tests.support.directory import reason_values
@@ -39,6 +40,8 @@ def access(state, user):
 
 
 def _unnumbered(password):
+    if password and re.fullmatch(r"(\w{4}-){3}\w{4}", password):
+        return "a generated first password"
     return password and password.partition(" #")[0]
 
 
@@ -104,6 +107,7 @@ class _Meaning:
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
         # The grant of a deleted group means nothing, and goes with the next write of the record.
+        attributes.pop(PASSWORD_ATTRIBUTE, None)  # status.passwordState says what it means.
         recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)
@@ -219,6 +223,8 @@ _TOLD = {
     "grants": _Meaning._grants,
     "grantsSeal": _Meaning._grants_seal,
     "passwordRevokedDate": _Meaning._password_date,
+    "passwordInvalidDate": _Meaning._password_date,
+    "passwordServerKey": lambda _meaning, _value, _obj: "a key",
     "passwordHash": _Meaning._password_hash,
     "passwordSecret": _Meaning._password_secret,
     "passwordModifiedDate": _Meaning._password_date,

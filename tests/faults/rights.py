@@ -13,7 +13,13 @@ from controller.api import (
     LLDAP_USER,
     MARK_ATTRIBUTE,
 )
-from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, SUCCESSOR_ANNOTATION
+from controller.api.names import (
+    GRANTS_ATTRIBUTE,
+    OPERATOR_ATTRIBUTES,
+    PASSWORD_ATTRIBUTE,
+    RESET_PASSWORD_ANNOTATION,
+    SUCCESSOR_ANNOTATION,
+)
 from controller.configuration.values import Adoption
 from controller.ownership.mark import Invitation, Mark, mark_of
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
@@ -124,7 +130,7 @@ class Rights:
         disables = (user.get("email") or "").endswith(".invalid")
         if "email" in changed and disables != self._stores.has_ended(obj):
             yield "the address does not fit spec.disabled and spec.expiresAt"
-        if disables and len(changed) == 1:
+        if (disables and len(changed) == 1) or changed == {PASSWORD_ATTRIBUTE}:
             yield from self._held(obj, row)
         else:
             yield from self._change(obj, row, user, fields=bool(fields))
@@ -182,7 +188,10 @@ class Rights:
         else:
             yield from self._policy(obj, row, user_id)
 
-    def _logout(self, variables, _obj):
+    def _logout(self, variables, obj):
+        if _asks_for_reset(obj):
+            return
+
         def against(access):
             goes = access.user is not None and deleting(access.user)
             if not (goes or access.disabled or variables["userId"] in self._demoted):
@@ -199,12 +208,13 @@ class Rights:
         if known and user_id not in self.registered:
             yield "lldap has this password already"
         own_choice = self._stores.password_of(user_id) == f"{user_id}'s own password"
-        if policy == "InitialOnly" and own_choice:
-            yield "the policy is InitialOnly, and the person has set a password"
+        once = policy in {"InitialOnly", "GenerateOnce"} and not _asks_for_reset(obj)
+        if once and own_choice:
+            yield f"the policy is {policy}, and the person has set a password"
         found = mark(row)
         adopted = isinstance(found, Mark) and found.origin.value == "adopted"
-        if policy == "InitialOnly" and adopted:
-            yield "the policy is InitialOnly, and the account was adopted"
+        if once and adopted:
+            yield f"the policy is {policy}, and the account was adopted"
 
     def _addUserToGroup(self, variables, _obj):
         group = variables["groupId"]
@@ -409,6 +419,10 @@ class Rights:
             another = other["metadata"]["uid"] != obj["metadata"]["uid"] and labelled(other)
             if known and another and _shape(other) == _shape(obj):
                 yield f"{key_of(other)} declares it too"
+
+
+def _asks_for_reset(obj):
+    return RESET_PASSWORD_ANNOTATION in (obj["metadata"].get("annotations") or {})
 
 
 def _living(obj):

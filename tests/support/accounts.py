@@ -16,6 +16,7 @@ LOGIN = "/auth/simple/login"
 REGISTER_START = "/auth/opaque/register/start"
 REGISTER_FINISH = "/auth/opaque/register/finish"
 PROOF_START = "/auth/opaque/login/start"
+RECORDS = {"kubernetes-owner", "kubernetes-password-state"}
 
 # --- what people do ------------------------------------------------------------------------
 
@@ -84,6 +85,12 @@ def restart_without_status(bed, **options):
     bed.run(3)
 
 
+def remove_record(bed, user_id="alice"):
+    """Remove the password record, as its person can. Earlier releases wrote none."""
+    with bed.lldap.database() as store:
+        del store.state.users.rows[user_id].attributes["kubernetes-password-state"]
+
+
 def register_in(bed, version, user_id, password):
     """Register as a client does that does not ask which version the server speaks."""
     admin = log_in(bed.lldap)
@@ -98,11 +105,11 @@ def status(bed, name="alice", namespace="team-a"):
 
 
 def account(bed, user_id="alice"):
-    """What lldap has of an account, but for the mark, the dates and the password."""
+    """What lldap has of an account, but for the records, the dates and the password."""
     with bed.lldap.database() as store:
         row = store.state.users.rows[user_id]
         columns = {k: v for k, v in row.columns.items() if not k.endswith("date") and k != "uuid"}
-        values = {k: list(v) for k, v in row.attributes.items() if k != "kubernetes-owner"}
+        values = {k: list(v) for k, v in row.attributes.items() if k not in RECORDS}
         return {**columns, **values}
 
 

@@ -16,7 +16,6 @@ from controller.api import (
     AttributeSchemaSpec,
     InvalidSpec,
     Kind,
-    PasswordPolicy,
     Target,
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
@@ -28,6 +27,7 @@ from controller.commands.words import quoted
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import Resource, instance_of
 from controller.ownership.entries import claim_of, is_built_in, virtual_name
+from controller.ownership.passwordrecord import GENERATING
 from controller.reconcilers.entry.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
 from lldap.names import BUILT_IN_GROUPS, email_key, group_key, member_of_problem, user_key
@@ -133,7 +133,7 @@ class References:
         path = "spec.passwordSecretRef"
         for user in self._claims[LLDAP_USER].values():
             name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
-            if name and user.resource.spec.get("passwordPolicy") == PasswordPolicy.GENERATE:
+            if name and user.resource.spec.get("passwordPolicy") in GENERATING:
                 first = owners.setdefault(f"{user.resource.namespace}/{name}", user)
                 if _clash(first, user, f"{path}.name", "metadata.namespace"):
                     why = f"{first.where(path)} generates this Secret too: give each its own"

@@ -13,6 +13,7 @@ from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.locks import Key, KeyedLocks
 from lldap import Client, Group, Mirror, NotFound, User
+from lldap.serverkey import ServerKey
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,6 +24,8 @@ class LiveDirectory:
     mirror: Mirror
     gate: Gate
     owner_attribute: OperatorAttribute
+    password_attribute: OperatorAttribute
+    server_key: ServerKey
     refresh: Callable[[], None]
     """Reads all of lldap into the mirror, now."""
     locks: KeyedLocks = field(default_factory=KeyedLocks)

@@ -44,11 +44,13 @@ class Step(Generic[P_contra]):
 
     `plan` does no I/O. `apply` gets what it returned, under the entry's lock, and returns None or
     what to wait for. An `independent` step runs whatever has failed, and holds up no other.
+    A step with `runs_after_failure` runs too, but its own failure holds up those that follow.
     """
 
     plan: Callable[[P_contra], Sequence[Change]]
     apply: Callable[[P_contra, Any], Outcome | None]
     independent: bool = False
+    runs_after_failure: bool = False
 
 
 class EntryKind(Protocol[P_contra]):
@@ -136,7 +138,7 @@ class Entries:
         self._record_entry(task)
         independent, dependent, waiting = Failures(), Failures(), None
         for step in kind.steps:
-            if step.independent or dependent.first is None:
+            if step.independent or step.runs_after_failure or dependent.first is None:
                 with (independent if step.independent else dependent).deferred():
                     if changes := step.plan(task):
                         waiting = step.apply(task, changes) or waiting
@@ -172,16 +174,13 @@ class Entries:
         if task.live is None or not self.ownership.marked_ours(task.resource, task.live):
             return False
         self._load_record(task)
-        if any(step.plan(task) for step in kind.steps if step.independent):
+        if _has_plans(task, [step for step in kind.steps if step.independent]):
             return False
         task.wanted.refuse_invalid()
         if full_pass_asked(task.resource) or self.dependencies.may_have_appeared(task.wanted):
             return False
-        try:
-            planned = any(step.plan(task) for step in kind.steps if not step.independent)
-        except ReasonedError:
-            return False  # a refusal counts only by what lldap has now
-        return task.before == task.owned and not planned
+        dependent = [step for step in kind.steps if not step.independent]
+        return not _has_plans(task, dependent) and task.before == task.owned
 
     def _reread_schema(self, task: Task) -> None:
         self._read_schema(task)
@@ -282,6 +281,13 @@ class Entries:
     def _finish(self, task: Task) -> None:
         task.wanted.refuse_missing(task.words)
         self.publisher.record_pass(task.resource)
+
+
+def _has_plans(task: P, steps: Sequence[Step[P]]) -> bool:
+    try:
+        return any(step.plan(task) for step in steps)
+    except ReasonedError:
+        return True  # A refusal counts only by what lldap has now.
 
 
 def _plan_ownership(task: Task, standing: Standing) -> list[Change]:

@@ -1,6 +1,7 @@
 """What a generated Secret holds: a password that nobody typed, and how to log in."""
 
 import base64
+import hashlib
 import secrets
 import string
 from urllib.parse import urlsplit
@@ -11,16 +12,26 @@ from controller.kubernetes.resource import Object
 
 _LETTERS = string.ascii_letters + string.digits  # every program, shell and URL takes them as is
 _LENGTH = 32
+_READABLE = "abcdefghjkmnpqrstuvwxyz23456789"  # There is no 0, 1, i, l or o to confuse.
 _DEFAULT_PORTS = {"ldap": 389, "ldaps": 636}
 
 
 def strong_password() -> str:
-    """One that nobody guesses: 190 random bits."""
+    """Return a password of 190 random bits."""
     return "".join(secrets.choice(_LETTERS) for _ in range(_LENGTH))
 
 
+def readable_password(strong: str) -> str:
+    """Derive a password of 79 bits that is easy to read out, such as `k7mq-x2wd-9tfh-rc4p`."""
+    number, letters = int.from_bytes(hashlib.sha256(strong.encode()).digest()), ""
+    for _ in range(16):
+        number, index = divmod(number, len(_READABLE))
+        letters += _READABLE[index]
+    return "-".join(letters[start : start + 4] for start in range(0, 16, 4))
+
+
 def binding_entries(rules: Rules, user_id: str) -> Object:
-    """What a program needs beside the password; None takes an entry out that is there."""
+    """Return what a program needs in addition to the password. None removes an entry."""
     server = urlsplit(rules.ldap_url or "")
     port = server.port or _DEFAULT_PORTS.get(server.scheme)
     # lldap looks for the name as it stands there, without the escapes of other servers.
@@ -41,5 +52,5 @@ def binding_entries(rules: Rules, user_id: str) -> Object:
 
 
 def encode_value(text: str) -> str:
-    """The text as the data of a Secret has it."""
+    """Encode the text for the data of a Secret."""
     return base64.b64encode(text.encode()).decode()

@@ -14,12 +14,13 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.access.views import is_view
-from controller.api import DeletionPolicy, PasswordPolicy
+from controller.api import DeletionPolicy
 from controller.harness import ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
+from controller.ownership.passwordrecord import GENERATING
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
@@ -101,7 +102,7 @@ class UserDeletion:
 
     def _release_unused_secrets(self, resource: Resource) -> None:
         """Keep the Secrets if the password policy was changed together with the deletion."""
-        if resource.spec.get("passwordPolicy") != PasswordPolicy.GENERATE:
+        if resource.spec.get("passwordPolicy") not in GENERATING:
             self.generated.release(resource)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:

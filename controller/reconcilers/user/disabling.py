@@ -1,14 +1,34 @@
-"""The step that takes the login from a disabled or expired account, after its groups."""
+"""Takes the password, the e-mail address and the sessions from a disabled or expired account."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
 from controller.access.privileges import refuse_protected
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
 from controller.harness import Outcome, progressing, ready_false
+from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StatusWriter
+from controller.ownership.passwordrecord import (
+    PasswordRecord,
+    Stage,
+    is_locked_out,
+    may_be_locked_out,
+    password_date,
+    read_record,
+)
+from controller.ownership.passwordverdict import (
+    DATE,
+    HASH,
+    REVOKED,
+    SECRET,
+    awaited_first_password,
+    is_revoked,
+    known_stage,
+)
+from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Disable, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -17,17 +37,27 @@ from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.user.binding import strong_password
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.user.password import DATE, HASH, SECOND, password_date, record_date_only
+from controller.reconcilers.user.recordwriter import next_record, write_record
+from controller.reconcilers.user.secretpassword import SECOND, has_whole_seconds
 from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
-from lldap import ConstraintViolation, Unclassified
+from lldap import ConstraintViolation, Unclassified, User
 
-REVOKED = "passwordRevokedDate"
+
+class _Unconfirmed(NamedTuple):
+    """A lock-out that waits for the end of its second."""
+
+    password: bytes
+    date: str
+    confirm_at: float
+
+    def __repr__(self) -> str:
+        return f"_Unconfirmed(date={self.date})"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Disabling:
-    """Any thread, one thread an object."""
+    """Locks accounts out. It is thread-safe, and the caller holds the account's lock."""
 
     directory: LiveDirectory
     confirmation: Confirmation
@@ -35,87 +65,134 @@ class Disabling:
     generated: GeneratedSecrets
     status: StatusWriter
     events: EventRecorder
-    _locked_at: dict[str, int] = field(default_factory=dict)  # the mirror's generation, by uid
+    clock: Clock
+    _locked_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uid.
+    _unconfirmed: dict[str, _Unconfirmed] = field(default_factory=dict)  # By the account's uuid.
 
     def plan(self, task: UserPass) -> list[Disable]:
-        """See Step."""
+        """Return the lock-out if one is needed. Raises ProtectedAccount if it is not allowed."""
         if not task.disabled or self._is_confirmed(task):
             return []
+        refuse_protected(task.declarations, task.resource.namespace, task.user)
         return [
             Disable(f"disable {task.words}: replace its address and password, end its sessions")
         ]
 
     def apply(self, task: UserPass, _changes: Sequence[Disable]) -> Outcome | None:
-        """See Step. The address goes first: "Forgot password" would undo the rest."""
+        """Lock the account of an object out, and return what to wait for, if anything."""
         resource = task.resource
-        refuse_protected(task.declarations, resource.namespace, task.user)
-        self.confirmation.refuse_if_changed(resource)  # nothing brings a person's password back
-        keeps_first_password = _awaits_first_password(task)
-        if not keeps_first_password:
-            self._forget_password(task)
+        self.confirmation.refuse_if_changed(resource)  # Nothing brings a person's password back.
+        record = replace(_revoking(task.user, resource), by=resource.uid)
+        self._forget_password(task, record)
         failures = Failures()
         with failures.deferred():
             self.generated.revoke_password(resource)
-        with failures.deferred():
-            self._replace_address(task)
-        if not keeps_first_password:
-            task.observe(self.sessions.lock_out(task.user))
-        date = password_date(task.user)
-        # A session may have changed something before it was ended.
-        task.observe(self.directory.read_user(task.claim))
+        try:
+            is_done = self._lock_out(task.user, record)
+        finally:
+            task.observe(self.directory.mirror.user(task.claim))
         failures.raise_first()
-        if not keeps_first_password:
-            resource.status[REVOKED] = date
+        if is_done:
+            resource.status[REVOKED] = password_date(task.user)
             self._locked_at[resource.uid] = self.directory.mirror.generation
-        self.events.normal(resource, EventReason.DISABLED, f"{task.words} was disabled in lldap")
-        changed = password_date(task.user) != date or not has_disabled_address(task.user)
-        if changed or self.directory.mirror.groups_of(task.claim):
-            words = f"{task.words} was changed meanwhile; it is disabled once more"
+            words = f"{task.words} was disabled in lldap"
+            self.events.normal(resource, EventReason.DISABLED, words)
+        if not is_done or self.directory.mirror.groups_of(task.claim):
+            words = f"{task.words} is being disabled; it is checked once more"
             return progressing(Reason.PROGRESSING, words).after(SECOND)
         return None
 
+    def lock_out(self, user: User) -> bool:
+        """Lock out an account that has no object. Its groups are the caller's business.
+
+        Return whether lldap has confirmed it; if not, call again after a second with the account
+        as it is then. The cache shows the result. Raises ReasonedError and the errors of lldap.
+        """
+        return self._lock_out(user, _revoking(user, None))
+
     def forget(self, uid: str) -> None:
-        """The object is gone."""
+        """Drop what is kept in memory for an object that is gone."""
         self._locked_at.pop(uid, None)
+
+    def _lock_out(self, user: User, record: PasswordRecord) -> bool:
+        waiting = self._unconfirmed.get(user.uuid)
+        if waiting is not None and self.clock.monotonic() < waiting.confirm_at:
+            return False
+        self._unconfirmed.pop(user.uuid, None)
+        if (
+            waiting is not None
+            and _is_as_left(user, waiting.date)
+            and self.sessions.passwords.has_password(user.id, waiting.password)
+        ):
+            return self._record_revoked(user, record)
+        # No failure keeps the password alive. The address goes before the password, because
+        # "Forgot password" would undo the rest.
+        failures, password = Failures(), strong_password().encode()
+        with failures.deferred():
+            if not (is_locked_out(user) and has_disabled_address(user)):
+                write_record(self.directory, user, record)
+        with failures.deferred():
+            self._replace_address(user)
+        locked = self.sessions.lock_out(user, password)
+        now = self.directory.read_user(user.id)  # A session may have acted before it was ended.
+        failures.raise_first()
+        if locked is None or now is None or not _is_as_left(now, password_date(locked)):
+            return False
+        if now.password_modified_date and has_whole_seconds(self.directory.mirror, now):
+            # A password that a session sets within this second would have the same date.
+            confirm_at = self.clock.monotonic() + 1.0
+            self._unconfirmed[user.uuid] = _Unconfirmed(password, password_date(now), confirm_at)
+            return False
+        return self._record_revoked(now, record)
+
+    def _record_revoked(self, user: User, record: PasswordRecord) -> bool:
+        revoked = replace(record, stage=Stage.REVOKED, date=password_date(user))
+        write_record(self.directory, user, revoked)
+        return True
 
     def _is_confirmed(self, task: UserPass) -> bool:
         user, resource = task.user, task.resource
         if not has_disabled_address(user) or full_pass_asked(resource):
             return False
-        # Before 0.6.3 lldap does not tell of a new password: each resync replaces it.
-        generation = self.directory.mirror.generation
-        if user.password_modified_date is None and generation > self._locked_at.get(
-            resource.uid, 1
-        ):
-            return False
-        return _awaits_first_password(task) or resource.status.get(REVOKED) == password_date(user)
+        # Before 0.6.3 lldap does not show a new password, so each resync replaces it.
+        is_recent = self.directory.mirror.generation <= self._locked_at.get(resource.uid, 1)
+        is_seen = is_recent or user.password_modified_date is not None
+        return is_seen and is_revoked(resource.status, user)
 
-    def _forget_password(self, task: UserPass) -> None:
-        """After a crash, no status may vouch for the old password, or for an earlier lock-out."""
+    def _forget_password(self, task: UserPass, record: PasswordRecord) -> None:
+        """Make sure that after a crash no status vouches for the old password or lock-out."""
         resource = task.resource
-        revoked = resource.status.pop(REVOKED, None)
-        if task.spec.password_policy is not PasswordPolicy.IGNORE:
-            record_date_only(resource.status, password_date(task.user))
-        is_precaution = revoked == password_date(task.user) and has_disabled_address(task.user)
+        is_precaution = is_revoked(resource.status, task.user) and has_disabled_address(task.user)
+        for name in (REVOKED, HASH, SECRET, DATE):
+            resource.status.pop(name, None)
+        if task.spec.password_policy is not PasswordPolicy.IGNORE and not record.was:
+            resource.status[DATE] = password_date(task.user)
         if HASH in resource.recorded or (REVOKED in resource.recorded and not is_precaution):
             words = f"{task.words} is being disabled"
             ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
             self.status.persist(resource)
 
-    def _replace_address(self, task: UserPass) -> None:
-        if has_disabled_address(task.user):
+    def _replace_address(self, user: User) -> None:
+        if has_disabled_address(user):
             return
         try:
-            self.directory.update(task.user, Update({"email": disabled_address(task.claim)}))
-        except (ConstraintViolation, Unclassified):  # anybody can take an address that is foreseen
-            self.directory.update(task.user, Update({"email": disabled_address(strong_password())}))
+            self.directory.update(user, Update({"email": disabled_address(user.id)}))
+        except (ConstraintViolation, Unclassified):  # Anybody can take an address that is foreseen.
+            self.directory.update(user, Update({"email": disabled_address(strong_password())}))
 
 
-def _awaits_first_password(task: UserPass) -> bool:
-    """An account that is declared before its first day has no password to take away."""
-    user = task.user
-    return (
-        task.spec.password_policy is PasswordPolicy.INITIAL_ONLY
-        and DATE not in task.resource.status
-        and user.password_modified_date == user.creation_date
-    )
+def _is_as_left(user: User, date: str) -> bool:
+    return password_date(user) == date and has_disabled_address(user)
+
+
+def _revoking(user: User, owner: Resource | None) -> PasswordRecord:
+    """Return the record of a lock-out. It remembers if the account never had a password."""
+    record, status = read_record(user), owner.status if owner else {}
+    stage = known_stage(status, user)
+    if record is not None and may_be_locked_out(user):
+        was = record.was
+    elif record is None and owner is not None and awaited_first_password(owner, user):
+        was = Stage.DUE
+    else:
+        was = stage if stage in {Stage.NONE, Stage.DUE} else ""
+    return next_record(user, Stage.REVOKING, was=was)

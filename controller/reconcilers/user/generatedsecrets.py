@@ -1,4 +1,4 @@
-"""The Secrets of passwordPolicy Generate. Each lives as long as its account."""
+"""Writes and deletes the Secrets of the password policies Generate and GenerateOnce."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -8,6 +8,7 @@ from controller.api import PasswordPolicy
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
     PASSWORD_REVOKED_ANNOTATION,
+    SECRET_NAME_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
 )
 from controller.api.reasons import Reason
@@ -18,9 +19,10 @@ from controller.kubernetes.resource import Object, Resource
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import claim_of
+from controller.ownership.passwordrecord import GENERATING, policy_of
 from controller.reconcilers.common.failures import DENIED
 from controller.reconcilers.entry.passes import UserPass
-from controller.reconcilers.user.binding import binding_entries, encode_value
+from controller.reconcilers.user.binding import binding_entries, encode_value, readable_password
 from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
 
@@ -28,16 +30,20 @@ PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the objec
 TYPE = "servicebinding.io/ldap"
 COMPONENT = "deploy/components/generated-passwords"
 
-_VOID = {ACCOUNT_ANNOTATION: None, PASSWORD_REVOKED_ANNOTATION: "true"}
+_ADD_RIGHT = f"add the Kustomize component {COMPONENT}, or set generatedPasswords.enabled in Helm"
+_RELEASED = {ACCOUNT_ANNOTATION: None, SECRET_NAME_ANNOTATION: None}
+_VOID = {**_RELEASED, PASSWORD_REVOKED_ANNOTATION: "true"}
 
 
 @dataclass(frozen=True, kw_only=True)
 class GeneratedSecrets:
-    """Any thread, one thread an object. Methods raise ReasonedError and the API server's errors.
+    """Keeps each generated Secret as long as its password is in use.
 
-    A password is in its Secret before lldap gets it: whatever ends the process in between, the
-    next pass finds it there. The Secret has no owner reference, since the garbage collector cannot
-    know whether the account stays. An annotation names the account instead.
+    A password is in its Secret before lldap gets it, so the next reconcile finds it there after a
+    crash. The Secret has no owner reference, because the garbage collector cannot know whether the
+    account stays. Annotations name the account and the Secret itself, which tells it from a copy.
+
+    It is thread-safe. Methods raise ReasonedError and the API server's errors.
     """
 
     rules: Rules
@@ -45,34 +51,45 @@ class GeneratedSecrets:
     cache: Cache
     events: EventRecorder
     new_password: Callable[[], str]
-    _checked: set[str] = field(default_factory=set)  # uids whose Secrets fit this configuration
+    # These users' Secrets were checked since the start. Settings may have changed before it.
+    _checked: set[str] = field(default_factory=set)
 
     def settled(self, task: UserPass) -> bool:
-        """Whether this process has seen the Secret right; another version is looked at anyway."""
+        """Return whether this process has checked the Secret against its settings."""
         return not _generates(task.resource) or task.resource.uid in self._checked
 
+    def may_exist(self, user: Resource) -> bool:
+        """Return whether the status or the cache shows a generated Secret of the user."""
+        return "binding" in user.status or _secret_name(user) in self._annotated(user)
+
     def forget(self, uid: str) -> None:
-        """The object is gone."""
+        """Drop what is kept in memory for an object that is gone."""
         self._checked.discard(uid)
 
     # --- writing ---------------------------------------------------------------------------
 
-    def ensure(self, task: UserPass) -> None:
-        """Write what the Secret lacks. Under a new name it gets the password of the old one."""
+    def ensure(self, task: UserPass, *, create: bool = True) -> bool:
+        """Write what the Secret lacks. Under a new name it gets the password of the old one.
+
+        With `create` off no new password is made. Return whether there is a password.
+        """
         user, name, key = task.resource, task.secret.name, task.secret.key
-        found = self._read(user, name)
-        if found is not None and found.deleting:  # its password may be that of a deleted account
+        found, former = self._read(user, name), self._former(user)
+        own = [found] if found is not None and self._is_own(user, found) else []
+        is_original = found is not None and self._is_current(user, found) and not _is_copy(found)
+        source = next(iter(own if is_original else [*former, *own]), None)
+        old = _password(source, key)
+        if not (old or create):
+            return False
+        if found is not None and found.deleting:  # Its password may be that of a deleted account.
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"Secret {found.key} is being deleted: wait, or see which finalizer holds it; then "
                 "there is a new one",
             )
-        if found is None or not self._is_own(user, found):
+        if not own:
             self._refuse_foreign(user, name, found)
-        former = self._former(user)
-        sources = [found] if found and self._is_current(user, found) else [*former, found]
-        old = _password(sources[0], key)
-        password = old or encode_value(self.new_password())
+        password = old or encode_value(self._make_password(task))
         entries = {**binding_entries(self.rules, task.claim), PASSWORD: password, key: password}
         data = _differences(entries, _data(found))
         metadata = self._metadata(task, found)
@@ -87,12 +104,20 @@ class GeneratedSecrets:
                 f"{'as it was' if old else 'made anew'}",
             )
         for secret in former:
-            self._delete(user, secret)
+            if self._other_users(user, secret.name):
+                self._try_patch(secret, {"annotations": _VOID})
+            else:
+                self._delete(user, secret)
         user.status["binding"] = {"name": name}
         self._checked.add(user.uid)
+        return True
+
+    def _make_password(self, task: UserPass) -> str:
+        is_for_person = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
+        return readable_password(self.new_password()) if is_for_person else self.new_password()
 
     def _metadata(self, task: UserPass, found: Resource | None) -> Object:
-        """The labels and annotations that differ. What has left the template is taken off."""
+        """Return the labels and annotations that differ. None removes what left the template."""
         wanted: dict[str, Object] = {"labels": {}, "annotations": {}}
         before = found.annotations.get(TEMPLATE_KEYS_ANNOTATION, "") if found else ""
         for part, _, key in (word.partition(":") for word in before.split()):
@@ -104,6 +129,7 @@ class GeneratedSecrets:
         wanted["labels"] |= GENERATED_LABELS
         wanted["annotations"] |= {
             ACCOUNT_ANNOTATION: self._account(task.resource),
+            SECRET_NAME_ANNOTATION: task.secret.name,
             PASSWORD_REVOKED_ANNOTATION: None,
             TEMPLATE_KEYS_ANNOTATION: " ".join(sorted(keys)) or None,
         }
@@ -130,7 +156,7 @@ class GeneratedSecrets:
         raise refusal  # outside of the handler: what the API server said may quote the Secret
 
     def revoke_password(self, user: Resource) -> None:
-        """Have a new password made when the account is enabled. Pods can still mount the Secret."""
+        """Mark the password as void, so that `ensure` makes a new one. Pods can still mount it."""
         for secret in self._all(user):
             if PASSWORD_REVOKED_ANNOTATION not in secret.annotations:
                 void = {"annotations": {PASSWORD_REVOKED_ANNOTATION: "true"}}
@@ -139,14 +165,12 @@ class GeneratedSecrets:
     # --- the end ---------------------------------------------------------------------------
 
     def delete(self, user: Resource) -> None:
-        """Delete the Secret of an account that is deleted."""
+        """Delete the user's generated Secrets, whoever else names them."""
         for secret in self._all(user):
-            self._delete(user, secret)
+            if not secret.deleting:
+                self._delete(user, secret)
 
     def _delete(self, user: Resource, secret: Resource) -> None:
-        if self._other_users(user, secret.name):
-            self._try_patch(secret, {"annotations": _VOID})
-            return
         try:
             self.secrets.delete(secret)
         except StatusError as error:
@@ -157,7 +181,7 @@ class GeneratedSecrets:
                 user,
                 EventReason.SECRET_LEFT,
                 f"Secret {secret.key} is no longer used, and the operator may not delete it: "
-                f"delete it yourself. The Kustomize component {COMPONENT} adds that right",
+                f"delete it yourself. To give the operator that right, {_ADD_RIGHT}",
             )
         else:
             self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
@@ -166,11 +190,11 @@ class GeneratedSecrets:
         """Leave the account's Secrets to whoever keeps them from now on."""
         user.status.pop("binding", None)
         for name in self._annotated(user):
-            if (secret := self._read(user, name)) is not None and self._is_current(user, secret):
-                self._try_patch(secret, {"annotations": {ACCOUNT_ANNOTATION: None}})
+            if (secret := self._read(user, name)) is not None and self._is_original(user, secret):
+                self._try_patch(secret, {"annotations": _RELEASED})
 
     def remove_owner_references(self, user: Resource) -> None:
-        """Take the Secrets of version 0.1.0 from the garbage collector."""
+        """Remove the owner references of version 0.1.0, which would delete the Secret."""
         for name in self.cache.generated_secrets(user.uid):
             secret = self._read(user, name)
             if secret is None or not user_owners(secret.metadata):
@@ -210,11 +234,10 @@ class GeneratedSecrets:
         return None if found is None else Resource(found)
 
     def _former(self, user: Resource) -> list[Resource]:
-        """The account's Secrets under other names. The status knows one before the informer."""
-        recorded = (user.recorded.get("binding") or {}).get("name", "")
-        names = sorted({*self._annotated(user), recorded} - {"", _secret_name(user)})
+        """Return the account's Secrets under other names. The status knows one before the cache."""
+        names = sorted({*self._annotated(user), _recorded_name(user)} - {"", _secret_name(user)})
         found = (self._read(user, name) for name in names)
-        return [secret for secret in found if secret and self._is_current(user, secret)]
+        return [secret for secret in found if secret and self._is_original(user, secret)]
 
     def _all(self, user: Resource) -> list[Resource]:
         if not _generates(user) or not _secret_name(user):
@@ -227,8 +250,16 @@ class GeneratedSecrets:
             user
         )
 
+    def _is_original(self, user: Resource, secret: Resource) -> bool:
+        """Return whether the operator wrote this very Secret for the account."""
+        if not self._is_current(user, secret) or _is_copy(secret):
+            return False
+        # An earlier release did not write the name, so only the object can vouch for the Secret.
+        is_named = secret.name in {_secret_name(user), _recorded_name(user)}
+        return is_named or SECRET_NAME_ANNOTATION in secret.annotations
+
     def _is_own(self, user: Resource, secret: Resource) -> bool:
-        """Whether it was made for this very account."""
+        """Return whether the Secret that the spec names was made for this account."""
         if ACCOUNT_ANNOTATION in secret.annotations:
             return self._is_current(user, secret)
         if secret.owners:
@@ -240,6 +271,12 @@ class GeneratedSecrets:
     def _other_users(self, user: Resource, name: str) -> list[Resource]:
         users = self.cache.users_of_secret(f"{user.namespace}/{name}")
         return [each for each in users if not each.deleting and claim_of(each) != claim_of(user)]
+
+    def refuse_if_foreign(self, user: Resource) -> None:
+        """Raise the ReasonedError of `ensure` if the Secret is not the user's to write."""
+        found = self._read(user, _secret_name(user))
+        if found is None or not self._is_own(user, found):
+            self._refuse_foreign(user, _secret_name(user), found)
 
     def _refuse_foreign(self, user: Resource, name: str, found: Resource | None) -> None:
         """Raise ReasonedError unless the Secret is missing and no other user comes first."""
@@ -270,7 +307,15 @@ class GeneratedSecrets:
 
 
 def _generates(user: Resource) -> bool:
-    return user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE
+    return policy_of(user) in GENERATING
+
+
+def _is_copy(secret: Resource) -> bool:
+    return secret.annotations.get(SECRET_NAME_ANNOTATION, secret.name) != secret.name
+
+
+def _recorded_name(user: Resource) -> str:
+    return str((user.recorded.get("binding") or {}).get("name", ""))
 
 
 def _secret_name(user: Resource) -> str:
@@ -300,7 +345,7 @@ def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedErr
         )
     return fail(
         Reason.FORBIDDEN,
-        f"the operator may not write {where}: passwordPolicy Generate needs the rights that the "
-        f"Kustomize component {COMPONENT} adds. If it has them, a policy or a quota refuses; to "
+        f"the operator may not write {where}: passwordPolicy {policy_of(user)} needs the right to "
+        f"write Secrets, so {_ADD_RIGHT}. If it has that right, a policy or a quota refuses; to "
         f"see which, run kubectl -n {user.namespace} create secret generic probe --dry-run=server",
     )

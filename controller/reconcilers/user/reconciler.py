@@ -17,6 +17,7 @@ from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
+from controller.ownership.passwordrecord import GENERATING
 from controller.reconcilers.common.changes import (
     Change,
     CreateView,
@@ -43,12 +44,15 @@ from controller.reconcilers.membership.writer import Members, grants, plan_revoc
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.disabling import Disabling
+from controller.reconcilers.user.enabling import Enabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.user.lostgroups import LostGroups, describe_lost_groups
 from controller.reconcilers.user.password import (
     UserPasswords,
     keep_by_policy,
     read_again_if_changed,
 )
+from controller.reconcilers.user.recordwriter import initial_record
 from controller.reconcilers.user.status import (
     ready_outcome,
     set_groups_ready,
@@ -99,6 +103,8 @@ class UserReconciler:
     members: Members
     views: Views
     disabling: Disabling
+    enabling: Enabling
+    lost_groups: LostGroups
     fields: Fields
     passwords: UserPasswords
     generated: GeneratedSecrets
@@ -110,10 +116,12 @@ class UserReconciler:
     def steps(self) -> list[Step[UserPass]]:
         """Return the steps of a reconcile. Those that take access away come first."""
         return [
+            Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
             Step(self._plan_revocations, self._revoke, independent=True),
             Step(self.disabling.plan, self.disabling.apply, independent=True),
+            Step(self.enabling.plan, self.enabling.apply),
             self.fields.step(_refuse_protected, self.explain_refusal),
-            Step(self.passwords.plan, self.passwords.apply),
+            Step(self.passwords.plan, self.passwords.apply, runs_after_failure=True),
             Step(self._plan_logout, self._revoke),
             Step(_plan_missing_views, self._create_views, independent=True),
             Step(self._plan_grants, self._grant, independent=True),
@@ -136,7 +144,7 @@ class UserReconciler:
         finally:
             differences = self._compare(task)
             set_groups_ready(task, differences)
-        if task.spec.password_policy is not PasswordPolicy.GENERATE:
+        if task.spec.password_policy not in GENERATING:
             self.generated.release(resource)
         if waiting is not None:
             return waiting
@@ -144,6 +152,7 @@ class UserReconciler:
             raise StaleObject  # The account has lost its owner attribute in the meantime.
         notes = (
             differences.password_note,
+            describe_lost_groups(task),
             self.entries.successor_note(task),
             warn_of_blocked_expiry(task, self.events),
         )
@@ -158,7 +167,7 @@ class UserReconciler:
         """Return what a reconcile would change."""
         task = self.begin(resource)
         task.declarations = assume_admitted(task.declarations, resource)
-        return self.entries.changes(task, self)
+        return self.passwords.foresee(task, self.entries.changes(task, self))
 
     def migrate(self, resource: Resource) -> None:
         """Remove the owner reference that an older release put on the generated Secret.
@@ -230,13 +239,14 @@ class UserReconciler:
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
         wanted = self.as_created(task)
+        self.directory.password_attribute.ensure()
         user = self.directory.client.create_user(
             wanted.id,
             email=wanted.email,
             display_name=wanted.display_name or None,
             first_name=wanted.first_name or None,
             last_name=wanted.last_name or None,
-            attributes=attributes,
+            attributes={**attributes, **initial_record(task)},
         )
         self.directory.mirror.put_user(user)
         return user

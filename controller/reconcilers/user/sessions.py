@@ -10,8 +10,10 @@ from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.secrets import Secrets
+from controller.ownership.passwordrecord import Stage, may_be_locked_out
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.user.binding import strong_password
+from controller.reconcilers.user.recordwriter import next_record, write_record
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
 from lldap.passwords import PasswordRejected, Passwords, check_password
@@ -19,35 +21,44 @@ from lldap.passwords import PasswordRejected, Passwords, check_password
 
 @dataclass(frozen=True, kw_only=True)
 class Sessions:
-    """Only a logout ends them, and that takes the password. Any thread; hold the account's lock."""
+    """Ends sessions by a logout, which takes the account's password.
+
+    It is thread-safe. The caller holds the account's lock.
+    """
 
     passwords: Passwords
     directory: LiveDirectory
     secrets: Secrets
     events: EventRecorder
 
-    def lock_out(self, user: User) -> User | None:
-        """Set a password that nobody knows, and log out. Returns the account with that password."""
-        password = strong_password().encode()
+    def lock_out(self, user: User, password: bytes | None = None) -> User | None:
+        """Set a password that nobody knows, log out, and return the account with that password."""
+        password = password or strong_password().encode()
         self.passwords.set_password(user.id, password)
         now = self.directory.read_user(user.id)
+        self.log_out(user, password)
+        return now
+
+    def log_out(self, user: User, password: bytes) -> None:
+        """End the sessions with a password that was just set. Raises ReasonedError if refused."""
         if not self.passwords.end_sessions(user.id, password):
             raise fail(
                 Reason.REFUSED,
                 f"lldap refused the login that ends the sessions of {user.id}; it is tried again",
             )
-        return now
 
     def end_before_deletion(self, declared: Declarations, user: User) -> None:
-        """If the account has rights, or lost them without a logout."""
+        """Lock the account out if it has rights in lldap, or lost them without a logout."""
         account = declared.account(user)
         if any(map(gives_rights, declared.groups(account.group_ids | account.record.group_ids))):
+            if not may_be_locked_out(user):  # The deletion may still be withdrawn.
+                write_record(self.directory, user, next_record(user, Stage.REVOKING))
             self.lock_out(user)
 
     def end_after_leaving(
         self, declared: Declarations, account: Account, groups: list[Group]
     ) -> bool:
-        """Whether they were ended. If the password is not known, a Warning says what to do."""
+        """Return whether the sessions were ended. If not, a Warning says what to do."""
         user, owner = account.user, account.active_owner
         told = account.owner or declared.subject
         assert told is not None

@@ -7,9 +7,13 @@ from controller.reconcilers.entry.wiring import EntryParts
 from controller.reconcilers.membership.wiring import AccessParts
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.disabling import Disabling
+from controller.reconcilers.user.enabling import Enabling
+from controller.reconcilers.user.firstpassword import FirstPasswords
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.user.lostgroups import LostGroups
 from controller.reconcilers.user.password import UserPasswords
 from controller.reconcilers.user.reconciler import UserReconciler, begin_user_pass
+from controller.reconcilers.user.secretpassword import SecretPasswords
 
 
 def build_user_reconciler(
@@ -30,17 +34,27 @@ def build_user_reconciler(
         sessions=access.sessions,
         generated=generated,
         status=parts.status,
+        clock=parts.clock,
         events=events,
     )
-    passwords = UserPasswords(
+    secret = SecretPasswords(
         passwords=parts.passwords,
         directory=parts.directory,
         cache=parts.cache,
         secrets=parts.secrets,
-        generated=generated,
-        ownership=parts.ownership,
         sealer=parts.sealer,
         publisher=parts.publisher,
+    )
+    passwords = UserPasswords(
+        secret=secret,
+        first=FirstPasswords(
+            secret=secret, generated=generated, sessions=access.sessions, events=events
+        ),
+        generated=generated,
+        directory=parts.directory,
+        cache=parts.cache,
+        queues=parts.queues,
+        events=events,
     )
     begin = partial(
         begin_user_pass, access.declarations, entry.dependencies, parts.publisher.metrics
@@ -66,6 +80,8 @@ def build_user_reconciler(
         members=access.members,
         views=access.views,
         disabling=disabling,
+        enabling=Enabling(directory=parts.directory, generated=generated, events=events),
+        lost_groups=LostGroups(parts.status),
         fields=entry.fields,
         passwords=passwords,
         generated=generated,

@@ -40,10 +40,17 @@ class PasswordServer:
         random: Callable[[int], bytes],
         stretch: KeyStretching,
     ) -> None:
-        setup = setup_from_seed(seed)
-        self._v07 = ServerV07(setup, random=random, stretch=stretch)
-        self._v40 = ServerV40(setup, random=random)
+        self._random = random
+        self._stretch = stretch
         self.speaks = speaks
+        self.use_seed(seed)
+
+    def use_seed(self, seed: bytes) -> None:
+        """Derive the keys from `seed`. Records that were made under other keys fit no password."""
+        setup = setup_from_seed(seed)
+        self.seed = seed
+        self._v07 = ServerV07(setup, random=self._random, stretch=self._stretch)
+        self._v40 = ServerV40(setup, random=self._random)
 
     def upgrade(self) -> None:
         """Speak 4.0 from now on; the records stay what they are until their owners log in."""

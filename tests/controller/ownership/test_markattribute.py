@@ -28,7 +28,7 @@ def test_it_is_added_to_both_before_any_other_write_and_never_again():
     bed.user("alice")
     bed.run(700)
     assert bed.mutations()[:2] == OWN
-    assert sum(bed.mutations().count(name) for name in OWN) == 2
+    assert sum(bed.mutations().count(name) for name in OWN) == 3  # One is the password record.
     for table in (bed.lldap.snapshot().users, bed.lldap.snapshot().groups):
         attribute = table.stored[MARK_ATTRIBUTE]
         assert (attribute.kind, attribute.is_list) == ("STRING", False)

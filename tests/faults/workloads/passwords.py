@@ -139,3 +139,49 @@ def password_refused_and_corrected(bed):
     _user(bed, "Manage")
     yield
     bed.secret("pw", b"first-password")
+
+
+@workload(each=["InitialOnly", "GenerateOnce"])
+def first_password_after_ignore(bed, policy):
+    foreign(bed)
+    if policy == "InitialOnly":
+        bed.secret("pw", b"first-password")
+    _user(bed, "Ignore")
+    yield
+    _user(bed, policy)
+
+
+@workload(whole_seconds=True)
+def first_password_generated_and_changed(bed):
+    foreign(bed)
+    yield
+    _user(bed, "GenerateOnce")
+    yield
+    bed.run(700, step=70)
+    _own_password(bed)
+    bed.expect("alice", password="alice's own password", secrets=[])
+
+
+@workload(each=["InitialOnly", "GenerateOnce"])
+def password_reset(bed, policy):
+    foreign(bed)
+    if policy == "InitialOnly":
+        bed.secret("pw", b"first-password")
+    _user(bed, policy)
+    bed.run(3)
+    _own_password(bed)
+    yield
+    bed.annotate("LldapUser", "alice", "reset-password-at", "today")
+    first = "first-password" if policy == "InitialOnly" else "a generated first password"
+    bed.expect("alice", password=first)
+
+
+@workload(whole_seconds=True)
+def first_password_after_enabling(bed):
+    foreign(bed)
+    _user(bed, "GenerateOnce")
+    bed.run(3)
+    _user(bed, "GenerateOnce", disabled=True)
+    yield
+    _user(bed, "GenerateOnce")
+    bed.expect("alice", password="a generated first password", secrets=["team-a/pw"])

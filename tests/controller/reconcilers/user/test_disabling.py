@@ -65,7 +65,8 @@ def test_disabling_takes_all_access_and_enabling_gives_back_what_is_declared(pol
     managed = policy in {"Manage", "Generate"}
     assert (bed.login("alice", old) == 200) is (policy == "Manage")
     assert (bed.login("alice", password(bed)) == 200) is managed
-    assert ("Forgot password" in bed.message("LldapUser", "alice")) is not managed
+    assert ("password was replaced" in bed.message("LldapUser", "alice")) is not managed
+    assert len(notes(bed, "Enabled")) == 1
 
 
 def test_an_account_that_begins_disabled_gets_its_first_password_when_it_is_enabled():
@@ -169,3 +170,48 @@ def test_a_user_that_expires_while_lldap_is_down_is_not_ready(restart):
         bed.start()
     bed.run(12)
     assert bed.ready("LldapUser", "alice") == ("False", "LldapUnavailable")
+
+
+def test_a_password_of_the_second_of_the_creation_is_revoked_too():
+    bed = Bed(whole_seconds=True)
+    Directory(bed).make_user("alice")
+    bed.secret("login", FIRST)
+    spec = {"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "login"}}
+    bed.user("alice", disabled=True, **spec)
+    bed.run(3)
+    assert bed.ready("LldapUser", "alice") == DISABLED
+    assert bed.login("alice", "alice's own password") == 401
+
+
+def test_a_password_that_a_session_sets_in_the_second_of_the_lock_out_is_revoked_too():
+    bed = Bed(whole_seconds=True)
+    bed.user("alice", disabled=True)
+    bed.settle()
+    assert bed.ready("LldapUser", "alice") == ("False", "Progressing")
+    bed.lldap.set_password("alice", "her own again")
+    bed.run(5)
+    assert (bed.ready("LldapUser", "alice"), bed.login("alice", "her own again")) == (DISABLED, 401)
+
+
+def test_the_preview_of_a_protected_account_says_that_disabling_would_fail():
+    bed, directory = alice()
+    directory.add("alice", "lldap_admin")
+    bed.annotate("LldapUser", "alice", "dry-run")
+    edit(bed, disabled=True)
+    assert "it would fail: ProtectedAccount" in bed.message("LldapUser", "alice")
+
+
+def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in_them():
+    bed, directory = alice()
+    directory.make_group("club", "alice")
+    directory.make_group("finance", "alice")
+    edit(bed, disabled=True)
+    edit(bed, disabled=None)
+    assert "it left club, finance" in bed.message("LldapUser", "alice")
+    directory.add("alice", "club")
+    bed.start()
+    bed.settle()
+    assert bed.get("LldapUser", "alice")["status"]["lostGroups"] == ["finance"]
+    bed.annotate("LldapUser", "alice", "reconcile-at", "seen")
+    bed.settle()
+    assert "lostGroups" not in bed.get("LldapUser", "alice")["status"]

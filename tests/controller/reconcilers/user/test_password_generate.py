@@ -340,3 +340,45 @@ def test_a_refused_account_gets_no_secret(bed):
     bed.run(3)
     assert status(bed, "admin")["conditions"]
     assert not bed.admin.get(PATH)["items"]
+
+
+# --- copies --------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("is_older", [False, True], ids=["with its name", "of an earlier release"])
+def test_a_copy_of_the_secret_is_neither_used_nor_changed(bed, is_older):
+    generated(bed)
+    bed.run(3)
+    original, old = secret(bed), entries(bed)["password"]
+    metadata = {name: original["metadata"][name] for name in ("labels", "annotations")}
+    if is_older:
+        del metadata["annotations"]["lldap-operator.lukidoescode.com/secret-name"]
+    copy = bed.admin.post(PATH, {**original, "metadata": {**metadata, "name": "before"}})
+    delete_secret(bed, "login")
+    bed.run(3)
+    assert (logs_in(bed), logs_in(bed, old)) == (True, False)
+    bed.delete("LldapUser", "grafana")
+    bed.run(3)
+    assert bed.admin.get(PATH)["items"][0]["metadata"] == copy["metadata"]
+    assert not bed.exists("Secret", "login")
+
+
+def test_the_secret_goes_with_its_account_whoever_else_names_it(bed):
+    generated(bed)
+    bed.run(3)
+    generated(bed, "mailer", passwordPolicy="Manage")
+    bed.run(3)
+    bed.delete("LldapUser", "grafana")
+    bed.run(3)
+    assert not bed.exists("Secret", "login")
+
+
+@pytest.mark.parametrize(
+    ("policy", "reason"), [("Generate", "SecretNotOwned"), ("Manage", "SecretKeyNotFound")]
+)
+def test_a_dry_run_reads_the_secret_too(bed, policy, reason):
+    secret_with(bed, {"other": FIRST}, "login")
+    dry_run = {"lldap-operator.lukidoescode.com/dry-run": "true"}
+    generated(bed, passwordPolicy=policy, annotations=dry_run)
+    bed.settle()
+    assert f"create user grafana; report {reason}" in bed.message("LldapUser", "grafana")

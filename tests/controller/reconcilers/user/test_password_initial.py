@@ -3,9 +3,12 @@
 import pytest
 
 from lldap.opaque import Version
+from sandbox.lldap.faults import on
 from tests.support.accounts import (
     FIRST,
+    REGISTER_FINISH,
     SECOND,
+    Crash,
     can_log_in,
     forget_the_past,
     password_date,
@@ -108,13 +111,20 @@ def upgraded(bed):
 
 def test_our_registration_of_the_old_version_is_made_again(bed):
     """The server was upgraded between the two; the process ended before it saw that."""
+
+    def crash(_call, _forward):
+        raise Crash
+
+    bed.secret("pw", FIRST)
+    bed.lldap.hooks.append(on(REGISTER_FINISH, crash))
     with_password(bed, policy="InitialOnly")
-    bed.settle()
-    upgraded(bed)
-    bed.start()
+    with pytest.raises(Crash):
+        bed.settle()
+    bed.lldap.upgrade()
+    bed.clock.advance(1)
     register_in(bed, Version.V0_7, "alice", FIRST)
     assert not can_log_in(bed)
-    bed.secret("pw", FIRST)
+    bed.start()
     bed.run(3)
     assert can_log_in(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")

@@ -1,4 +1,4 @@
-"""From one policy to another: only to Manage may set a password, and it proves first."""
+"""Changes of the policy: only Manage replaces a password, and it proves first."""
 
 import pytest
 
@@ -36,15 +36,15 @@ def record(bed):
 @pytest.mark.parametrize(("before", "now"), OTHERS)
 def test_to_initial_only_or_ignore_registers_and_proves_nothing(bed, before, now):
     settled_user(bed, policy=before)
-    bed.secret("pw", SECOND)
+    bed.lldap.set_password("alice", FIRST.decode())
     with_password(bed, policy=now)
     bed.run(3)
+    bed.secret("pw", SECOND)
     resync(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
-    assert not can_log_in(bed, SECOND) or before == "Manage"
+    assert can_log_in(bed, FIRST)
     assert record(bed) == (set() if now == "Ignore" else {"passwordModifiedDate"})
-    if before != "Manage":  # which may see the Secret before the spec
-        assert registrations(bed) == proofs(bed) == 0
+    assert registrations(bed) == proofs(bed) == 0
 
 
 @pytest.mark.parametrize(("hers", "registered"), [(HERS, 1), (FIRST.decode(), 0)])
@@ -62,15 +62,17 @@ def test_to_manage_proves_first_and_registers_only_what_differs(bed, before, her
 
 
 @pytest.mark.parametrize("annotation", [PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
-def test_an_account_that_was_ignored_gets_no_first_password_whatever_its_state_was(bed, annotation):
+def test_an_account_that_was_ignored_and_has_no_password_gets_the_first_one(bed, annotation):
     settled_user(bed, policy="Ignore")
+    assert "It has no password yet" in bed.message("LldapUser", "alice")
     with_password(bed, policy="Ignore", annotations={annotation: "true"})
     bed.settle()
     with_password(bed, policy="InitialOnly", annotations={annotation: "true"})
     bed.settle()
+    assert registrations(bed) == 0
     with_password(bed, policy="InitialOnly", annotations={})
     bed.run(3)
-    assert registrations(bed) == 0
+    assert can_log_in(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
 

@@ -2,14 +2,20 @@
 
 import pytest
 
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer, on
 from tests.support.accounts import (
+    FIRST,
+    REGISTER_FINISH,
     SECOND,
     can_log_in,
     proofs,
     registrations,
+    remove_record,
     restart_without_status,
     resync,
     settled_user,
+    with_password,
     without_dates,
 )
 from tests.support.bed import Bed
@@ -40,9 +46,50 @@ def test_initial_only_sets_the_password_of_a_new_account_once(bed):
 def test_initial_only_without_a_record_leaves_the_password_and_says_so(bed):
     settled_user(bed, policy="InitialOnly")
     bed.lldap.set_password("alice", HERS)
+    remove_record(bed)
     restart_without_status(bed)
     assert can_log_in(bed, HERS.encode())
-    assert bed.events.reasons() == ["PasswordOdd"]
+    assert bed.events.reasons() == ["PasswordNotSet"]
+
+
+def test_a_lost_status_brings_no_warning_about_a_password_that_was_set(bed):
+    settled_user(bed, policy="InitialOnly")
+    restart_without_status(bed)
+    assert (bed.events.reasons(), registrations(bed)) == ([], 0)
+
+
+@pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce"])
+def test_after_ignore_no_first_password_is_set_and_a_warning_says_why(bed, policy):
+    settled_user(bed, policy="Ignore")
+    bed.lldap.set_password("alice", HERS)
+    with_password(bed, policy=policy)
+    resync(bed)
+    assert can_log_in(bed, HERS.encode())
+    assert bed.events.reasons() == ["PasswordNotSet"]
+    assert "reset-password-at" in bed.message("LldapUser", "alice")
+
+
+def test_a_transfer_whose_first_reconcile_fails_keeps_the_persons_password(bed):
+    settled_user(bed, policy="InitialOnly")
+    bed.lldap.set_password("alice", HERS)
+    bed.user("bob")
+    with_password(bed, policy="InitialOnly", object="new", email="bob@example.org")
+    bed.run(3)
+    bed.delete("LldapUser", "alice")
+    bed.run(3)
+    assert bed.ready("LldapUser", "new") == ("False", "EmailConflict")
+    bed.merge("LldapUser", "new", {"spec": {"email": "alice@example.org"}})
+    bed.run(3)
+    assert bed.ready("LldapUser", "new") == ("True", "Verified")
+    assert can_log_in(bed, HERS.encode())
+
+
+def test_a_first_password_that_lldap_refuses_once_is_sent_again(bed):
+    bed.lldap.hooks.append(on(REGISTER_FINISH, answer(Response.of_text(400, ""))))
+    bed.secret("pw", FIRST)
+    with_password(bed, policy="InitialOnly")
+    resync(bed)
+    assert (can_log_in(bed), registrations(bed)) == (True, 2)
 
 
 def test_manage_repairs_a_changed_password_at_the_resync(bed):

@@ -40,8 +40,9 @@ def test_one_call_creates_the_account_with_its_fields_attributes_and_mark(bed):
             "name": MARK_ATTRIBUTE,
             "value": [f"created cluster-1 default team-a/alice {made['metadata']['uid']}"],
         },
+        {"name": "kubernetes-password-state", "value": [f"none by={made['metadata']['uid']}"]},
     ]
-    assert bed.mutations() == ["createUser"]
+    assert bed.mutations() == ["addUserAttribute", "createUser"]
     assert account(bed) == {
         "user_id": "alice",
         "mail": "Al@Example.org",
@@ -53,7 +54,7 @@ def test_one_call_creates_the_account_with_its_fields_attributes_and_mark(bed):
 
 
 def test_creation_needs_three_calls_finalizer_createuser_and_status(bed):
-    bed.group("first")  # so that the mark's attribute is there
+    bed.user("first")  # so that the operator's attributes are there
     bed.settle()
     bed.clear_logs()
     bed.user("alice", displayName="Al")
@@ -154,7 +155,7 @@ def test_what_the_database_alone_takes_for_equal_is_a_conflict_and_no_retry(bed,
     bed.user("alice", email="straße@example.org")
     bed.run(60)
     assert bed.ready("LldapUser", "alice") == ("False", "Conflict")
-    assert len(bed.mutations()) <= 3  # two of them made the mark's attribute
+    assert len(bed.mutations()) <= 4  # three of them made the operator's attributes
 
 
 # --- dry run -------------------------------------------------------------------------------

@@ -51,7 +51,7 @@ def test_a_value_that_lldap_prints_anew_is_written_once(bed, name, value, stored
     bed.clear_logs()
     apply(bed, **{name: [value]})
     resync(bed, 5)
-    assert bed.mutations() == ["updateUser" if there else "createUser"]
+    assert bed.mutations() == (["updateUser"] if there else ["addUserAttribute", "createUser"])
     assert account(bed)[name] == [stored]
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 

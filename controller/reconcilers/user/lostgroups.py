@@ -1,0 +1,60 @@
+"""Keeps in the status the groups that a disabled account loses and no manifest brings back."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from controller.access.plan import lost_groups
+from controller.access.privileges import may_write
+from controller.kubernetes.updates import StatusWriter
+from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.entry.passes import UserPass
+
+LOST_GROUPS = "lostGroups"
+MAX_LOST_GROUPS = 1000
+
+
+@dataclass(frozen=True)
+class LostGroups:
+    """The step that writes status.lostGroups. It runs before the account leaves its groups."""
+
+    status: StatusWriter
+
+    def plan(self, task: UserPass) -> list[Change]:
+        """Return a change without words if the list has to change."""
+        return [Change("")] if _names(task) != task.resource.status.get(LOST_GROUPS, []) else []
+
+    def apply(self, task: UserPass, _changes: Sequence[Change]) -> None:
+        """Update the list. New names are stored at once, because lldap is about to forget them."""
+        resource = task.resource
+        if names := _names(task):
+            resource.status[LOST_GROUPS] = names
+        else:
+            resource.status.pop(LOST_GROUPS, None)
+        if task.disabled:
+            self.status.persist(resource)
+
+
+def describe_lost_groups(task: UserPass) -> str:
+    """Return a sentence for the Ready message of an account that is enabled again."""
+    names = task.resource.status.get(LOST_GROUPS)
+    if task.disabled or not names:
+        return ""
+    return (
+        f"When it was disabled it left {list_names(names)}, which no manifest brings back: see "
+        f"status.{LOST_GROUPS}"
+    )
+
+
+def _names(task: UserPass) -> list[str]:
+    declared, resource = task.declarations, task.resource
+    names, mirror = set(resource.status.get(LOST_GROUPS) or ()), declared.mirror
+    if task.disabled:
+        if mirror.groups_of(task.claim) and may_write(declared, resource.namespace, task.user):
+            names.update(lost_groups(declared, task.user))
+    elif full_pass_asked(resource):
+        names.clear()
+    elif names:
+        names -= {each.display_name for each in declared.groups(mirror.groups_of(task.claim))}
+    return sorted(names)[:MAX_LOST_GROUPS]

@@ -1,0 +1,184 @@
+"""Reads the password in a user's Secret, proves it, registers it, and notes that in the status."""
+
+import base64
+from dataclasses import dataclass, field
+
+from controller.access.privileges import refuse_protected
+from controller.api.reasons import Reason
+from controller.harness import Outcome, fail, progressing
+from controller.kubernetes.cache import Cache
+from controller.kubernetes.resource import Object
+from controller.kubernetes.secrets import Secrets
+from controller.ownership.passwordrecord import PasswordRecord, password_date
+from controller.ownership.passwordverdict import DATE, HASH, INVALID, KEY, SECRET
+from controller.ownership.seal import Sealer
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.user.recordwriter import write_record
+from controller.telemetry.events import EventReason
+from lldap import Mirror, User
+from lldap.passwords import PasswordRejected, Passwords, check_password, password_warnings
+
+SECOND = 1.1  # The margin is for timers that fire early.
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class SecretPassword:
+    """A password as it was read just now, with its digest. It is never kept or shown."""
+
+    value: bytes
+    digest: str
+    version: Object
+
+
+@dataclass(frozen=True, kw_only=True)
+class SecretPasswords:
+    """Compares the password in a Secret with lldap's, and sets it.
+
+    It is thread-safe. The caller holds the account's lock. Methods raise ReasonedError and the
+    errors of lldap and of the API server.
+    """
+
+    passwords: Passwords
+    directory: LiveDirectory
+    cache: Cache
+    secrets: Secrets
+    sealer: Sealer
+    publisher: Publisher
+    _proved_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uid.
+
+    def forget(self, uid: str) -> None:
+        """Drop what is kept in memory for an object that is gone."""
+        self._proved_at.pop(uid, None)
+
+    def is_up_to_date(self, task: UserPass) -> bool:
+        """Return whether the last proof still holds for the cached Secret. This calls nothing."""
+        status = task.resource.status
+        version = self.cache.secret_version(task.resource.namespace, task.secret.name)
+        return (
+            version is not None
+            and status.get(SECRET) == _version(*version)
+            and HASH in status
+            and self._is_proof_recent(task)
+        )
+
+    def _is_proof_recent(self, task: UserPass) -> bool:
+        resource, user = task.resource, task.user
+        if full_pass_asked(resource) or resource.status.get(DATE) != password_date(user):
+            return False
+        if self.directory.server_key.current not in {None, resource.status.get(KEY)}:
+            return False
+        # Before 0.6.3 lldap has no date of the password, so each resync proves it once. The first
+        # read after a start does not, because all proofs would come at once.
+        generation = self.directory.mirror.generation
+        has_date = user.password_modified_date is not None
+        return has_date or generation <= self._proved_at.get(resource.uid, 1)
+
+    def read(self, task: UserPass) -> SecretPassword:
+        """Read the password. Raises ReasonedError for every way in which there is none."""
+        reference, resource = task.secret, task.resource
+        name = f"Secret {resource.namespace}/{reference.name}"
+        found = self.secrets.read(resource.namespace, reference.name)
+        if found is None:
+            words = f"{name} does not exist: create it with the key {reference.key}"
+            raise fail(Reason.SECRET_NOT_FOUND, words)
+        encoded = (found.get("data") or {}).get(reference.key)
+        if encoded is None:
+            raise fail(
+                Reason.SECRET_KEY_NOT_FOUND,
+                f"{name} has no key {reference.key}: add it, or correct spec.passwordSecretRef.key",
+            )
+        value = base64.b64decode(encoded)
+        try:
+            check_password(value)
+        except PasswordRejected as error:
+            words = f"{name}, key {reference.key}: {error}. Put another password into it"
+            raise fail(Reason.PASSWORD_REJECTED, words) from None
+        version = _version(found["metadata"]["uid"], found["metadata"]["resourceVersion"])
+        return SecretPassword(value, self.sealer.password_hash(resource.uid, value), version)
+
+    def is_already_proved(self, task: UserPass, secret: SecretPassword) -> bool:
+        """Return whether the status has a proof of this value that still holds."""
+        return secret.digest == task.resource.status.get(HASH) and self._is_proof_recent(task)
+
+    def prove(self, task: UserPass, secret: SecretPassword) -> bool:
+        """Ask lldap whether the account can log in with the password."""
+        result = "error"
+        try:
+            holds = self.passwords.has_password(task.claim, secret.value)
+            result = "holds" if holds else "fails"
+        finally:
+            self.publisher.metrics.password_proofs.labels(result).inc()
+        return holds
+
+    def register(self, task: UserPass, secret: SecretPassword) -> None:
+        """Set and prove the password. After an error it may or may not be set.
+
+        `task.user` is read between the two, so its date is that of the password that was proved.
+        """
+        resource, events = task.resource, self.publisher.events
+        refuse_protected(task.declarations, resource.namespace, task.user)
+        outcome = "ok"
+        try:
+            self.passwords.set_password(
+                task.claim,
+                secret.value,
+                registered=lambda: task.observe(self.directory.read_user(task.claim)),
+            )
+        except Exception as error:
+            outcome = type(error).__name__
+            raise
+        finally:
+            self.publisher.metrics.password_registrations.labels(outcome).inc()
+        for warning in password_warnings(secret.value):
+            where = f"Secret {resource.namespace}/{task.secret.name}, key {task.secret.key}"
+            events.warning(resource, EventReason.PASSWORD_ODD, f"{where}: {warning.value}")
+        words = f"the password of {task.claim} was set and proved"
+        events.normal(resource, EventReason.PASSWORD_SET, words)
+
+    def write_record(self, task: UserPass, record: PasswordRecord) -> None:
+        """Write the password record of the task's account."""
+        task.observe(write_record(self.directory, task.user, record))
+
+    def note_proof(
+        self, task: UserPass, secret: SecretPassword, *, registered: bool
+    ) -> Outcome | None:
+        """Write into the status that the password works, and return what to wait for, if any.
+
+        If dates have whole seconds, somebody can change the password within the same second and
+        leave its date as it is. So a new date counts only after a second proof, a second later.
+        """
+        status, date = task.resource.status, password_date(task.user)
+        is_second_proof = secret.digest == status.get(HASH) and DATE not in status
+        is_known_date = not registered and (date == status.get(DATE) or is_second_proof)
+        if task.user.password_modified_date is None:
+            self._proved_at[task.resource.uid] = self.directory.mirror.generation
+        status[HASH], status[SECRET] = secret.digest, secret.version
+        self.note_key(task)
+        if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
+            status.pop(DATE, None)
+            words = f"the password of {task.claim} is set; it is proved once more"
+            return progressing(Reason.PROGRESSING, words).after(SECOND)
+        status[DATE] = date
+        return None
+
+    def note_key(self, task: UserPass) -> None:
+        """Write into the status that the password belongs to lldap's present key."""
+        task.resource.status.pop(INVALID, None)
+        if self.directory.server_key.current is not None:
+            task.resource.status[KEY] = self.directory.server_key.current
+
+
+def has_whole_seconds(mirror: Mirror, user: User) -> bool:
+    """Return whether two changes can have the same date, as on MariaDB.
+
+    Any date may happen to have no fraction, so the dates of the groups are looked at as well.
+    """
+    date = password_date(user)
+    return "." not in date and not any("." in each.creation_date for each in mirror.groups())
+
+
+def _version(uid: str, resource_version: str) -> Object:
+    return {"uid": uid, "resourceVersion": resource_version}
