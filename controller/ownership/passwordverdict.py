@@ -60,7 +60,8 @@ def known_stage(status: Object, user: User) -> Stage | None:
     if record.stage in _DESCRIBING_ONE_DATE and record.is_outdated(user):
         return Stage.OWN
     # During a rollback an earlier release sets passwords, and notes that in the status alone.
-    is_contradicted = not has_exact_date(user) and (HASH in status or DATE in status)
+    is_noted = HASH in status or DATE in status
+    is_contradicted = is_noted and not record.date and not has_exact_date(user)
     if record.stage in {Stage.NONE, Stage.DUE} and is_contradicted:
         return None
     return None if record.stage is Stage.UNKNOWN else record.stage

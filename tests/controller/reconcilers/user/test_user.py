@@ -167,14 +167,15 @@ def test_what_the_database_alone_takes_for_equal_is_a_conflict_and_no_retry(bed,
         ({}, "nothing"),
         ({"displayName": "Ann"}, "set displayName"),
         ({"attributes": attributes(department=["it"])}, "wait for a schema of department"),
-        ({"passwordSecretRef": reference("other")}, "compare the password with the Secret and"),
+        ({"passwordSecretRef": reference("other")}, "report SecretNotFound"),
     ],
 )
-def test_a_dry_run_says_what_would_be_done_and_reads_no_secret(bed, spec, plan):
+def test_a_dry_run_says_what_would_be_done_and_changes_nothing(bed, spec, plan):
     settled_user(bed, displayName="Al")
     dry = {DRY_RUN_ANNOTATION: "true"}
     with_password(bed, annotations=dry, **{"displayName": "Al", **spec})
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("True", "DryRun")
     assert f"would do: {plan}" in bed.message("LldapUser", "alice")
-    assert bed.mutations() == secret_reads(bed) == []
+    assert bed.mutations() == []
+    assert bool(secret_reads(bed)) is ("passwordSecretRef" in spec)
