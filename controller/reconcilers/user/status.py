@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from controller.access.privileges import protecting_groups
+from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import named_groups
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
@@ -23,6 +23,8 @@ MISSING = "GroupsMissing"
 def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
     """Return the Ready condition of a user whose reconcile met no error."""
     if task.disabled:
+        if differences.not_ready:  # No retry helps if a built-in group protects the account.
+            refuse_protected(task.declarations, task.resource.namespace, task.user)
         expired = task.disabled is Reason.EXPIRED
         state = f"expired at {task.resource.spec['expiresAt']}" if expired else "is disabled"
         undo = "Set a later spec.expiresAt" if expired else "Remove spec.disabled"

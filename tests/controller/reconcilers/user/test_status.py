@@ -71,6 +71,14 @@ def test_a_user_that_stays_in_a_group_is_not_called_disabled(bed):
     assert groups_ready(bed) == ("False", "Progressing")
 
 
+def test_a_disabled_account_that_is_made_privileged_says_that_it_is_protected(bed):
+    bed.user("alice", disabled=True)
+    bed.run(3)
+    Directory(bed).add("alice", "lldap_strict_readonly")
+    accounts.resync(bed)
+    assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
+
+
 def test_an_expiry_that_cannot_happen_is_announced_once(bed):
     bed.user("alice")
     bed.settle()
