@@ -37,6 +37,7 @@ nav:
       - Connect an application: guides/applications.md
       - Admins: guides/admins.md
       - Ownership: guides/ownership.md
+      - Recycle bin: guides/recycle-bin.md
       - Validate and plan: guides/validate-and-plan.md
       - Preview and pause: guides/dry-run.md
       - GitOps: guides/gitops.md

@@ -30,8 +30,9 @@ from controller.lifecycle.errors import explain_probe
 from controller.lifecycle.gate import Connection, Gate, WorkKey
 from controller.lifecycle.instances import LabelledInstances
 from controller.lifecycle.uninstall import UninstallGuard, UninstallPoller
+from controller.ownership.binned import index_key
 from controller.ownership.entries import virtual_groups
-from controller.ownership.mark import SHAPE, OperatorAttribute, owner_uid
+from controller.ownership.mark import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.passwordrecord import PASSWORD_SHAPE
 from controller.ownership.ratelimiter import DeletionRateLimiter
@@ -193,7 +194,7 @@ class Operator:
     def _connect(self) -> LiveDirectory:
         parts, rules = self._parts, self._parts.rules
         client = parts.client or Client(parts.session, ids_first=True)
-        mirror = Mirror(rules.own_user, owner_uid, clock=parts.clock)
+        mirror = Mirror(rules.own_user, index_key, clock=parts.clock)
         server_key = ServerKey(parts.session)
 
         def after_read() -> None:
@@ -265,6 +266,8 @@ class Operator:
         for resource in self._served():
             if (resource.kind, resource.key) not in but:
                 self.queues.add(resource.kind, resource.key, PRIORITY_LISTED)
+        for entry in self.reconcilers.sweeper.bin.entries():
+            self.reconcilers.sweeper.bin.enqueue(entry, PRIORITY_WAITED)
 
     def _served(self) -> Iterator[Resource]:
         """The objects that concern this instance."""
@@ -347,6 +350,7 @@ class Operator:
             self.gate,
             ensure,
             self._guard.seems_uninstalling,
+            self.reconcilers.sweeper.reconcile,
         )
         measured = self._parts.metrics.reconcile.measured
         return {

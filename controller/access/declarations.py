@@ -22,7 +22,6 @@ from controller.ownership.entries import (
     name_of,
     virtual_name,
 )
-from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ownership import Ownership
 from controller.ownership.seal import Sealer
 from lldap import Group, Mirror, User
@@ -177,11 +176,8 @@ class Declarations:
             return False
         if isinstance(entry, Group) and is_built_in(entry.display_name):
             return False
-        kind, mark = kind_of(entry), mark_of(entry.attributes)
-        unmarked = mark is None or (
-            isinstance(mark, Mark) and self.ownership.seems_dead(kind, mark)
-        )
-        return unmarked and not self.cache.claimants(kind, name_of(entry))
+        claimants = self.cache.claimants(kind_of(entry), name_of(entry))
+        return self.ownership.is_unowned(entry) and not claimants
 
 
 def is_finalized(membership: Resource) -> bool:

@@ -5,6 +5,7 @@ from typing import Any, Final
 
 from controller.api.fields import Boolean, Column, Field, Kind, Object, Rule, String, columns
 from controller.api.names import (
+    DELETION_ATTRIBUTES,
     GRANTS_ATTRIBUTE,
     GROUP,
     MARK_ATTRIBUTE,
@@ -100,6 +101,12 @@ _SPEC: Final = Object(
             expression=f"self.attributeName.lowerAscii() != '{PASSWORD_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != PASSWORD_ATTRIBUTE,
             message="the operator keeps its password record under this name: choose another",
+        ),
+        Rule(
+            field="attributeName",
+            expression=f"!(self.attributeName.lowerAscii() in {cel_list(DELETION_ATTRIBUTES)})",
+            holds=lambda spec: spec["attributeName"].lower() not in DELETION_ATTRIBUTES,
+            message="the operator records deletions under this name: choose another",
         ),
     ),
 )

@@ -55,7 +55,15 @@ BINDING_ENTRIES: Final = (
 MARK_ATTRIBUTE: Final = "kubernetes-owner"  # says in lldap which object an account belongs to
 GRANTS_ATTRIBUTE: Final = "kubernetes-grants"  # says which groups the operator gave an account
 PASSWORD_ATTRIBUTE: Final = "kubernetes-password-state"  # noqa: S105 - the password record
-OPERATOR_ATTRIBUTES: Final = (MARK_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE)
+FORMER_OWNER_ATTRIBUTE: Final = "kubernetes-former-owner"  # says where an entry came from
+RECYCLE_BIN_ATTRIBUTE: Final = "kubernetes-recycle-bin"  # says when an entry is deleted
+DELETION_ATTRIBUTES: Final = (FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE)
+OPERATOR_ATTRIBUTES: Final = (
+    MARK_ATTRIBUTE,
+    GRANTS_ATTRIBUTE,
+    PASSWORD_ATTRIBUTE,
+    *DELETION_ATTRIBUTES,
+)
 
 _OFF_VALUES: Final = "Every value means on, except `false`, `f`, `no`, `n`, `off`, `0` and none."
 

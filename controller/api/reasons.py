@@ -164,8 +164,8 @@ class Reason(enum.StrEnum):
             "let this object take it over."
         ),
         (
-            "Ask an lldap admin to set the invitation from the message, or set "
-            "LLDAP_ADOPTION=Always for a while."
+            "Run lldap-operator export --invite, or ask an lldap admin to set the invitation from "
+            "the message."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )

@@ -8,6 +8,7 @@ from typing import Any, Final
 from controller.api.fields import Array, Column, Field, Integer, Object, Rule, String
 from controller.api.names import (
     CONDITION_TYPES,
+    DELETION_ATTRIBUTES,
     GRANTS_ATTRIBUTE,
     MARK_ATTRIBUTE,
     PASSWORD_ATTRIBUTE,
@@ -263,6 +264,7 @@ def attributes(
         _not_in((MARK_ATTRIBUTE,), f"{MARK_ATTRIBUTE} is the operator's mark: remove the entry"),
         _not_in((GRANTS_ATTRIBUTE,), f"the operator sets {GRANTS_ATTRIBUTE}: remove the entry"),
         _not_in((PASSWORD_ATTRIBUTE,), f"the operator sets {PASSWORD_ATTRIBUTE}: remove the entry"),
+        _not_in(DELETION_ATTRIBUTES, "the operator sets this attribute: remove the entry"),
     )
     entry = Object(fields=(_ENTRY_NAME, _ENTRY_VALUE), rules=rules)
     return Field(

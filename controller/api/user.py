@@ -273,6 +273,14 @@ _STATUS: Final = status(
         ),
     ),
     Field(
+        name="takenFrom",
+        type=String(),
+        description=(
+            "The other namespace that had the account, if this object adopted it without a "
+            "hand-over or an invitation. Such an account joins no built-in group."
+        ),
+    ),
+    Field(
         name="passwordHash",
         type=String(),
         description=(

@@ -3,7 +3,7 @@
 import argparse
 import os
 import sys
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from controller.version import VERSION
 
@@ -13,6 +13,7 @@ SUMMARIES = {
     "run": "run the operator",
     "doctor": "check lldap, the cluster and the configuration",
     "release": "free objects and accounts from the operator; both stay",
+    "purge": "delete a user or group in the recycle bin at once",
     "validate": "find the mistakes in manifests",
     "plan": "say what applying manifests would do",
     "export": "write manifests of what a live lldap holds",
@@ -21,8 +22,19 @@ SUMMARIES = {
 """The line of each command in `--help`, in the order in which they are shown."""
 
 
+def not_empty(text: str) -> str:
+    """Refuse what an unset shell variable gives, which could otherwise mean "everything"."""
+    if not text.strip():
+        raise argparse.ArgumentTypeError("is empty. Give it a value")
+    return text
+
+
 class _Parser(argparse.ArgumentParser):
     """Says what is wrong in one line; the usage, which is a screenful, only when asked for it."""
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - as argparse takes them
+        super().__init__(*args, **kwargs)
+        self.register("type", None, not_empty)  # This applies to options that name no type.
 
     def error(self, message: str) -> NoReturn:
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")

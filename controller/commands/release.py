@@ -1,4 +1,4 @@
-"""`lldap-operator release`: objects and accounts are let go, and both stay."""
+"""`lldap-operator release` frees objects and accounts from the operator, and deletes neither."""
 
 import argparse
 from collections.abc import Callable, Collection, Iterator, Mapping
@@ -8,6 +8,7 @@ from urllib.parse import quote
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.commands.connections import api_server, listed, lldap_server
+from controller.configuration import values
 from controller.configuration.config import Config, CredentialsError, add_flags, load, load_some
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
@@ -15,6 +16,7 @@ from controller.kubernetes.resource import Object, Resource, Service, instance_o
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.kubernetes.updates import ObjectGone, StaleObject, StatusWriter, remove_finalizer
 from controller.lifecycle.errors import explain_probe
+from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.passwordrecord import GENERATING
@@ -28,9 +30,11 @@ Say = Callable[[str], None]
 
 
 def add_release(parser: argparse.ArgumentParser) -> None:
-    """The flags of the command."""
+    """Add the flags of the command."""
     where = parser.add_mutually_exclusive_group(required=True)
-    where.add_argument("--namespace", metavar="NAME", help="only the objects of this namespace")
+    where.add_argument(
+        "--namespace", type=_namespace, metavar="NAME", help="only the objects of this namespace"
+    )
     where.add_argument("--all", action="store_true", help="the objects of all namespaces")
     parser.add_argument(
         "--moved",
@@ -40,6 +44,14 @@ def add_release(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--dry-run", action="store_true", help="only say what would be released")
     add_flags(parser)
+
+
+def _namespace(text: str) -> str:
+    """Refuse all but a name, because the API server reads an empty one as all namespaces."""
+    try:
+        return values.namespace(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
 
 
 def run_release(
@@ -154,6 +166,9 @@ class Release:
 
     def _remove_mark(self, client: Client, target: User | Group, mark: Mark) -> None:
         words = f"{words_of(target)} in lldap"
+        if state := binned(target):
+            locked = f" and stays locked out as {words_of(target)}" if state.is_locked_out else ""
+            words = f"{describe_binned(target, state)} (it leaves the recycle bin{locked})"
         try:
             if self._dry_run:
                 self._say(f"{words} would lose the mark of {mark.key}")

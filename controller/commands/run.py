@@ -174,6 +174,8 @@ class Assembly:
             lambda: math.nan if (age := operator.mirror.age) is None else age
         )
         metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
+        recycle_bin = operator.reconcilers.sweeper.bin
+        metrics.recycle_bin_entries.set_function(lambda: len(recycle_bin.entries()))
         metrics.deletions_waiting.set_function(lambda: operator.rate_limiter.waiting)
         metrics.objects.count = operator.states
 

@@ -9,6 +9,7 @@ from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.overview import SUMMARIES
 from controller.commands.plan.command import add_plan, connect_sources, run_plan
+from controller.commands.purge import add_purge, run_purge
 from controller.commands.release import add_release, run_release
 from controller.commands.validate.command import add_validate, run_validate
 from controller.configuration.config import add_flags
@@ -31,12 +32,23 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
         help=SUMMARIES["release"],
         description="Removes the operator's finalizers and status from the objects of its "
         "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap answers. "
-        "Changes nothing else. An operator that still serves the objects takes them again.",
+        "Entries in the recycle bin leave it and stay as they are. Nothing is deleted. An "
+        "operator that still serves the objects takes them again.",
         epilog="Exit codes: 0 when all was released or nothing was to be, 1 when something was "
         "not, 2 when the configuration cannot be used or there is no such namespace.",
         allow_abbrev=False,
     )
     add_release(release)
+    purge = commands.add_parser(
+        "purge",
+        help=SUMMARIES["purge"],
+        description="Deletes one account, with its generated Secret, or one group that is in the "
+        "recycle bin. This cannot be undone. It needs the operator's settings, as in its Pod.",
+        epilog="Exit codes: 0 when it was deleted, 1 when it is not in the recycle bin or "
+        "something failed, 2 when the configuration cannot be used.",
+        allow_abbrev=False,
+    )
+    add_purge(purge)
     validate = commands.add_parser(
         "validate",
         help=SUMMARIES["validate"],
@@ -68,6 +80,8 @@ def run_tool(
     match arguments.command:
         case "doctor":
             return run_doctor(arguments, os.environ, detected, say)
+        case "purge":
+            return run_purge(arguments, os.environ, detected, say)
         case "release":
             return run_release(arguments, os.environ, detected, say)
         case "validate":

@@ -1,7 +1,7 @@
 """What the operator can be told: every variable once, as data, and the frozen object made of them.
 
 Each is given by environment variable or by the flag of the same name (`LLDAP_URL`, `--lldap-url`);
-the flag wins; an empty text is as good as none. Mistakes are reported all at once.
+the flag wins; an empty text counts as not given. Mistakes are reported all at once.
 """
 
 import argparse
@@ -23,7 +23,8 @@ class Variable:
 
     `default` may name fields declared earlier in braces; without it the value is None. `shown` is
     what the docs say instead of `default`. A variable that is added to a released operator has
-    `refuses_near_names` off: such a name may be in people's environments already.
+    `refuses_near_names` off: such a name may be in people's environments already. A variable
+    that `selects` what a command works on refuses an empty flag, as an unset shell variable gives.
     """
 
     parse: Callable[[str], object]
@@ -33,6 +34,7 @@ class Variable:
     required: bool = False
     secret: bool = False
     refuses_near_names: bool = True
+    selects: bool = False
 
     @property
     def shown_default(self) -> str:
@@ -91,6 +93,7 @@ class Config:
         "The instance that this operator serves: the objects with that value in the instance "
         f"label, for {DEFAULT_INSTANCE} also those without the label.",
         default=DEFAULT_INSTANCE,
+        selects=True,
     )
     watch_namespaces: tuple[str, ...] = setting(
         values.namespaces,
@@ -98,6 +101,7 @@ class Config:
         "for one that is called all.",
         default="",
         shown="all",
+        selects=True,
     )
     pod_namespace: str = setting(
         values.namespace,
@@ -178,7 +182,16 @@ class Config:
     )
     lldap_deletion_delay_seconds: float = setting(
         values.seconds,
-        "How long the deletion of an account or group waits for an object that takes it over.",
+        "How long an account or group stays unchanged after its object was deleted, so that "
+        "another object can take it over.",
+        default="0",
+        refuses_near_names=False,
+    )
+    lldap_recycle_bin_seconds: float = setting(
+        values.seconds,
+        "How long a deleted account or group stays in the recycle bin, such as `7d`. After the "
+        "deletion delay an account there is disabled, and a group is renamed. Applying its object "
+        "again restores it. 0 is no recycle bin.",
         default="0",
         refuses_near_names=False,
     )
@@ -322,7 +335,7 @@ def add_flags(parser: argparse.ArgumentParser, only: Collection[str] = VARIABLES
         meaning = variable.meaning + ("" if "required" in default else f" Default: {default}.")
         # The flag of a secret is taken only to be refused: argparse would quote an unknown one.
         shown = argparse.SUPPRESS if variable.secret else meaning.replace("%", "%%")
-        parser.add_argument(flag_of(name), dest=name, metavar="VALUE", help=shown)
+        parser.add_argument(flag_of(name), dest=name, type=str, metavar="VALUE", help=shown)
 
 
 def load(
@@ -375,7 +388,11 @@ def _parse(
     mistakes = []
     for name, variable in VARIABLES.items():
         flag = flags.get(name)
-        text = environ.get(name.upper(), "") if flag is None else flag
+        text = flag or environ.get(name.upper(), "")
+        if variable.selects and flag == "":
+            why = f"{flag_of(name)} is empty. Give it a value, or leave the flag out."
+            mistakes.append(Mistake(name.upper(), why))
+            continue
         if variable.secret and flag is not None:
             mistakes.append(Mistake(name.upper(), _ON_COMMAND_LINE.format(name.upper())))
             continue

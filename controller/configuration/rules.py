@@ -27,6 +27,7 @@ class Rules:
     ldap_url: str | None = None
     base_dn: str | None = None
     deletion_delay_seconds: float = 0.0
+    recycle_bin_seconds: float = 0.0
 
     @classmethod
     def of(cls, config: Config, cluster: str) -> Self:
@@ -55,11 +56,17 @@ class Rules:
             ldap_url=config.lldap_ldap_url,
             base_dn=config.lldap_base_dn,
             deletion_delay_seconds=config.lldap_deletion_delay_seconds,
+            recycle_bin_seconds=config.lldap_recycle_bin_seconds,
         )
 
     def watches(self, namespace: str) -> bool:
         """Whether objects of the namespace are seen."""
         return self.namespaces is None or namespace in self.namespaces
+
+    def answers_for(self, cluster: str, instance: str) -> bool:
+        """Tell whether that is this operator, or its predecessor in a cluster that is gone."""
+        is_here = cluster == self.cluster or cluster in self.dead_clusters
+        return is_here and instance == self.instance
 
     def hands_out_rights(self, namespace: str) -> bool:
         """Whether who may write there may make an admin: memberships there can."""

@@ -1,4 +1,4 @@
-"""From a key of the queue to a run of the harness."""
+"""Turns a key of the work queue into a run of the harness."""
 
 import logging
 from collections.abc import Callable
@@ -15,13 +15,14 @@ from informers import ApiFailure, StatusError
 _LOG = logging.getLogger("controller.reconcile")
 
 AFTER_UNINSTALL_SECONDS = 30.0
+RECYCLE_BIN_NAMESPACE = "recycle.bin"  # In the keys of entries in the bin. No namespace has a dot.
 
 C = TypeVar("C")
 
 
 @dataclass(frozen=True)
 class Dispatcher(Generic[C]):
-    """Looks an object up and hands it to the harness. Any thread, one thread a key."""
+    """Looks an object up and hands it to the harness. One thread at a time works on a key."""
 
     harness: Harness[C]
     get: Callable[[Kind, str, str], Resource | None]
@@ -31,10 +32,15 @@ class Dispatcher(Generic[C]):
     on_missing_group: Callable[[str], None]
     """Told the key of an LldapGroup that does not exist: a built-in one is created again."""
     uninstalling: Callable[[Kind], bool]
+    sweep: Callable[[Kind, str], Result]
+    """Does what is due for the user or group of that id in the recycle bin."""
 
     def reconcile(self, kind: Kind, key: str) -> Result:
         """Reconcile the object `namespace/name`."""
         namespace, _, name = key.partition("/")
+        if namespace == RECYCLE_BIN_NAMESPACE:
+            with password_scope():
+                return self.sweep(kind, name)
         resource = self.get(kind, namespace, name)
         if resource is None:
             return self._not_found(kind, key)

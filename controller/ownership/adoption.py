@@ -10,29 +10,40 @@ from controller.configuration.values import Adoption
 from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import Resource, in_dry_run
+from controller.ownership.binned import Binned, binned, describe_binned, format_time
 from controller.ownership.claims import rank_claimants
-from controller.ownership.entries import Entry, claim_of, describe_entry, kind_of, name_of
+from controller.ownership.entries import (
+    Entry,
+    claim_of,
+    describe_entry,
+    is_reserved,
+    kind_of,
+    name_of,
+)
+from controller.ownership.formerowner import former_owner, was_of_namespace
 from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.transfer import Transfers, how_to_move
 
-NAME_FREED_SECONDS = 10.0  # for a name that its owner is about to leave: no event tells when it has
+# The retry interval while the owner is deleted or renamed. No watch event reports the free name.
+NAME_FREED_SECONDS = 10.0
 
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
 
 
 class Standing(enum.Enum):
-    """How an object stands to its entry, when it may have it at all."""
+    """How an object relates to the entry that it names, if it may have the entry at all."""
 
-    FREE = enum.auto()  # there is no such entry: create it
-    OURS = enum.auto()  # the mark is this object's
-    UNMARKED = enum.auto()  # somebody took the mark off, the seal proves it ours: put it back
-    TAKE_BACK = enum.auto()  # the mark of this very namespace/name before it was re-created
-    ADOPT = enum.auto()  # nobody's, and the rules allow to take it over
+    FREE = enum.auto()  # There is no such entry, so it is created.
+    OURS = enum.auto()  # The mark names this object.
+    UNMARKED = enum.auto()  # The mark is missing or outdated, and the signed status is the proof.
+    TAKE_BACK = enum.auto()  # An earlier object of the same namespace owned the entry.
+    RESTORE = enum.auto()  # The entry is in the recycle bin, and this object may have it back.
+    ADOPT = enum.auto()  # The entry has no owner, and the rules allow the object to take it over.
 
 
 class AdoptionRules:
-    """Decides, and writes nothing. Any thread.
+    """Decides whether an object may have an entry. It writes nothing, and is thread-safe.
 
     `privilege` says in words what access a namespace would gain with an entry; empty if none.
     """
@@ -64,12 +75,16 @@ class AdoptionRules:
             return Standing.OURS
         if self._ownership.is_ours(resource, entry):
             return Standing.UNMARKED
+        if (state := binned(entry)) is not None:
+            if not self._may_adopt(resource, entry):
+                raise _binned_error(resource, entry, state)
+            self.refuse_if_claimed(resource, entry)
+            return Standing.RESTORE
         self._refuse_if_marked(resource, entry)
         self.refuse_if_claimed(resource, entry)
         if not self._may_adopt(resource, entry):
             raise self._not_adopted_error(resource, entry)
-        restored = isinstance(mark_of(entry.attributes), Mark) and _is_named(resource, entry)
-        return Standing.TAKE_BACK if restored else Standing.ADOPT
+        return Standing.TAKE_BACK if self._may_take_back(resource, entry) else Standing.ADOPT
 
     def refuse_if_claimed(self, resource: Resource, entry: Entry | None) -> None:
         """Raise Conflict if another object of this instance has the better claim to the name."""
@@ -87,6 +102,7 @@ class AdoptionRules:
                 Reason.CONFLICT,
                 f"{resource.kind} {ranked[0].key} holds {claim}: {resource.key} changes nothing. "
                 f"{advice}",
+                after=NAME_FREED_SECONDS if ranked[0].deleting else None,  # So it is not Stalled.
             )
 
     def retry_after(self, entry: Entry) -> float | None:
@@ -96,9 +112,18 @@ class AdoptionRules:
         return NAME_FREED_SECONDS if leaving else None
 
     def _may_adopt(self, resource: Resource, entry: Entry) -> bool:
-        return _is_named(resource, entry) or self._rules.may_adopt(
-            resource.namespace, privileged=bool(self._privilege(resource.namespace, entry))
-        )
+        if (state := binned(entry)) is not None:
+            return self._ownership.may_restore(resource, entry, state)
+        if _is_named(resource, entry) or self._may_take_back(resource, entry):
+            return True
+        privileged = bool(self._privilege(resource.namespace, entry))
+        return self._rules.may_adopt(resource.namespace, privileged=privileged)
+
+    def _may_take_back(self, resource: Resource, entry: Entry) -> bool:
+        """Tell whether the namespace had the entry last. A group may have been renamed since."""
+        if kind_of(entry) is LLDAP_GROUP and is_reserved(name_of(entry)):
+            return isinstance(mark_of(entry.attributes), Mark) and _is_named(resource, entry)
+        return was_of_namespace(self._rules, resource, former_owner(resource, entry))
 
     def _refuse_if_marked(self, resource: Resource, entry: Entry) -> None:
         """Raise Conflict unless the mark is missing or dead, or invites this very object."""
@@ -155,9 +180,19 @@ class AdoptionRules:
         return fail(
             Reason.NOT_ADOPTED,
             f"{describe_entry(entry)} {why} and no object manages it: "
-            f"LLDAP_ADOPTION={rules.adoption} leaves it. Run once with LLDAP_ADOPTION=Always, or "
+            f"LLDAP_ADOPTION={rules.adoption} leaves it. Run lldap-operator export --invite, or "
             f'ask an lldap administrator to set its attribute kubernetes-owner to "{invitation}"',
         )
+
+
+def _binned_error(resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
+    mark, words = state.mark, describe_binned(entry, state)
+    return fail(
+        Reason.CONFLICT,
+        f"{words} is in the recycle bin of namespace {mark.namespace} (cluster {mark.cluster}, "
+        f"instance {mark.instance}) until {format_time(state.delete_at)}: {resource.key} changes "
+        "nothing. Choose another name, wait, or delete it for good with lldap-operator purge",
+    )
 
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:

@@ -2,12 +2,14 @@
 
 from typing import Final
 
-from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy, Kind
+from controller.api import LLDAP_USER, DeletionPolicy, Kind
 from controller.configuration.rules import Rules
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.formerowner import TAKEN_FROM, taken_from
 from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
 from controller.ownership.seal import Sealer
 from informers import StatusError, StatusKind
@@ -39,8 +41,8 @@ class Ownership:
         )
 
     def marked_ours(self, resource: Resource, entry: Entry) -> bool:
-        """Whether the mark has the uid of this object. The name in it does not count."""
-        return self._is_mark_of(resource, mark_of(entry.attributes))
+        """Tell whether the mark has this object's uid, and the entry is not in the recycle bin."""
+        return self._is_mark_of(resource, mark_of(entry.attributes)) and not binned(entry)
 
     def _is_mark_of(self, resource: Resource, mark: AnyMark | None) -> bool:
         return isinstance(mark, Mark) and self._is_ours(mark) and mark.uid == resource.uid
@@ -49,17 +51,43 @@ class Ownership:
         return mark.cluster == self._rules.cluster and mark.instance == self._rules.instance
 
     def is_ours(self, resource: Resource, entry: Entry) -> bool:
-        """Whether the mark says so or, if there is none, the sealed status."""
-        if mark_of(entry.attributes) is None:
-            return self.recorded(resource, entry.uuid)
-        return self.marked_ours(resource, entry)
+        """Tell whether the object owns the entry, by the mark or else by its signed status.
+
+        The status counts if somebody has removed the mark, and if an older database has brought
+        back the mark of an object that is gone.
+        """
+        if self.marked_ours(resource, entry):
+            return True
+        return self.is_unowned(entry) and self.recorded(resource, entry.uuid)
+
+    def is_unowned(self, entry: Entry) -> bool:
+        """Tell from the caches whether no object, invitation or recycle bin holds the entry."""
+        mark = mark_of(entry.attributes)
+        if isinstance(mark, Mark):
+            return self.seems_dead(kind_of(entry), mark) and not binned(entry)
+        return mark is None
+
+    def may_restore(self, resource: Resource, entry: Entry, state: Binned) -> bool:
+        """Tell whether the object may take the entry out of the recycle bin.
+
+        A signed status counts too, because an older database may show an owned entry in the bin.
+        """
+        is_meant = state.is_for(resource) or self.recorded(resource, entry.uuid)
+        return is_meant and state.is_of(self._rules)
+
+    def taken_from(self, owner: Resource, entry: Entry) -> str | None:
+        """Return the namespace that the account came from without a hand-over or an invitation."""
+        is_others = mark_of(entry.attributes) and not self.marked_ours(owner, entry)
+        if is_others and self.is_ours(owner, entry):  # The mark is from an older database.
+            return owner.status.get(TAKEN_FROM)
+        return taken_from(self._rules, owner, entry)
 
     def owner(self, entry: Entry) -> Resource | None:
         """The object of this instance that has the entry, even one in deletion or dry-run."""
         kind, mark = kind_of(entry), mark_of(entry.attributes)
         if isinstance(mark, Mark):  # a group's object may ask for another name by now
             named = self._cache.get(kind, mark.namespace, mark.name)
-            if named and self._is_mark_of(named, mark):
+            if named and self.marked_ours(named, entry):
                 return named if instance_of(named.raw) == self._rules.instance else None
         rivals = self._cache.rivals(kind, name_of(entry))
         return next((each for each in rivals if self.is_ours(each, entry)), None)
@@ -81,11 +109,7 @@ class Ownership:
     def is_restored(self, resource: Resource, entry: Entry) -> bool:
         """Whether the mark is that of an earlier object with this namespace and name."""
         mark = mark_of(entry.attributes)
-        return (
-            isinstance(mark, Mark)
-            and mark.key == resource.key
-            and self.seems_dead(kind_of(entry), mark)
-        )
+        return isinstance(mark, Mark) and mark.key == resource.key and self.is_unowned(entry)
 
     def has_any(self, resource: Resource) -> bool:
         """Whether some user or group of lldap, as last read, has this object's mark."""
@@ -96,10 +120,13 @@ class Ownership:
     def origin(self, resource: Resource, entry: Entry) -> Origin | None:
         """How an entry of ours came to us: the mark's first word, else the sealed record's."""
         mark = mark_of(entry.attributes)
-        if isinstance(mark, Mark):
-            return mark.origin if self.marked_ours(resource, entry) else None
-        ours = mark is None and self.recorded(resource, entry.uuid)
-        return recorded_origin(resource) if ours else None
+        if isinstance(mark, Mark) and self.marked_ours(resource, entry):
+            return mark.origin
+        return self.signed_origin(resource, entry) if self.is_unowned(entry) else None
+
+    def signed_origin(self, resource: Resource, entry: Entry) -> Origin | None:
+        """Return the origin in the object's status, if the status is signed for this entry."""
+        return recorded_origin(resource) if self.recorded(resource, entry.uuid) else None
 
     # --- the record ------------------------------------------------------------------------
 
@@ -179,9 +206,8 @@ class Ownership:
         mirror = self._mirror
         if not mirror.loaded:
             return 0
-        marks = [(LLDAP_USER, mark_of(user.attributes)) for user in mirror.users()]
-        marks += [(LLDAP_GROUP, mark_of(group.attributes)) for group in mirror.groups()]
-        return sum(isinstance(mark, Mark) and self.seems_dead(kind, mark) for kind, mark in marks)
+        entries: list[Entry] = [*mirror.users(), *mirror.groups()]
+        return sum(bool(mark_of(each.attributes)) and self.is_unowned(each) for each in entries)
 
     def _is_owner(self, found: Resource, mark: Mark) -> bool:
         """Whether the object is the one in the mark and still belongs to this instance.

@@ -9,7 +9,6 @@ from controller.configuration.rules import Rules
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Resource, in_dry_run, instance_of
 from controller.ownership.entries import Entry, claim_of, name_of
-from controller.ownership.mark import Invitation
 from controller.ownership.transfer import Transfers
 from informers import StatusError, StatusKind
 
@@ -38,33 +37,43 @@ class LiveSuccessors:
         self._lists: dict[tuple[str, str], _Listed] = {}  # by kind and namespace
 
     def find(self, owner: Resource, entry: Entry, *, overdue_seconds: float) -> str | None:
-        """The key of the named successor, or else of one in the owner's namespace.
+        """Return the key of the named successor, or else of one in the owner's namespace.
 
         Raises what the REST client raises.
         """
-        if named := self._transfers.invitation(owner):
-            found = self._read(owner.kind, named)
-            inherits = found and self._is_living(found) and claim_of(found) == name_of(entry)
-            return named.key if inherits else None
+        if self._transfers.invitation(owner):
+            return self.find_named(owner.kind, self.named_key(owner), name_of(entry))
         if not self._rules.deletion_delay_seconds:
-            return None  # it was created before the deletion, and came earlier by the same watch
-        scope, now = (owner.kind, owner.namespace), self._monotonic()
+            return None  # A successor was created before the deletion, so the watch has brought it.
+        return self.find_in(owner.namespace, owner.kind, name_of(entry), overdue_seconds)
+
+    def named_key(self, owner: Resource) -> str:
+        """Return the `namespace/name` of the named successor, or "" if no object can have it."""
+        named = self._transfers.invitation(owner)
+        return named.key if named and _KEY.fullmatch(named.key) else ""
+
+    def find_named(self, kind: str, key: str, claim: str) -> str | None:
+        """Return the key if that object exists and claims the name."""
+        namespace, _, name = key.partition("/")
+        if not _KEY.fullmatch(key) or not self._rules.watches(namespace):
+            return None
+        try:
+            found = Resource(self._kube.get(kind, namespace, name))
+        except StatusError as error:
+            if error.kind is not StatusKind.NOT_FOUND:
+                raise
+            return None
+        return key if self._is_living(found) and claim_of(found) == claim else None
+
+    def find_in(self, namespace: str, kind: str, claim: str, overdue_seconds: float) -> str | None:
+        """Return the key of an object that claims the name, by a list made after the due time."""
+        scope, now = (kind, namespace), self._monotonic()
         with self._lock:
             self._lists = {k: v for k, v in self._lists.items() if v.at > now - LIST_SECONDS}
             listed = self._lists.get(scope)
             if listed is None or listed.at < now - overdue_seconds:
                 listed = self._lists[scope] = self._list(*scope)
-        return listed.keys.get(name_of(entry))
-
-    def _read(self, kind: str, named: Invitation) -> Resource | None:
-        if not self._rules.watches(named.namespace) or not _KEY.fullmatch(named.key):
-            return None
-        try:
-            return Resource(self._kube.get(kind, named.namespace, named.name))
-        except StatusError as error:
-            if error.kind is not StatusKind.NOT_FOUND:
-                raise
-        return None
+        return listed.keys.get(claim)
 
     def _list(self, kind: str, namespace: str) -> _Listed:
         at, found = self._monotonic(), map(Resource, self._kube.iter_objects(kind, namespace))

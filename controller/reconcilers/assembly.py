@@ -7,7 +7,7 @@ from controller.reconcilers.attributeschema.wiring import build_attribute_schema
 from controller.reconcilers.common.deletion import FinalizingHandler, KindDeletion, KindReconciler
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.recheck import Recheck
-from controller.reconcilers.entry.wiring import build_entry_parts
+from controller.reconcilers.entry.wiring import build_bin_sweeper, build_entry_parts
 from controller.reconcilers.group.wiring import build_group_reconcilers
 from controller.reconcilers.membership.wiring import build_access_parts, build_membership_reconciler
 from controller.reconcilers.user.wiring import build_user_reconciler
@@ -18,11 +18,12 @@ class Reconcilers:
 
     def __init__(self, parts: SharedParts) -> None:
         access = build_access_parts(parts)
-        entry = build_entry_parts(parts, access.declarations)
+        entry = build_entry_parts(parts, access)
         self.user = build_user_reconciler(parts, entry, access)
         self.group, self.built_in_group = build_group_reconcilers(parts, entry, access)
         self.membership = build_membership_reconciler(parts, access)
         self.attribute_schema = build_attribute_schema_reconciler(parts)
+        self.sweeper = build_bin_sweeper(parts, entry, access, self.user.disabling)
         self.recheck = Recheck(access.declarations, parts.directory, parts.queues, parts.clock)
         self.declarations = access.declarations
         self._memories = (

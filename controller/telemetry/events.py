@@ -26,9 +26,15 @@ class EventReason(enum.StrEnum):
     UPDATED = "Updated", "It was changed; the text names the fields."
     DRIFT = "DriftRepaired", "Somebody had changed it in lldap, and it was changed back."
     DELETED = "Deleted", "It was deleted in lldap."
+    RECYCLED = "Recycled", "An account or group was moved to the recycle bin."
+    RESTORED = (
+        "Restored",
+        "An object got the old account or group of its name back from the recycle bin.",
+        "Warning",
+    )
     RETAINED = (
         "Retained",
-        "The object was deleted; its account or group stays. A Warning for an adopted account.",
+        "The object was deleted; its account or group stays. A Warning if access stays too.",
     )
     DISABLED = "Disabled", "An account lost its password, its address and its sessions."
     ENABLED = "Enabled", "A disabled or expired account was enabled again.", "Warning"

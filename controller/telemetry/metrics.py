@@ -125,6 +125,10 @@ class Metrics:
             "lldap_operator_deletions_waiting",
             "Deletions in lldap that LLDAP_MAX_DELETIONS_PER_MINUTE holds back.",
         )
+        self.recycle_bin_entries = families.gauge(
+            "lldap_operator_recycle_bin_entries",
+            "Accounts and groups in the recycle bin; `doctor` names them.",
+        )
         self.left_in_lldap = families.counter(
             "lldap_operator_left_in_lldap_total",
             "Deleted objects whose account or group stays in lldap because the operator may "

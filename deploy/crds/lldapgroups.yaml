@@ -126,6 +126,10 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'the operator sets kubernetes-password-state: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-former-owner'', ''kubernetes-recycle-bin''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets this attribute: remove the entry'
                 nullable: true
               exactMembers:
                 description: 'true: only LldapMemberships and includeGroups decide who is in the group.

@@ -158,6 +158,10 @@ spec:
                     fieldPath: .name
                     reason: FieldValueInvalid
                     message: 'the operator sets kubernetes-password-state: remove the entry'
+                  - rule: '!(self.name.lowerAscii() in [''kubernetes-former-owner'', ''kubernetes-recycle-bin''])'
+                    fieldPath: .name
+                    reason: FieldValueInvalid
+                    message: 'the operator sets this attribute: remove the entry'
                 nullable: true
               groups:
                 description: 'Names in lldap of the groups that the user is in: spec.displayName of LldapGroups
@@ -327,6 +331,10 @@ spec:
                   the first password is still in use. Changed: somebody has set another one in lldap.
                   Managed: the operator keeps it equal to the Secret. Revoked: the account is disabled.
                   Unknown: the operator cannot tell, as for an adopted account.'
+                type: string
+              takenFrom:
+                description: The other namespace that had the account, if this object adopted it without
+                  a hand-over or an invitation. Such an account joins no built-in group.
                 type: string
               passwordHash:
                 description: 'Fingerprint of the password that lldap was given last: with a hash key HMAC-SHA-256,

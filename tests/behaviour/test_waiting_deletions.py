@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.behaviour.access import groups_of, joins, make_groups, warnings
+from sandbox.lldap.faults import ConnectionLostError
+from tests.behaviour.access import generate, groups_of, joins, make_groups, password_in, warnings
 from tests.behaviour.looks import VIRTUAL, becomes, goes
 from tests.support.directory import Directory
 
@@ -28,6 +29,26 @@ def test_an_admins_deletion_waits_while_the_admin_group_is_suspended(bed, annota
     goes(bed, "LldapUser", "carol")
     assert not Directory(bed).has_user("carol")
     assert not warnings(bed, "LeftAlone")
+
+
+@pytest.mark.parametrize("has_secret", [True, False])
+def test_a_withdrawn_deletion_repairs_the_password_or_says_that_it_cannot(bed, has_secret):
+    def lose_deletions(call, forward):
+        if call.operation == "deleteUser":
+            raise ConnectionLostError(sent=False)
+        return forward(call)
+
+    allow(bed, ADMINS)
+    joins(bed, "wiki", ["lldap_admin"], **(generate("wiki") if has_secret else {}))
+    bed.lldap.hooks.append(lose_deletions)
+    bed.delete("LldapUser", "wiki")
+    bed.until(lambda: bed.ready("LldapUser", "wiki") == ("False", "LldapUnavailable"))
+    bed.merge("LldapUser", "wiki", {"spec": {"deletionPolicy": "Retain"}})
+    bed.lldap.hooks.clear()
+    goes(bed, "LldapUser", "wiki")
+    if has_secret:
+        assert bed.login("wiki", password_in(bed, "wiki")) == 200
+    assert any("replaced its password" in each for each in warnings(bed, "Retained")) != has_secret
 
 
 def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):

@@ -6,7 +6,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from controller.api import MARK_ATTRIBUTE
-from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, PASSWORD_ATTRIBUTE
+from controller.api.names import (
+    FORMER_OWNER_ATTRIBUTE,
+    GRANTS_ATTRIBUTE,
+    OPERATOR_ATTRIBUTES,
+    PASSWORD_ATTRIBUTE,
+)
 from tests.faults.stores import SEALER, key_of, sealed_edge
 from tests.faults.stores import sealed_account as sealed
 from tests.support.directory import reason_values
@@ -111,6 +116,8 @@ class _Meaning:
         recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)
+        if note := attributes.get(FORMER_OWNER_ATTRIBUTE):  # The uid differs from run to run.
+            attributes[FORMER_OWNER_ATTRIBUTE] = [each.split(" ")[:4] for each in note]
         if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
             *rest, uid = attributes[MARK_ATTRIBUTE][0].split(" ")
             attributes[MARK_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]

@@ -14,9 +14,11 @@ from controller.api import (
     MARK_ATTRIBUTE,
 )
 from controller.api.names import (
+    FORMER_OWNER_ATTRIBUTE,
     GRANTS_ATTRIBUTE,
     OPERATOR_ATTRIBUTES,
     PASSWORD_ATTRIBUTE,
+    RECYCLE_BIN_ATTRIBUTE,
     RESET_PASSWORD_ANNOTATION,
     SUCCESSOR_ANNOTATION,
 )
@@ -24,6 +26,7 @@ from controller.configuration.values import Adoption
 from controller.ownership.mark import Invitation, Mark, mark_of
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 from tests.faults.access import Access
+from tests.faults.recyclebin import against_restoring, against_sweeping, bin_words
 from tests.faults.stores import (
     active,
     deleting,
@@ -98,10 +101,26 @@ class Rights:
             and write.variables["name"] in OPERATOR_ATTRIBUTES
         ):
             return []
+        kind, row = self._target(write)
+        if bin_words(row) and obj is None:
+            return list(against_sweeping(self._stores, self._bed.clock.now(), kind, row, name))
         if obj is None:
             return ["no object asks for it"]
+        if bin_words(row) and not deleting(obj):
+            return list(against_restoring(self._stores, obj, row, write))
         judge = getattr(self, f"_{name}", None)
         return ["nobody knows this write"] if judge is None else list(judge(write.variables, obj))
+
+    def _target(self, write):
+        """The kind and the row of the account or group that a write changes."""
+        sent = write.variables
+        if write.operation in {"updateGroup", "deleteGroup"}:
+            return LLDAP_GROUP.kind, self._stores.group(sent.get("groupId") or sent["group"]["id"])
+        self.registering = sent.get("username", self.registering)
+        user_id = sent.get("userId") or sent.get("user", {}).get("id")
+        if "/register/" in write.operation:
+            user_id = self.registering
+        return LLDAP_USER.kind, user_id and self._stores.user(user_id)
 
     def _createUser(self, variables, obj):
         user = variables["user"]
@@ -289,6 +308,9 @@ class Rights:
         """A change writes the mark alone, or the target is the object's already."""
         inserted = _inserted(sent["insertAttributes"])
         new = inserted.pop(MARK_ATTRIBUTE, None)
+        inserted.pop(FORMER_OWNER_ATTRIBUTE, None)
+        if inserted.pop(RECYCLE_BIN_ATTRIBUTE, None):
+            yield from self._deletion(obj, row, delayed=False)
         if MARK_ATTRIBUTE in sent["removeAttributes"]:
             yield from self._held(obj, row)
             return
@@ -296,7 +318,7 @@ class Rights:
             yield from self._held(obj, row)
             yield from _living(obj)
             return
-        if inserted or fields or sent["removeAttributes"]:
+        if inserted or fields or set(sent["removeAttributes"]) - {FORMER_OWNER_ATTRIBUTE}:
             yield "the mark is not the first write"
         target = mark_of({MARK_ATTRIBUTE: new})
         if target == mark(row):
@@ -322,7 +344,9 @@ class Rights:
 
     def _adoptable(self, obj, row):
         adoption = self._bed.operator.rules.adoption
-        if adoption is Adoption.ALWAYS:
+        former = mark_of({MARK_ATTRIBUTE: row.attributes.get(FORMER_OWNER_ATTRIBUTE, ())})
+        was_here = isinstance(former, Mark) and former.namespace == obj["metadata"]["namespace"]
+        if adoption is Adoption.ALWAYS or was_here:
             return True
         rights = bool(row.links) if obj["kind"] == LLDAP_GROUP.kind else self._privileged(row)
         virtual = obj["metadata"]["namespace"] == "lldap-system"
@@ -343,10 +367,10 @@ class Rights:
         if deleting(heir) or not (key_of(heir) == named if named else beside):
             yield f"{key_of(heir)} cannot inherit"
 
-    def _deletion(self, obj, row):
+    def _deletion(self, obj, row, *, delayed=True):
         yield from self._held(obj, row)
         yield from self._goes(obj)
-        if since := obj["metadata"].get("deletionTimestamp"):
+        if since := delayed and obj["metadata"].get("deletionTimestamp"):
             waited = self._bed.clock.now() - datetime.datetime.fromisoformat(since)
             if waited.total_seconds() < self._bed.operator.rules.deletion_delay_seconds:
                 yield "the deletion delay is not over"

@@ -126,7 +126,12 @@ class Safety:
     def judge_write(self, call, status):
         """Look at a status that was just written, or a Secret that was just deleted."""
         if status == 200 and call.method == "DELETE" and "/secrets/" in call.path:
-            wrongs = () if self._landing else self._rights.against_lost_secret(self.current)
+            is_swept = self.current_key[1].startswith(
+                "recycle.bin/"
+            )  # Its lldap writes are judged.
+            wrongs = (
+                () if self._landing or is_swept else self._rights.against_lost_secret(self.current)
+            )
             self.violations += [f"{call.path} was deleted, but {wrong}" for wrong in wrongs]
         if status != 200 or call.method != "PATCH" or not call.path.endswith("/status"):
             return

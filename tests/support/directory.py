@@ -4,7 +4,7 @@ import copy
 import re
 
 from controller.api import MARK_ATTRIBUTE
-from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.api.names import DELETION_ATTRIBUTES, OPERATOR_ATTRIBUTES
 from sandbox.lldap.store import BUILT_IN_GROUPS
 from sandbox.lldap.tables import Attribute
 from tests.support.bed import CLUSTER
@@ -64,7 +64,7 @@ class Directory:
                 }
                 columns = {k: v for k, v in row["columns"].items() if k != "modified_date"}
                 kept[name] = columns, attributes, row["links"], row["password"]
-            else:
+            elif row.name not in DELETION_ATTRIBUTES:
                 kept[name] = row
         return kept
 

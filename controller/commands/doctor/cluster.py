@@ -16,6 +16,7 @@ from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.ownership.binned import binned, binned_entries, describe_binned, format_time
 from controller.ownership.mark import Mark, mark_of
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind
 from lldap import (
@@ -136,6 +137,7 @@ class ClusterChecks:
         self._unserved(subject, objects)
         uids = {resource.uid for _, resource in objects}
         self._marks(uids, rules)
+        self._recycle_bin(rules)
         self._privileged_accounts(uids, rules)
 
     def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
@@ -154,7 +156,7 @@ class ClusterChecks:
     def _unwatched_owners(self, rules: Rules) -> None:
         """Name the namespaces that are not watched but still own something in lldap."""
         found = marked(self._directory, rules.instance, {rules.cluster}) if self._directory else ()
-        for namespace in sorted({mark.namespace for _, mark in found}):
+        for namespace in sorted({mark.namespace for each, mark in found if not binned(each)}):
             if not rules.watches(namespace):
                 self._findings.unknown(
                     f"namespace {namespace}",
@@ -180,7 +182,7 @@ class ClusterChecks:
         dead = [
             f"{words_of(target)} ({mark.key})"
             for target, mark in found
-            if rules.watches(mark.namespace) and mark.uid not in uids
+            if rules.watches(mark.namespace) and mark.uid not in uids and not binned(target)
         ]
         if dead:
             fix = (
@@ -190,6 +192,26 @@ class ClusterChecks:
             self._findings.note(
                 "marks", f"marked for objects that are gone: {list_names(dead)}", fix
             )
+
+    def _recycle_bin(self, rules: Rules) -> None:
+        """Name each entry in the recycle bin, with its times."""
+        if self._directory is None:
+            return
+        found = binned_entries([*self._directory.users, *self._directory.groups], rules)
+        for entry, state in sorted(found, key=lambda each: each[1].delete_at):
+            locked = "disabled" if isinstance(entry, User) else "renamed"
+            when = (
+                "" if state.is_locked_out else f"to be {locked} at {format_time(state.lock_out_at)}"
+            )
+            words = f"{when or locked}, to be deleted at {format_time(state.delete_at)}"
+            self._findings.note(
+                "recycle bin", f"{describe_binned(entry, state)} of {state.mark.key}: {words}"
+            )
+        if found:
+            fix = "apply an entry's object to restore it; lldap-operator purge deletes it at once"
+            self._findings.note("recycle bin", f"entries: {len(found)}", fix)
+        elif rules.recycle_bin_seconds:
+            self._findings.ok("recycle bin", "it is empty")
 
     def _privileged_accounts(self, uids: set[str], rules: Rules) -> None:
         """Name the members of built-in groups that no LldapUser manages."""

@@ -12,6 +12,8 @@ from controller.commands.connections import (
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, CredentialsError
 from controller.lifecycle.errors import explain_probe
+from controller.ownership.binned import BIN_SHAPE
+from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import SHAPE
 from lldap import (
     AnswerTooLarge,
@@ -99,6 +101,12 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
         if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
             found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
             findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
+        for shape in (FORMER_OWNER_SHAPE, BIN_SHAPE):
+            if directory.schema.of(target).get(shape.name, shape) != shape:
+                found = f"{shape.name} of {target.name.lower()}s is not what the operator makes"
+                findings.wrong(
+                    "deletions", found, "delete that attribute in lldap; it is made anew"
+                )
     if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
         found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
         findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")

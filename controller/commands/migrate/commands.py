@@ -16,7 +16,7 @@ from controller.commands.migrate.manifests import Content, Place, manifests
 from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
-from controller.commands.overview import SUMMARIES
+from controller.commands.overview import SUMMARIES, not_empty
 from controller.commands.words import counted
 from controller.configuration.config import (
     ConfigError,
@@ -129,7 +129,7 @@ def _add_import_bootstrap(commands: "Subparsers") -> None:
 def _add_output(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--output",
-        type=Path,
+        type=lambda text: Path(not_empty(text)),
         metavar="DIR",
         help="Write NAMESPACE/KIND/NAME.yaml below this folder instead of one stream of "
         "documents to standard output; what you wrote into the files stays.",

@@ -8,11 +8,12 @@ from dataclasses import dataclass, field
 from controller.api import LLDAP_USER
 from controller.kubernetes.resource import Resource
 from controller.lifecycle.gate import Gate
+from controller.ownership.binned import binned_group
 from controller.ownership.entries import Entry, claim_of, kind_of
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.locks import Key, KeyedLocks
-from lldap import Client, Group, Mirror, NotFound, User
+from lldap import AttributeSchema, Client, Group, Mirror, NotFound, Target, UnknownAttribute, User
 from lldap.serverkey import ServerKey
 
 
@@ -49,7 +50,8 @@ class LiveDirectory:
         """What has the name in the spec of an LldapUser or LldapGroup, by the mirror."""
         if kind_of(resource) is LLDAP_USER:
             return self.mirror.user(claim_of(resource))
-        return self.mirror.group_by_name(claim_of(resource))
+        name = claim_of(resource)
+        return self.mirror.group_by_name(name) or binned_group(self.mirror, name)
 
     def read_named_by(self, resource: Resource) -> Entry | None:
         """The same by lldap itself."""
@@ -100,6 +102,18 @@ class LiveDirectory:
             self.client.update_user(entry.id, **update.fields, insert=insert, remove=remove)
         else:
             self.client.update_group(entry.id, **update.fields, insert=insert, remove=remove)
+
+    def update_with_schema(self, entry: Entry, update: Update, shape: AttributeSchema) -> None:
+        """Send a change that sets an attribute of the operator's, which lldap may not have yet."""
+        target = Target.USER if isinstance(entry, User) else Target.GROUP
+        attribute = OperatorAttribute(self.client, self.mirror, shape, [target])
+        attribute.ensure()
+        try:
+            self.update(entry, update)
+        except UnknownAttribute:  # Somebody has deleted the attribute from the schema.
+            self.mirror.drop_attribute(target, shape.name)
+            attribute.ensure()
+            self.update(entry, update)
 
     def delete(self, entry: Entry) -> None:
         """Delete it; one that is gone is success."""

@@ -11,18 +11,20 @@ from controller.harness import Outcome, ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.adoption import AdoptionRules, Standing
-from controller.ownership.entries import Entry, describe_entry, kind_of
-from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.entries import Entry, kind_of
+from controller.ownership.formerowner import TAKEN_FROM
+from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
 from controller.ownership.records import MadeAccount, Records
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields, Update
+from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.entry.passes import EntryPass
 from controller.reconcilers.user.password import forget_password
 from controller.telemetry.events import EventReason
@@ -82,6 +84,7 @@ class Entries:
 
     directory: LiveDirectory
     ownership: Ownership
+    owners: Owners
     adoption: AdoptionRules
     transfers: Transfers
     dependencies: AttributeDependencies
@@ -200,31 +203,9 @@ class Entries:
             raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
         for change in _plan_ownership(task, self.adoption.standing(task.resource, task.live)):
             if isinstance(change, Adopt):
-                task.observe(self.adopt(task.resource, task.entry, change.standing))
+                task.observe(self.owners.adopt(task.resource, task.entry, change.standing))
             else:
                 self._create(task, kind)
-
-    def adopt(self, resource: Resource, entry: Entry, standing: Standing) -> Entry | None:
-        """Mark it as the object's. What was ours before keeps saying "created" or "adopted"."""
-        mark, origin = mark_of(entry.attributes), self.ownership.origin(resource, entry)
-        if standing is Standing.TAKE_BACK and isinstance(mark, Mark):
-            origin = mark.origin
-        self.set_owner_attribute(entry, resource, origin or Origin.ADOPTED)
-        events, words = self.publisher.events, describe_entry(entry)
-        if standing is Standing.UNMARKED:
-            note = f"somebody removed the attribute {MARK_ATTRIBUTE} from {words} in lldap"
-            events.warning(resource, EventReason.MARK_RESTORED, f"{note}; it was put back")
-        elif standing is Standing.TAKE_BACK:
-            events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
-        else:
-            events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")
-        if standing is not Standing.UNMARKED:
-            resource.status.pop("managed", None)  # it was about another entry
-        return self.directory.reread(entry)
-
-    def set_owner_attribute(self, entry: Entry, owner: Resource, origin: Origin) -> None:
-        """Say in lldap that the entry belongs to `owner`."""
-        self.directory.update(entry, Update(insert=self._owner_attribute(owner, origin)))
 
     def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
         return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}
@@ -271,6 +252,8 @@ class Entries:
             self.publisher.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
         self.publisher.record_server(resource)
         status["userId" if isinstance(entry, User) else "groupId"] = entry.id
+        if isinstance(entry, User):
+            status[TAKEN_FROM] = self.ownership.taken_from(resource, entry)
         status["uuid"] = entry.uuid
         origin = self.ownership.origin(resource, entry)
         if origin is not None:
@@ -300,4 +283,6 @@ def _plan_ownership(task: Task, standing: Standing) -> list[Change]:
     if GRANTS_ATTRIBUTE not in task.entry.attributes and standing is Standing.ADOPT:
         task.wanted.refuse_invalid()  # otherwise there may be something to revoke
     refuse_protected(task.declarations, task.resource.namespace, task.entry)
+    if standing is Standing.RESTORE:
+        return [Adopt(f"restore {task.words} from the recycle bin", standing)]
     return [Adopt(f"take over {task.words}", standing)]

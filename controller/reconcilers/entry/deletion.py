@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
 from controller.access.privileges import may_write, protecting_groups
-from controller.api import MARK_ATTRIBUTE, DeletionPolicy
+from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import fail
@@ -16,6 +16,7 @@ from controller.kubernetes.conditions import seconds_since
 from controller.kubernetes.resource import Resource, is_suspended
 from controller.kubernetes.updates import StaleObject, reread
 from controller.ownership.adoption import Standing
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
 from controller.ownership.mark import Origin, mark_of
 from controller.ownership.ownership import Ownership
@@ -23,11 +24,12 @@ from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.records import MadeAccount, Records
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, refuse_while_suspended
-from controller.reconcilers.common.changes import Change, Update
+from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
-from controller.reconcilers.entry.converge import Entries
+from controller.reconcilers.entry.owners import Owners
+from controller.reconcilers.entry.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
 
@@ -36,6 +38,7 @@ class Action(enum.Enum):
     """What is done with the entry."""
 
     DELETE = enum.auto()
+    RECYCLE = enum.auto()  # it goes into the recycle bin
     RETAIN = enum.auto()  # it stays without an owner
     TRANSFER = enum.auto()  # it stays with the successor
     PROTECT = enum.auto()  # it is the object's, which may not change it
@@ -62,7 +65,8 @@ class EntryDeletion:
     rules: Rules
     kube: Kube
     directory: LiveDirectory
-    entries: Entries
+    owners: Owners
+    bin: RecycleBin
     ownership: Ownership
     transfers: Transfers
     live_successors: LiveSuccessors
@@ -100,7 +104,8 @@ class EntryDeletion:
             return []
         if self.retains(resource) or not may_write(self.declarations(), resource.namespace, entry):
             return [Change(f"leave {words} in lldap")]
-        return [Change(f"delete {words}")]
+        recycles = self.rules.recycle_bin_seconds > 0
+        return [Change(f"move {words} to the recycle bin" if recycles else f"delete {words}")]
 
     def release(self, resource: Resource) -> None:
         """Hand the entry over or take its owner attribute off, and change nothing else."""
@@ -128,6 +133,8 @@ class EntryDeletion:
         The API server is asked for a successor. Raises ReasonedError Deleting if the answer depends
         on an object that is paused or in dry-run.
         """
+        if binned(entry):
+            return Deletion(entry, Action.IGNORE)
         refusal = self._built_in(entry)
         if refusal is not None or not self.ownership.is_ours(resource, entry):
             return Deletion(
@@ -144,8 +151,9 @@ class EntryDeletion:
         successor = self.transfers.successor(resource, entry)
         if successor is not None:
             return Deletion(entry, Action.TRANSFER, successor)
-        stays = retain or self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN
-        return Deletion(entry, Action.RETAIN if stays else Action.DELETE)
+        if retain or self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN:
+            return Deletion(entry, Action.RETAIN)
+        return Deletion(entry, Action.RECYCLE if self.rules.recycle_bin_seconds else Action.DELETE)
 
     def _wait_for_built_in_groups(self, entry: Entry, names: list[str]) -> None:
         """Wait while the objects that say who may change the account are paused or in dry-run."""
@@ -192,12 +200,16 @@ class EntryDeletion:
             )
 
     def apply(self, resource: Resource, deletion: Deletion) -> None:
-        """Carry it out. DELETE comes after `wait_for_turn`."""
+        """Carry out the plan. Call `wait_for_turn` before a DELETE."""
         entry = deletion.entry
         if deletion.action is Action.DELETE:
             self._delete(resource, entry)
+        elif deletion.action is Action.RECYCLE:
+            self._recycle(resource, entry)
+        elif binned(entry):  # The answer to the call that put it there may have been lost.
+            self.bin.enqueue(entry)
         elif deletion.action is Action.RETAIN:
-            self._remove_owner_attribute(resource, entry)
+            self._retain(resource, entry)
         elif deletion.successor is not None:
             self._transfer(resource, entry, deletion.successor)
         elif deletion.refusal is not None and self.refetch_and_check_finalizer(resource):
@@ -205,7 +217,7 @@ class EntryDeletion:
             self.publisher.report_left_alone(resource, reason, describe_entry(entry), why)
 
     def _find(self, resource: Resource) -> Entry | None:
-        """What the object names. One that is restored and deleted unseen takes it back first."""
+        """Read the named entry. An object that was restored and deleted unseen takes it back."""
         entry = self.directory.read_named_by(resource)
         if entry is None or not (resource.deleting and self.ownership.is_restored(resource, entry)):
             return entry
@@ -213,7 +225,7 @@ class EntryDeletion:
             self.declarations(), resource.namespace, entry
         )
         if allowed and self.refetch_and_check_finalizer(resource):
-            return self.entries.adopt(resource, entry, Standing.TAKE_BACK)
+            return self.owners.adopt(resource, entry, Standing.TAKE_BACK)
         return entry
 
     def _built_in(self, entry: Entry) -> tuple[Reason, str] | None:
@@ -239,20 +251,20 @@ class EntryDeletion:
                 resource, EventReason.DELETED, f"{words} was deleted in lldap"
             )
 
-    def _remove_owner_attribute(self, resource: Resource, entry: Entry) -> None:
-        """A successor that is named and not there yet finds an invitation in its place."""
-        invitation = self.transfers.invitation(resource)
-        if invitation is not None:
-            self.directory.update(entry, Update(insert={MARK_ATTRIBUTE: (str(invitation),)}))
-        elif MARK_ATTRIBUTE in entry.attributes:
-            self.directory.update(entry, Update(remove=(MARK_ATTRIBUTE,)))
+    def _recycle(self, resource: Resource, entry: Entry) -> None:
+        refuse_while_suspended(describe_entry(entry), self.transfers.heirs(resource, entry))
+        origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
+        mark = self.ownership.new_mark(resource, origin)
+        self.bin.put(resource, entry, mark, self.live_successors.named_key(resource))
+
+    def _retain(self, resource: Resource, entry: Entry) -> None:
+        self.owners.disown(resource, entry, self.transfers.invitation(resource))
         self.directory.reread(entry)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"
         self.publisher.events.normal(resource, EventReason.RETAINED, note)
 
     def _transfer(self, resource: Resource, entry: Entry, successor: Resource) -> None:
-        origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
-        self.entries.set_owner_attribute(entry, successor, origin)
+        self.owners.hand_over(resource, entry, successor)
         if resource.recorded.get("uuid") == entry.uuid:
             # What the successor does not declare is cleared.
             names = frozenset(resource.recorded.get("managed") or ())

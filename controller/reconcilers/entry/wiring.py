@@ -1,9 +1,7 @@
 """Builds the parts that the reconcilers of users and groups share."""
 
-from collections.abc import Callable
 from dataclasses import dataclass
 
-from controller.access.declarations import Declarations
 from controller.access.privileges import privilege_gained
 from controller.ownership.adoption import AdoptionRules
 from controller.ownership.successors import LiveSuccessors
@@ -13,6 +11,12 @@ from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
+from controller.reconcilers.entry.owners import Owners
+from controller.reconcilers.entry.recyclebin import RecycleBin
+from controller.reconcilers.entry.restoring import Restoring
+from controller.reconcilers.entry.sweeper import BinSweeper
+from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.user.disabling import Disabling
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,9 +30,10 @@ class EntryParts:
     deletion: EntryDeletion
 
 
-def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declarations]) -> EntryParts:
+def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
     """Build the parts that the reconcilers of users and groups share."""
     rules, directory, ownership = parts.rules, parts.directory, parts.ownership
+    declarations, events = access.declarations, parts.publisher.events
     dependencies = AttributeDependencies(
         parts.cache, directory.mirror, required=rules.require_attribute_schema
     )
@@ -40,7 +45,20 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         transfers,
         lambda namespace, entry: privilege_gained(declarations(), namespace, entry),
     )
+    recycle_bin = RecycleBin(
+        rules=rules,
+        directory=directory,
+        clock=parts.clock,
+        rate_limiter=parts.rate_limiter,
+        queues=parts.queues,
+        events=events,
+    )
+    restoring = Restoring(
+        declarations=declarations, members=access.members, events=events, bin=recycle_bin
+    )
+    owners = Owners(directory=directory, ownership=ownership, restoring=restoring, events=events)
     entries = Entries(
+        owners=owners,
         directory=directory,
         ownership=ownership,
         adoption=adoption,
@@ -60,7 +78,8 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         rules=rules,
         kube=parts.kube,
         directory=directory,
-        entries=entries,
+        owners=owners,
+        bin=recycle_bin,
         ownership=ownership,
         transfers=transfers,
         live_successors=LiveSuccessors(rules, parts.kube, transfers, parts.clock.monotonic),
@@ -75,4 +94,25 @@ def build_entry_parts(parts: SharedParts, declarations: Callable[[], Declaration
         entries=entries,
         fields=fields,
         deletion=deletion,
+    )
+
+
+def build_bin_sweeper(
+    parts: SharedParts, entry: EntryParts, access: AccessParts, disabling: Disabling
+) -> BinSweeper:
+    """Build the part that locks out and deletes what is in the recycle bin."""
+    return BinSweeper(
+        bin=entry.deletion.bin,
+        rules=parts.rules,
+        cache=parts.cache,
+        directory=parts.directory,
+        declarations=access.declarations,
+        live_successors=entry.deletion.live_successors,
+        guard=parts.guard,
+        rate_limiter=parts.rate_limiter,
+        members=access.members,
+        disabling=disabling,
+        generated=disabling.generated,
+        queues=parts.queues,
+        events=parts.publisher.events,
     )

@@ -137,7 +137,7 @@ class GroupReconciler:
             raise fail(
                 Reason.BUILT_IN_CONFLICT, f"group {name} is built into lldap and keeps its name"
             )
-        other = self.directory.mirror.group_by_name(task.claim)
+        other = self.directory.named_by(task.resource)
         self.adoption.refuse_if_claimed(task.resource, other)
         if other is not None:
             mark = mark_of(other.attributes)

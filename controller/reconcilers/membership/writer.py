@@ -267,6 +267,37 @@ class Members:
             "membership comes back with it",
         ) from error
 
+    # --- accounts in the recycle bin -------------------------------------------------------
+
+    def hand_given_groups(self, declared: Declarations, user: User) -> list[Group]:
+        """List the groups that the account is in without a recorded reason."""
+        account = declared.account(user)
+        groups = declared.groups(account.group_ids)
+        return [each for each in groups if not account.record.reasons_for(each)]
+
+    def leave_all_groups(self, declared: Declarations, user: User) -> None:
+        """Take an account that has no object out of every group, and erase its record."""
+        mirror, failures = self.directory.mirror, Failures()
+        for group_id in sorted(mirror.groups_of(user.id)):
+            with failures.deferred(), self.directory.locks.hold([group_lock(group_id)]):
+                with suppress(NotFound):
+                    self.directory.client.remove_user_from_group(user.id, group_id)
+                mirror.remove_edge(user.id, group_id)
+        failures.raise_first()
+        record = declared.account(user).record
+        self._write_record(declared, user, record.without(record.group_ids))
+
+    def add_by_hand(self, user: User, group: Group) -> None:
+        """Add the account to a group without a reason, as an lldap admin would."""
+        mirror = self.directory.mirror
+        with self.directory.locks.hold([group_lock(group.id)]):
+            if not mirror.member(user.id, group.id):
+                try:
+                    self.directory.client.add_user_to_group(user.id, group.id)
+                except LldapError as error:
+                    self._recover_lost_add(user, group, error)
+                mirror.add_edge(user.id, group.id)
+
     # --- the record ------------------------------------------------------------------------
 
     def _write_record(self, declared: Declarations, user: User, record: GrantRecord) -> None:

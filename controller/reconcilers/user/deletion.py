@@ -11,6 +11,7 @@ from controller.access.privileges import may_write
 from controller.access.specs import (
     disabled_reason,
     group_name_of,
+    has_disabled_address,
     named_groups,
 )
 from controller.access.views import is_view
@@ -20,7 +21,7 @@ from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
-from controller.ownership.passwordrecord import GENERATING
+from controller.ownership.passwordrecord import ENFORCING, GENERATING, Stage, policy_of, read_record
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
@@ -31,6 +32,7 @@ from controller.reconcilers.membership.generated import Views, assume_admitted, 
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.user.password import UserPasswords
 from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
@@ -53,6 +55,7 @@ class UserDeletion:
     views: Views
     disabling: Disabling
     sessions: Sessions
+    passwords: UserPasswords
     generated: GeneratedSecrets
     events: EventRecorder
 
@@ -78,8 +81,11 @@ class UserDeletion:
                 deletion = self.entries.plan(resource, user, retain=retain)
                 if deletion.action is Action.DELETE:
                     self._prepare_deletion(resource, user)
+                elif deletion.action is Action.RECYCLE:
+                    self._apply_last_spec(resource, user, retaining=False)
                 elif deletion.action in {Action.RETAIN, Action.PROTECT}:
                     self._apply_last_spec(resource, user, retaining=True)
+                    self._undo_lock_out(resource, self.members.latest(user))
                     self.warn_of_remaining_access(resource)
                 if deletion.action is not Action.IGNORE:
                     self._release_unused_secrets(resource)
@@ -94,7 +100,7 @@ class UserDeletion:
         self.entries.release(resource)
 
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
-        """What still changes for an account that stays, or with `retaining` off, that waits."""
+        """List what still changes for an account that stays or, without `retaining`, that waits."""
         declared = assume_admitted(self._declared(resource, user, retaining), resource)
         plan = plan_access(declared, user)
         task = self._disabling_task(declared, resource, user)
@@ -102,7 +108,7 @@ class UserDeletion:
 
     def _release_unused_secrets(self, resource: Resource) -> None:
         """Keep the Secrets if the password policy was changed together with the deletion."""
-        if resource.spec.get("passwordPolicy") not in GENERATING:
+        if policy_of(resource) not in GENERATING:
             self.generated.release(resource)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:
@@ -115,6 +121,22 @@ class UserDeletion:
         self.sessions.end_before_deletion(declared, user)
         declared.records.forget(user)
 
+    def _undo_lock_out(self, resource: Resource, user: User) -> None:
+        """Repair a password that was replaced for a deletion which was then withdrawn."""
+        if not _was_locked_out_for_deletion(user):
+            return
+        if policy_of(resource) in ENFORCING:
+            with suppress(ReasonedError):  # A missing Secret holds up no deletion.
+                task = replace(self.begin(resource), live=user)
+                self.passwords.apply(task, self.passwords.plan(task))
+                return
+        self.events.warning(
+            resource,
+            EventReason.RETAINED,
+            f"user {user.id} stays in lldap, but its deletion had begun and has replaced its "
+            'password. For a new one, use "Forgot password" in lldap, or have an admin set it',
+        )
+
     def _apply_last_spec(self, resource: Resource, user: User, *, retaining: bool) -> None:
         if not self.changes(resource, user, retaining=retaining):
             return
@@ -125,13 +147,13 @@ class UserDeletion:
             self.members.revoke(declared, user, revocations(plan_access(declared, user)))
         task = self._disabling_task(declared, resource, self.members.latest(user))
         if task and (changes := self.disabling.plan(task)) and self.disabling.apply(task, changes):
-            raise StaleObject  # it was changed meanwhile
+            raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
         declared = self.views.create(
             declared, resource, plan_missing_views(declared, resource), failures
         )
         self.members.revoke_and_grant(declared, self.members.latest(user))
-        if not isinstance(failures.first, ReasonedError):  # a refused group holds up no deletion
+        if not isinstance(failures.first, ReasonedError):  # A refused group holds up nothing.
             failures.raise_first()
 
     def _declared(self, resource: Resource, user: User, retaining: bool) -> Declarations:
@@ -148,11 +170,13 @@ class UserDeletion:
         return None
 
     def _may_change_access(self, resource: Resource) -> bool:
-        """Whether access may still have to change, as far as is known while lldap is down."""
+        """Tell whether access may still have to change, as far as is known without lldap."""
         declared = self.declarations()
         if declared.mirror.loaded:
             user = self.entries.entry_of(resource)
-            return isinstance(user, User) and bool(self.changes(resource, user))
+            return isinstance(user, User) and (
+                _was_locked_out_for_deletion(user) or bool(self.changes(resource, user))
+            )
         status, named = resource.recorded, named_groups(resource).keys()
         if "uuid" not in status or disabled_reason(resource, declared.now):
             return True
@@ -187,3 +211,9 @@ class UserDeletion:
             f"user {user.id} {why} and can still log in; it is in {names}. To end that, apply the "
             "object again with spec.disabled: true, or delete it with deletionPolicy: Delete",
         )
+
+
+def _was_locked_out_for_deletion(user: User) -> bool:
+    """Tell it from a lock-out by spec.disabled, which replaces the address too."""
+    record = read_record(user)
+    return record is not None and record.stage is Stage.REVOKING and not has_disabled_address(user)

@@ -53,7 +53,8 @@ class Enabling:
             "change made with kubectl: set spec.disabled in Git",
         )
         stage = _next_stage(task)
-        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE:
+        # The recycle bin locks an account out without marking its Secret as void.
+        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE or stage is Stage.LOST:
             self.generated.revoke_password(resource)
         if stage in {Stage.NONE, Stage.DUE}:
             resource.status.pop(DATE, None)

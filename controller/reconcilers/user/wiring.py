@@ -68,6 +68,7 @@ def build_user_reconciler(
         views=access.views,
         disabling=disabling,
         sessions=access.sessions,
+        passwords=passwords,
         generated=generated,
         events=events,
     )

@@ -60,6 +60,7 @@ def everything(folder):
         "LLDAP_PASSWORD_HASH_KEY_FILE": str(folder / "key"),
         "LLDAP_MAX_DELETIONS_PER_MINUTE": "0",
         "LLDAP_DELETION_DELAY_SECONDS": "2m",
+        "LLDAP_RECYCLE_BIN_SECONDS": "7d",
         "RESYNC_SECONDS": "0",
         "WORKERS": "1",
         "LEADER_ELECT": "false",
@@ -112,7 +113,6 @@ def test_a_flag_wins_over_the_environment():
 
     assert config.workers == 5
     assert config.lldap_instance == "home"
-    assert load(environ, {"lldap_instance": ""}, DETECTED).lldap_instance == "default"
 
 
 def parsed(*arguments):

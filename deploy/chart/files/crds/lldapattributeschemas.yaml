@@ -167,6 +167,10 @@ spec:
               fieldPath: .attributeName
               reason: FieldValueInvalid
               message: 'the operator keeps its password record under this name: choose another'
+            - rule: '!(self.attributeName.lowerAscii() in [''kubernetes-former-owner'', ''kubernetes-recycle-bin''])'
+              fieldPath: .attributeName
+              reason: FieldValueInvalid
+              message: 'the operator records deletions under this name: choose another'
           status:
             description: What the operator found and did; written by the operator alone.
             default:

@@ -1,0 +1,120 @@
+"""`lldap-operator purge` deletes one user or group in the recycle bin at once."""
+
+import argparse
+from collections.abc import Callable, Mapping
+
+from controller.api.names import ACCOUNT_ANNOTATION
+from controller.commands.connections import api_server, lldap_server, opaque_clients
+from controller.configuration.config import CredentialsError, add_flags, load
+from controller.configuration.rules import Rules
+from controller.kubernetes.client import Kube
+from controller.kubernetes.cluster import ClusterId
+from controller.kubernetes.resource import Resource
+from controller.kubernetes.secrets import Secrets, is_generated
+from controller.lifecycle.errors import explain_probe
+from controller.ownership.binned import Binned, binned, binned_entries, describe_binned
+from controller.ownership.entries import Entry
+from controller.ownership.passwordrecord import is_locked_out
+from controller.process.clock import SystemClock
+from controller.reconcilers.user.binding import strong_password
+from informers import ApiFailure, RestClient
+from lldap import Client, LldapError, NotFound, User
+from lldap.names import group_key
+from lldap.passwords import Passwords
+
+FAILED = 1
+Say = Callable[[str], None]
+
+
+def add_purge(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of the command."""
+    which = parser.add_mutually_exclusive_group(required=True)
+    which.add_argument("--user", metavar="NAME", help="the username of the account")
+    which.add_argument("--group", metavar="NAME", help="the name that the group had")
+    add_flags(parser)
+
+
+def run_purge(
+    arguments: argparse.Namespace, environ: Mapping[str, str], detected: Mapping[str, str], say: Say
+) -> int:
+    """Run the command and return its exit code. Raises ConfigError."""
+    config, clock = load(environ, vars(arguments), detected), SystemClock()
+    with (
+        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
+        lldap_server(config, clock) as (session, own),
+    ):
+        cluster = ClusterId(config.lldap_cluster_id, rest)
+        cluster.step()
+        if cluster.value is None:
+            say(f"nothing was deleted: {cluster.mistake or cluster.check()}")
+            return FAILED
+        client, passwords = Client(session), Passwords(session, own, opaque_clients())
+        purge = Purge(Rules.of(config, cluster.value), rest, client, passwords, say)
+        return purge.run(user=arguments.user, group=arguments.group)
+
+
+class Purge:
+    """Deletes an entry only if it is in the recycle bin of this cluster and instance."""
+
+    def __init__(
+        self, rules: Rules, rest: RestClient, client: Client, passwords: Passwords, say: Say
+    ) -> None:
+        self._rules = rules
+        self._secrets = Secrets(rest, Kube(rest))
+        self._client = client
+        self._passwords = passwords
+        self._say = say
+
+    def run(self, *, user: str | None = None, group: str | None = None) -> int:
+        """Delete the named user or group, and return the exit code."""
+        words = f"group {group}" if user is None else f"user {user}"
+        try:
+            entry = self._find_group(group or "") if user is None else self._find_user(user)
+            state = binned(entry) if entry else None
+            if entry is None or state is None or not state.is_of(self._rules):
+                self._say(f"{words} is not in the recycle bin; lldap-operator doctor lists what is")
+                return FAILED
+            is_complete = self._delete(entry, state)
+        except (LldapError, CredentialsError) as error:
+            self._say(f"{words} may still be in lldap: {explain_probe(error).message}")
+            return FAILED
+        return 0 if is_complete else FAILED
+
+    def _find_user(self, name: str) -> Entry | None:
+        try:
+            return self._client.user(name)
+        except NotFound:
+            return None
+
+    def _find_group(self, name: str) -> Entry | None:
+        """Find the group by its former name, and read it again by itself."""
+        for group, state in binned_entries(self._client.read_directory().groups, self._rules):
+            if group_key(state.name) == group_key(name):
+                return self._client.group(int(group.id))
+        return None
+
+    def _delete(self, entry: Entry, state: Binned) -> bool:
+        if isinstance(entry, User):
+            if not is_locked_out(entry):  # lldap honours the tokens of a deleted account.
+                password = strong_password().encode()
+                self._passwords.set_password(entry.id, password)
+                self._passwords.end_sessions(entry.id, password)
+            self._client.delete_user(entry.id)
+        else:
+            self._client.delete_group(entry.id)
+        self._say(f"{describe_binned(entry, state)} of {state.mark.key} was deleted in lldap")
+        return not state.secret or self._delete_secret(state)
+
+    def _delete_secret(self, state: Binned) -> bool:
+        words = f"Secret {state.mark.namespace}/{state.secret}"
+        try:
+            found = self._secrets.read(state.mark.namespace, state.secret)
+            if found is not None and is_generated(secret := Resource(found)):
+                account = f"{self._rules.instance}/{state.name}"
+                if secret.annotations.get(ACCOUNT_ANNOTATION) == account:
+                    self._secrets.delete(secret)
+                    self._say(f"{words} was deleted")
+        except ApiFailure as error:
+            self._say(f"{words} is left for you to delete: {explain_probe(error).message}")
+            return False
+        return True

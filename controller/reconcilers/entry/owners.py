@@ -1,0 +1,99 @@
+"""Changes who owns a user or group in lldap: adoption, hand-over and retention."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from controller.api import MARK_ATTRIBUTE
+from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
+from controller.kubernetes.resource import Resource
+from controller.ownership.adoption import Standing
+from controller.ownership.binned import binned
+from controller.ownership.entries import Entry, describe_entry
+from controller.ownership.formerowner import (
+    FORMER_OWNER_SHAPE,
+    TAKEN_FROM,
+    former_owner,
+    former_owner_values,
+)
+from controller.ownership.mark import Invitation, Origin
+from controller.ownership.ownership import Ownership
+from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.entry.restoring import Restoring
+from controller.telemetry.events import EventReason, EventRecorder
+
+
+@dataclass(frozen=True, kw_only=True)
+class Owners:
+    """Writes each change of owner in one call to lldap. The caller holds the entry's lock."""
+
+    directory: LiveDirectory
+    ownership: Ownership
+    restoring: Restoring
+    events: EventRecorder
+
+    def adopt(self, resource: Resource, entry: Entry, standing: Standing) -> Entry | None:
+        """Make the object the owner, and return the entry as it is then."""
+        former, state = former_owner(resource, entry), binned(entry)
+        origin = self.ownership.signed_origin(resource, entry)
+        if origin is None and former and standing in {Standing.TAKE_BACK, Standing.RESTORE}:
+            origin = former.origin
+        taken_from = self.ownership.taken_from(resource, entry)
+        mark = self.ownership.new_mark(resource, origin or Origin.ADOPTED)
+        if state is None:
+            self._write(entry, str(mark), former_owner_values(None, taken_from))
+            self._report_adoption(resource, entry, standing)
+        else:
+            with self.restoring.restore(resource, entry, state) as fields:
+                self._write(entry, str(mark), former_owner_values(None, taken_from), fields)
+        if taken_from is None:
+            resource.status.pop(TAKEN_FROM, None)
+        if standing is not Standing.UNMARKED:
+            resource.status.pop("managed", None)  # The list was about another entry.
+        return self.directory.reread(entry)
+
+    def hand_over(self, resource: Resource, entry: Entry, successor: Resource) -> None:
+        """Make the successor the owner. The entry keeps its origin."""
+        origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
+        note = former_owner_values(None, self.ownership.taken_from(resource, entry))
+        self._write(entry, str(self.ownership.new_mark(successor, origin)), note)
+
+    def disown(self, resource: Resource, entry: Entry, invitation: Invitation | None) -> None:
+        """Replace the owner by a note of it, and by an invitation for a named successor."""
+        origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
+        mark = self.ownership.new_mark(resource, origin)
+        note = former_owner_values(mark, self.ownership.taken_from(resource, entry))
+        self._write(entry, str(invitation or ""), note)
+
+    def _write(
+        self,
+        entry: Entry,
+        owner: str,
+        note: tuple[str, ...],
+        fields: Mapping[str, str] | None = None,
+    ) -> None:
+        wanted = {
+            MARK_ATTRIBUTE: (owner,) if owner else (),
+            FORMER_OWNER_ATTRIBUTE: note,
+            RECYCLE_BIN_ATTRIBUTE: (),
+        }
+        insert = {name: values for name, values in wanted.items() if values}
+        remove = tuple(name for name in wanted if name in entry.attributes and name not in insert)
+        update = Update(fields or {}, insert, remove)
+        if note:
+            self.directory.update_with_schema(entry, update, FORMER_OWNER_SHAPE)
+        else:
+            self.directory.update(entry, update)
+
+    def _report_adoption(self, resource: Resource, entry: Entry, standing: Standing) -> None:
+        events, words = self.events, describe_entry(entry)
+        if standing is Standing.UNMARKED:
+            note = (
+                f"somebody removed the attribute {MARK_ATTRIBUTE} from {words} in lldap, or "
+                "restored an older database; it was put back"
+            )
+            events.warning(resource, EventReason.MARK_RESTORED, note)
+        elif standing is Standing.TAKE_BACK:
+            events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
+        else:
+            events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")

@@ -1,0 +1,35 @@
+"""An empty value, as an unset shell variable gives, never widens what a command does."""
+
+import argparse
+
+import pytest
+
+from controller.commands.cli import _parser
+from controller.configuration.config import VARIABLES, ConfigError, detect, load_some
+from controller.configuration.values import Adoption
+
+
+def test_every_option_that_is_no_setting_refuses_an_empty_value(capsys):
+    (commands,) = (a for a in _parser()._actions if isinstance(a, argparse._SubParsersAction))
+    tried = set()
+    for name, parser in commands.choices.items():
+        for action in parser._actions:
+            if action.option_strings and action.nargs != 0 and action.dest not in VARIABLES:
+                option = action.option_strings[-1]
+                with pytest.raises(SystemExit, match="2"):
+                    parser.parse_args([option, ""])
+                assert f"{option}: " in capsys.readouterr().err, (name, option)
+                tried.add((name, option))
+    assert ("release", "--namespace") in tried
+
+
+@pytest.mark.parametrize("name", ["watch_namespaces", "lldap_instance"])
+def test_a_setting_that_selects_refuses_an_empty_flag(name):
+    with pytest.raises(ConfigError, match="is empty"):
+        load_some([name], {}, {name: ""}, detect({}, terminal=False))
+
+
+def test_another_empty_flag_does_not_undo_the_environment():
+    environ, flags = {"LLDAP_ADOPTION": "Never"}, {"lldap_adoption": ""}
+    found = load_some(flags, environ, flags, detect({}, terminal=False))
+    assert found["lldap_adoption"] is Adoption.NEVER
