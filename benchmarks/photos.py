@@ -35,7 +35,9 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
             (["release", f"--namespace={one.namespace}"], "released: 2"),
         )
         for arguments, proof in proofs if commands else ():
-            yield Run(SCENARIO, arguments[0], size, _run_command(one, arguments, proof))
+            yield Run(
+                SCENARIO, arguments[0], size, run_command(bed, one.namespace, arguments, proof)
+            )
         others = Settled(bed, bed.namespace(), names[1:])
         yield Run(SCENARIO, "operator, adopting the others", size, _adopt(others))
     finally:
@@ -56,16 +58,15 @@ def _adopt(made: Settled) -> dict[str, float]:
     return values
 
 
-def _run_command(made: Settled, arguments: list[str], proof: str) -> dict[str, float]:
+def run_command(bed: Bed, namespace: str, arguments: list[str], proof: str) -> dict[str, float]:
     """`proof` must be in its output: the exit code is 1 for findings and for failures alike."""
-    bed = made.bed
     environment = {
         "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),
         "LLDAP_URL": bed.lldap,
         "LLDAP_ADMIN_PASSWORD": bed.password,
         "LLDAP_CLUSTER_ID": objects.CLUSTER,
         "POD_NAMESPACE": "lldap-operator",
-        "WATCH_NAMESPACES": f"{made.namespace},lldap-operator",
+        "WATCH_NAMESPACES": f"{namespace},lldap-operator",
         "PYTHONPATH": str(ROOT),
     }
     command = [sys.executable, "-m", "controller", *arguments]

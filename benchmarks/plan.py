@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from benchmarks import growth, isolation, photos, settled, throughput
+from benchmarks import access, growth, isolation, photos, settled, throughput
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -39,6 +39,7 @@ def _growth(count: int, *, commands: bool) -> list[Contest]:
         Contest({growth.EXACT_MEMBERS: growth.exact_members}, count),
         Contest({"photos": partial(photos.photos, commands=commands)}, max(2, count // 2)),
         Contest({growth.RESTART: growth.restart}, 50 * count),
+        *([Contest({access.SCENARIO: access.list_access}, 10 * count)] if commands else []),
     ]
 
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import growth, photos
+from benchmarks import access, growth, photos
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS
 
@@ -61,6 +61,8 @@ TARGETS = (
     Target(photos.SCENARIO, "peak MiB with {large:,}", _most("peak MiB"), 200),
     Target(growth.EXACT_MEMBERS, f"CPU, {_SIZES}", _growth("CPU s"), 12),
     Target(growth.EXACT_MEMBERS, f"lldap's CPU, {_SIZES}", _growth("lldap CPU s"), 12),
+    Target(access.SCENARIO, f"CPU, {_SIZES}", _growth("CPU s"), 12),
+    Target(access.SCENARIO, "peak MiB with {large:,}", _most("peak MiB"), 180),
     Target(growth.REUSED_NAME, "lists for {large:,} members", _most("lists of memberships"), 1),
     Target(
         growth.WAITING,

@@ -273,13 +273,16 @@ def _implied_reasons(
     """
     user, owner = account.user, account.owner
     known = {(each.namespace, each.by) for each in recorded}
-    wants_name = not any(each.author or each.source is Source.GROUPS for each in recorded)
+    is_current = any(each.author for each in recorded)
+    wants_name = not is_current and all(each.source is not Source.GROUPS for each in recorded)
     edge = Edge.between(user, group)
     proofs = [
         each
         for each in declared.cache.memberships_with_edge(user.id, group.id)
         if (wants_name if is_view(each) else (each.namespace, digest(each.name)) not in known)
         and not is_finalized(each)
+        # The status of a membership that has ended still names the member if something else holds.
+        and not (is_current and (each.deleting or has_expired(each, declared.now)))
         and declared.sealed_edge(each) == edge
     ]
     if wants_name:

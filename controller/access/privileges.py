@@ -6,7 +6,7 @@ from controller.access.specs import allows
 from controller.access.views import digest
 from controller.api.reasons import Reason
 from controller.harness import fail
-from controller.ownership.entries import Entry, is_reserved, name_of
+from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
 from controller.ownership.mark import Mark, mark_of
 from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS
@@ -66,6 +66,22 @@ def refuse_protected(declared: Declarations, namespace: str, entry: Entry) -> No
             "spec.allowedNamespaces of the group's object in the namespace "
             f"{declared.rules.virtual_group_namespace}",
         )
+
+
+def has_no_object(declared: Declarations, entry: Entry) -> bool:
+    """Tell whether no object manages the entry. An owner that cannot be looked up counts as one."""
+    mark = mark_of(entry.attributes)
+    is_unowned = not isinstance(mark, Mark) or declared.ownership.seems_dead(kind_of(entry), mark)
+    return is_unowned and declared.owner(entry) is None
+
+
+def count_undeclared_privileged(declared: Declarations) -> int:
+    """Count the members of built-in groups that have no object, except the operator's account."""
+    mirror = declared.mirror
+    groups = filter(None, map(mirror.group_by_name, BUILT_IN_GROUPS))
+    members = {user for each in groups for user in mirror.members(each.id)}
+    users = filter(None, map(mirror.user, members - {declared.rules.own_user}))
+    return sum(has_no_object(declared, user) for user in users)
 
 
 def refuse_own_account(declared: Declarations, user_id: str) -> None:

@@ -133,6 +133,8 @@ class Kind:
     spec: Object
     status: Object
     columns: tuple[Column, ...]
+    selectable: tuple[str, ...] = ()
+    """These paths work with `kubectl get --field-selector` from Kubernetes 1.31 on."""
 
     @property
     def singular(self) -> str:

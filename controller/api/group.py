@@ -145,6 +145,14 @@ LLDAP_GROUP: Final = Kind(
             description="Whether allowedNamespaces or includeGroups may have put somebody into it.",
         ),
         Field(
+            name="memberCount",
+            type=Integer(format="int64"),
+            description=(
+                "The number of members in lldap. It follows the operator's changes after some "
+                "seconds, and changes made in lldap at the next resync."
+            ),
+        ),
+        Field(
             name="keptAtGeneration",
             type=Integer(format="int64"),
             description=(
@@ -156,6 +164,7 @@ LLDAP_GROUP: Final = Kind(
     columns=columns(
         Column(name="DisplayName", path=".spec.displayName"),
         Column(name="GroupId", path=".status.groupId", type="integer"),
+        last=(Column(name="Members", path=".status.memberCount", type="integer", priority=1),),
     ),
 )
 
@@ -212,4 +221,5 @@ LLDAP_MEMBERSHIP: Final = Kind(
         Column(name="Group", path=".spec.groupName"),
         EXPIRES,
     ),
+    selectable=(".spec.userName", ".spec.groupName"),
 )

@@ -57,6 +57,12 @@ def _version(kind: Kind) -> Schema:
         "storage": True,
         "subresources": {"status": {}},
         "additionalPrinterColumns": [_column(column) for column in kind.columns],
+        # Kubernetes 1.30 knows this field, and drops it while its feature gate is off.
+        **(
+            {"selectableFields": [{"jsonPath": p} for p in kind.selectable]}
+            if kind.selectable
+            else {}
+        ),
         "schema": {"openAPIV3Schema": _root(kind)},
     }
 

@@ -16,6 +16,7 @@ SUMMARIES = {
     "purge": "delete a user or group in the recycle bin at once",
     "validate": "find the mistakes in manifests",
     "plan": "say what applying manifests would do",
+    "access": "list who is in which group, and why",
     "export": "write manifests of what a live lldap holds",
     "import-bootstrap": "write manifests of what a folder of lldap's bootstrap.sh asks for",
 }

@@ -10,6 +10,7 @@ from wsgiref.types import WSGIApplication
 
 from prometheus_client import make_wsgi_app
 
+from controller.access.privileges import count_undeclared_privileged
 from controller.api import KINDS
 from controller.commands.connections import (
     USER_AGENT,
@@ -177,6 +178,9 @@ class Assembly:
         recycle_bin = operator.reconcilers.sweeper.bin
         metrics.recycle_bin_entries.set_function(lambda: len(recycle_bin.entries()))
         metrics.deletions_waiting.set_function(lambda: operator.rate_limiter.waiting)
+        metrics.undeclared_privileged.set_function(
+            lambda: count_undeclared_privileged(operator.reconcilers.declarations())
+        )
         metrics.objects.count = operator.states
 
     def _serve(self, liveness: Checks, readiness: Checks) -> list[HTTPServer]:

@@ -5,6 +5,7 @@ import os
 import sys
 from collections.abc import Callable, Mapping
 
+from controller.commands.access.command import add_access, run_access
 from controller.commands.doctor import run_doctor
 from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.overview import SUMMARIES
@@ -67,6 +68,15 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
         allow_abbrev=False,
     )
     add_plan(plan)
+    access = commands.add_parser(
+        "access",
+        help=SUMMARIES["access"],
+        description="Lists who is in which group, why, and until when. Reads the cluster and "
+        "lldap, and writes to neither. It needs the operator's settings, as in its Pod.",
+        epilog="Exit codes: 0 when it has listed, 1 for an unknown user or group, 2 for an error.",
+        allow_abbrev=False,
+    )
+    add_access(access)
     add_commands(commands)
 
 
@@ -86,6 +96,9 @@ def run_tool(
             return run_release(arguments, os.environ, detected, say)
         case "validate":
             return run_validate(arguments, os.environ, sys.stdin.buffer, say)
+        case "access":
+            sources = connect_sources(os.environ, vars(arguments), detected)
+            return run_access(arguments, sources, say, complain)
         case "plan":
             sources = connect_sources(os.environ, vars(arguments), detected)
             return run_plan(arguments, sources, sys.stdin.buffer, say, complain)

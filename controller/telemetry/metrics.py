@@ -161,6 +161,11 @@ class Metrics:
             "lldap_operator_dead_marks",
             "Accounts and groups whose owner no longer exists; `doctor` names them.",
         )
+        self.undeclared_privileged = families.gauge(
+            "lldap_operator_undeclared_privileged_accounts",
+            "Members of built-in groups that no object manages, without the operator's account; "
+            "`access --undeclared` names them.",
+        )
         info = families.gauge(
             "lldap_operator_build_info", "Always 1; the version of the operator.", ("version",)
         )

@@ -37,6 +37,16 @@ from lldap.names import group_key
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
+RECOUNT_SECONDS = 10.0
+_MEMBERS_PER_SECOND = 20  # A pass over a group costs more the more members it has.
+
+
+def queue_recount(queues: Queues, group: Resource) -> None:
+    """Reconcile the group a little later, so that one status write counts many new members."""
+    count = group.recorded.get("memberCount")
+    seconds = min(count / _MEMBERS_PER_SECOND, 600.0) if isinstance(count, int) else 0.0
+    queues[group.kind].add_after(group.key, max(seconds, RECOUNT_SECONDS), PRIORITY_LISTED)
+
 
 class KindHandler:
     """Handler of one kind's informer: enqueues the object, its rivals and its dependents.
@@ -111,6 +121,10 @@ class KindHandler:
             return
         self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
+        if self._kind is LLDAP_MEMBERSHIP:  # Its account may have been deleted in lldap.
+            name = group_key(str((obj.get("spec") or {}).get("groupName")))
+            for group in self._cache.rivals(LLDAP_GROUP, name):
+                queue_recount(self._queues, group)
 
     def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Queue the user's rivals, and written memberships, whose messages may name its spec."""

@@ -16,12 +16,8 @@ from tests.support.manifestfiles import stream_of
 from tests.support.migration import apply_object
 
 
-def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY):
-    """Plan objects on standard input, or with None those that the flags name.
-
-    Returns the exit code and the output. It must not try to write, which nothing here prevents.
-    `answer` may answer a call in the place of the API server.
-    """
+def sources_of(bed, answer=lambda _call: None, hash_key=HASH_KEY):
+    """Return the servers for a command that only reads, and a list that notes every write."""
     api, writes = bed.operators_transport(), []
     api.before = answer
     own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
@@ -36,6 +32,16 @@ def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY):
         hash_key=hash_key,
         now=bed.clock.now(),
     )
+    return sources, writes
+
+
+def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY):
+    """Plan objects on standard input, or with None those that the flags name.
+
+    Returns the exit code and the output. It must not try to write, which nothing here prevents.
+    `answer` may answer a call in the place of the API server.
+    """
+    sources, writes = sources_of(bed, answer, hash_key)
     parser, said = argparse.ArgumentParser(), []
     add_plan(parser)
     inputs = [] if objects is None else ["-", f"--namespace={bed.home}"]

@@ -248,6 +248,8 @@ def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:
     """Yield the paths at which `live` differs from `shipped`, ignoring added fields."""
     if isinstance(shipped, dict) and isinstance(live, dict):
         for name, value in shipped.items():
+            if name == "selectableFields" and name not in live:
+                continue  # Kubernetes 1.30 drops it.
             yield from differences(value, live.get(name), f"{at}.{name}" if at else name)
     elif isinstance(shipped, list) and isinstance(live, list) and len(shipped) == len(live):
         for number, (ours, theirs) in enumerate(zip(shipped, live, strict=True)):

@@ -31,6 +31,7 @@ from lldap import Group, User
 from lldap.names import group_key
 
 GRANTS_ACCESS = "grantsAccess"
+MEMBER_COUNT = "memberCount"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -57,6 +58,7 @@ class GroupMembers:
                     f". In it without an LldapMembership, and soon taken out: {list_names(waiting)}"
                 )
         note += self._report_kept_members(declared, resource, group)
+        resource.status[MEMBER_COUNT] = len(declared.mirror.members(group.id))
         failures.raise_first()
         _refuse_broken_includes(declared, resource, group)
         return note

@@ -1,7 +1,7 @@
 """Reconciles an LldapMembership, which puts one user into one group."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.edge import EDGE_FIELDS, Edge
@@ -15,11 +15,12 @@ from controller.access.specs import (
     spares,
     user_id_of,
 )
-from controller.access.verdict import Cause, Decision
+from controller.access.verdict import Cause, Decision, Verdict
 from controller.access.views import digest, is_view
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
+from controller.api.shared import parse_expiry
 from controller.harness import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
 from controller.kubernetes.resource import Resource, in_dry_run
@@ -64,7 +65,7 @@ class MembershipReconciler:
         self._check_recorded_edge(declared, resource)
         outcome = _resting(declared, resource) or self._verify(declared, resource)
         self.publisher.record_pass(resource)
-        return outcome
+        return self._with_expiry_warning(declared, resource, outcome)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe the changes for a dry run."""
@@ -113,10 +114,27 @@ class MembershipReconciler:
         edge.record(resource.status)
         seal = declared.sealer.seal(resource.uid, declared.rules.instance, edge.sealed_values)
         resource.status["seal"] = seal  # None, without a key, is left out when it is written
-        words = f"{_words(resource)}: lldap has the membership"
-        if resource.spec.get("expiresAt") and is_view(resource):
-            words += ". expiresAt has no effect here: write your own in place of spec.groups"
-        return converged(Reason.VERIFIED, words)
+        return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
+
+    def _with_expiry_warning(
+        self, declared: Declarations, resource: Resource, outcome: Outcome
+    ) -> Outcome:
+        """Say in the message and once in a Warning if spec.expiresAt does not end the access."""
+        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        if expiry is None:
+            return outcome
+        if is_view(resource):
+            reason = EventReason.FIELD_IGNORED
+            note = "expiresAt has no effect here: write your own in place of spec.groups"
+        elif cause := _outlasting_cause(replace(declared, now=max(expiry, declared.now)), resource):
+            reason = EventReason.EXPIRY_BLOCKED
+            stays = "stays" if expiry <= declared.now else "will stay after spec.expiresAt"
+            note = f"The user {stays}, since {cause}. Change that to end the access"
+        else:
+            return outcome
+        if note not in ready_of(resource.recorded).get("message", ""):
+            self.publisher.events.warning(resource, reason, f"{_words(resource)}: {note}")
+        return replace(outcome, message=f"{outcome.message}. {note}")
 
     def _check_recorded_edge(self, declared: Declarations, resource: Resource) -> None:
         """Drop an ended membership from the status, and warn of one that is not signed."""
@@ -283,19 +301,40 @@ def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
     user = declared.mirror.user(user_id_of(resource))
     if has_expired(resource, declared.now) and not is_view(resource):
         words = f"{_words(resource)} expired at {resource.spec['expiresAt']}"
-        named = declared.mirror.group_by_name(group_name_of(resource))
-        if user and named and _resolves(declared, resource):
-            decision = decide_one(declared, declared.account(user), named)
-            if decision.is_declared:
-                words += f", but the user stays: {decision.cause}"
-                return converged(Reason.EXPIRED, f"{words}. Change that to end the access")
-        return converged(Reason.EXPIRED, f"{words}. Set a later spec.expiresAt to renew it")
+        cause = _outlasting_cause(declared, resource)
+        if cause is Cause.PROTECTED:
+            raise fail(
+                Reason.PROTECTED_ACCOUNT,
+                f"{words}, but this namespace may no longer change that built-in group: remove the "
+                "user from the group in lldap",
+            )
+        advice = "" if cause else ". Set a later spec.expiresAt to renew it"
+        return converged(Reason.EXPIRED, words + advice)
     account = declared.account(user) if user else None
     if account and account.disabled and declared.may_name(resource.namespace, account):
-        words = f"{_words(resource)} rests while the user is disabled or expired"
+        if any(each.id in account.group_ids for each in _groups(declared, resource)):
+            return None
+        words = f"{_words(resource)} is suspended while the user is disabled or expired"
         return converged(Reason.DISABLED, words)
     if account and not declared.may_name(resource.namespace, account):
         return _sparing(declared, resource, account.user)
+    return None
+
+
+def _outlasting_cause(declared: Declarations, resource: Resource) -> Cause | None:
+    """Return why the user stays in the group although the membership has expired."""
+    user = declared.mirror.user(user_id_of(resource))
+    if user is None:
+        return None
+    account, resolves = declared.account(user), _resolves(declared, resource)
+    for group in _groups(declared, resource):
+        decision = decide_one(declared, account, group)
+        stays = group.id in account.group_ids and decision.verdict is not Verdict.LEAVE
+        if stays and decision.cause is Cause.UNADMITTED and resolves:
+            return Cause.GROUPS
+        is_own = any(declared.is_subject(each.source) for each in decision.answers)
+        if stays and decision.cause is not Cause.NONE and (resolves or is_own):
+            return decision.cause
     return None
 
 

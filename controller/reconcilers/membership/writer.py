@@ -28,7 +28,6 @@ from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
-from controller.lifecycle.errors import closes_gate
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
@@ -39,7 +38,8 @@ from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues
-from lldap import Group, LldapError, NotFound, Target, UnknownAttribute, User
+from controller.watching.watching import queue_recount
+from lldap import Group, LldapError, NotFound, Rejected, Target, UnknownAttribute, User
 
 MARIADB_ATTRIBUTE_BYTES = 65_535
 _BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
@@ -325,9 +325,9 @@ class Members:
         )
         try:
             self.directory.update(user, update)
-        except LldapError as error:
+        except Rejected as error:
             size = sum(len(each.encode()) + _BYTES_PER_VALUE for each in values)
-            if size < MARIADB_ATTRIBUTE_BYTES or closes_gate(error) or isinstance(error, NotFound):
+            if size < MARIADB_ATTRIBUTE_BYTES:
                 raise
             raise fail(
                 Reason.REFUSED,
@@ -341,6 +341,8 @@ class Members:
         for each in (account.owner, *declared.memberships(account.user.id, group.display_name)):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+        if (owner := declared.owner(group)) is not None and not declared.is_subject(owner):
+            queue_recount(self.queues, owner)
 
 
 def _subject(declared: Declarations) -> Resource:

@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 
 from controller.access.plan import AccessPlan
-from controller.access.specs import has_disabled_address, named_groups
-from controller.ownership.entries import name_of
+from controller.access.specs import has_disabled_address
+from controller.access.verdict import Cause
 from controller.ownership.passwordverdict import PasswordStanding, judge_password
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import compare_fields
@@ -26,7 +26,9 @@ class UserDifferences:
     """What else people should know about the password. It does not make a user unready."""
     surplus_groups: list[str]
     """Groups that the account is in although it has to leave them."""
-    missing_groups: list[str]
+    protected_groups: list[str]
+    """Those among them that this namespace may no longer take the account out of."""
+    missing_groups: dict[str, Cause]
     """Groups of spec.groups that the account was not given. They do not make a user unready."""
 
     @property
@@ -45,15 +47,13 @@ def compare_user(task: UserPass, access: AccessPlan) -> UserDifferences:
     if task.disabled:
         if not has_disabled_address(task.user):
             account.append('"Forgot password" still reaches its e-mail address')
-        surplus, missing = groups, []
+        surplus, missing = [each.display_name for each in groups], {}
     else:
-        leaving = {name_of(each.group) for each in access.leave}
-        surplus = [each for each in groups if name_of(each) in leaving]
-        named, joined = named_groups(task.resource), access.joined_groups
-        missing = [name for key, name in named.items() if key not in joined]
+        surplus, missing = list(access.extra), access.missing
     return UserDifferences(
         account=account,
         password_note=password.note,
-        surplus_groups=[each.display_name for each in surplus],
+        surplus_groups=surplus,
+        protected_groups=[name for name, why in access.extra.items() if why is Cause.PROTECTED],
         missing_groups=missing,
     )

@@ -4,10 +4,11 @@ from collections.abc import Sequence
 
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import named_groups
+from controller.access.verdict import Cause
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError
+from controller.harness import Outcome, ReasonedError, fail
 from controller.kubernetes.conditions import ready_of, remove_condition, set_condition
 from controller.kubernetes.resource import Resource
 from controller.reconcilers.common.publisher import list_names
@@ -22,6 +23,13 @@ MISSING = "GroupsMissing"
 
 def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
     """Return the Ready condition of a user whose reconcile met no error."""
+    if differences.protected_groups:
+        raise fail(
+            Reason.PROTECTED_ACCOUNT,
+            f"{task.words} is still in {list_names(differences.protected_groups)}, which this "
+            "namespace may no longer change: remove the user from that group in lldap, or add "
+            f"{task.resource.namespace} to spec.allowedNamespaces of the built-in group's object",
+        )
     if task.disabled:
         if differences.not_ready:  # No retry helps if a built-in group protects the account.
             refuse_protected(task.declarations, task.resource.namespace, task.user)
@@ -65,13 +73,15 @@ def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> Non
         reason, message = task.disabled, "a disabled or expired user is in none of spec.groups"
     elif missing := differences.missing_groups:
         status, reason = "False", MISSING
-        message = f"not granted: {list_names(missing)}. {_why_missing(task, min(missing))}"
+        message = f"not granted: {list_names(missing)}. {_why_missing(task, *min(missing.items()))}"
     set_condition(
         resource, GROUPS_READY, status, reason, message, now=lambda: task.declarations.now
     )
 
 
-def _why_missing(task: UserPass, group: str) -> str:
+def _why_missing(task: UserPass, group: str, cause: Cause) -> str:
+    if cause not in {Cause.NONE, Cause.UNADMITTED}:
+        return f"{group} waits, since {cause}"
     try:
         resolve(task.declarations, task.resource, task.resource.spec["username"], group)
     except ReasonedError as error:

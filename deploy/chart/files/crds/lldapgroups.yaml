@@ -49,6 +49,10 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       priority: 1
+    - name: Members
+      type: integer
+      jsonPath: .status.memberCount
+      priority: 1
     schema:
       openAPIV3Schema:
         description: A group of lldap. LldapMembership objects add its members.
@@ -226,6 +230,11 @@ spec:
               grantsAccess:
                 description: Whether allowedNamespaces or includeGroups may have put somebody into it.
                 type: boolean
+              memberCount:
+                description: The number of members in lldap. It follows the operator's changes after some
+                  seconds, and changes made in lldap at the next resync.
+                type: integer
+                format: int64
               keptAtGeneration:
                 description: The metadata.generation at which the operator found members that only an
                   older release allowed. They stay until the spec changes.

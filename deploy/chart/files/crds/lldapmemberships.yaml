@@ -53,6 +53,9 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       priority: 1
+    selectableFields:
+    - jsonPath: .spec.userName
+    - jsonPath: .spec.groupName
     schema:
       openAPIV3Schema:
         description: One user in one group of lldap.

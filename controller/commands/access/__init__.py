@@ -1,0 +1,1 @@
+"""The command `access`, which lists who is in which group, and why."""

@@ -1,0 +1,105 @@
+"""Defines the flags and exit codes of `access`, and picks what it prints."""
+
+import argparse
+import difflib
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager
+from typing import Final
+
+from controller.access.declarations import Declarations
+from controller.commands.access import formats
+from controller.commands.access.report import build_report, find_undeclared
+from controller.commands.access.snapshot import read_snapshot
+from controller.commands.plan.simulation import Sources
+from controller.commands.words import printable, quoted
+from controller.configuration.config import VARIABLES, ConfigError, CredentialsError, add_flags
+from controller.harness import ReasonedError
+from informers import ApiFailure
+from lldap import LldapError
+
+UNKNOWN_NAME: Final = 1
+ERROR: Final = 2
+
+
+class UnknownNameError(Exception):
+    """lldap has no user or group of the name that was asked for."""
+
+
+def add_access(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments for `run_access`."""
+    parser.add_argument("--user", metavar="NAME", help="List the groups of this user of lldap.")
+    parser.add_argument("--group", metavar="NAME", help="List the members of this group of lldap.")
+    parser.add_argument(
+        "--undeclared",
+        action="store_true",
+        help="List the accounts and groups that no object manages, the privileged ones first.",
+    )
+    parser.add_argument(
+        "-o", "--output", choices=("text", "json", "csv"), default="text", help="Default: text."
+    )
+    of_lldap = [name for name in VARIABLES if name.startswith("lldap_")]
+    add_flags(parser, [*of_lldap, "watch_namespaces", "call_seconds", "kubeconfig"])
+
+
+def run_access(
+    arguments: argparse.Namespace,
+    connecting: AbstractContextManager[Sources],
+    say: Callable[[str], None],
+    complain: Callable[[str], None],
+) -> int:
+    """Run the command, and return the exit code."""
+    if arguments.undeclared and (arguments.user, arguments.group) != (None, None):
+        complain("--undeclared cannot be combined with --user or --group")
+        return ERROR
+    try:
+        with connecting as sources:
+            declared = read_snapshot(sources)
+        for line in _lines(declared, arguments):
+            say(line)
+    except UnknownNameError as error:
+        complain(printable(str(error)))
+        return UNKNOWN_NAME
+    except (ConfigError, CredentialsError) as error:
+        complain(str(error))
+        return ERROR
+    except (ApiFailure, LldapError, ReasonedError) as error:
+        server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
+        complain(printable(f"{server} cannot be read: {error}. Run lldap-operator doctor"))
+        return ERROR
+    return 0
+
+
+def _lines(declared: Declarations, arguments: argparse.Namespace) -> Iterator[str]:
+    if arguments.undeclared:
+        entries = find_undeclared(declared)
+        if arguments.output == "text":
+            return formats.undeclared_table(entries)
+        records = map(formats.undeclared_fields, entries)
+        return _for_programs(arguments.output, formats.UNDECLARED_COLUMNS, records)
+    mirror, user, group = declared.mirror, None, None
+    if arguments.user is not None and (user := mirror.user(arguments.user)) is None:
+        raise _unknown("user", arguments.user, (each.id for each in mirror.users()))
+    if arguments.group is not None and (group := mirror.group_by_name(arguments.group)) is None:
+        raise _unknown("group", arguments.group, (each.display_name for each in mirror.groups()))
+    rows = build_report(declared, user, group)
+    if arguments.output != "text":
+        records = map(formats.membership_fields, rows)
+        return _for_programs(arguments.output, formats.MEMBERSHIP_COLUMNS, records)
+    found = list(rows)
+    # The name that was asked for gets a column only if it has to carry a mark.
+    users = user is None or group is not None or any(each.user_state for each in found)
+    groups = group is None or user is not None or any(each.group_state for each in found)
+    return formats.membership_table(found, users=users, groups=groups)
+
+
+def _for_programs(
+    output: str, columns: tuple[str, ...], records: Iterable[formats.Fields]
+) -> Iterator[str]:
+    return formats.as_json(records) if output == "json" else formats.as_csv(columns, records)
+
+
+def _unknown(kind: str, name: str, known: Iterable[str]) -> UnknownNameError:
+    by_key = {each.casefold(): each for each in sorted(known)}
+    nearest = difflib.get_close_matches(name.casefold()[:255], by_key, n=1, cutoff=0)
+    hint = f"; the nearest is {quoted(by_key[nearest[0]])}" if name and nearest else ""
+    return UnknownNameError(f"lldap has no {kind} {quoted(name)}{hint}")

@@ -1,0 +1,193 @@
+"""Turns the operator's decisions into the rows that `access` prints."""
+
+import datetime
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+
+from controller.access.declarations import Declarations
+from controller.access.grants import Source
+from controller.access.plan import AccessPlan, plan_access
+from controller.access.privileges import gives_rights, has_no_object
+from controller.access.specs import group_name_of, is_exact, spares
+from controller.access.verdict import Answer, Cause, Decision, State, Verdict
+from controller.api.shared import parse_expiry
+from controller.kubernetes.resource import Resource, is_suspended
+from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
+from lldap import Group, User
+
+BY_HAND = "added in lldap"
+DISABLED = "disabled"
+IN_RECYCLE_BIN = "in the recycle bin"
+
+_SOURCES = {
+    Source.GROUPS: "spec.groups",
+    Source.MEMBERSHIP: "an LldapMembership",
+    Source.INCLUDE: "includeGroups",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Row:
+    """Describes one account in one group. An account in no group has a row without a group."""
+
+    user: str
+    user_state: str
+    group: str | None = None
+    group_state: str = ""
+    is_member: bool = False
+    """It is False where an object asks for a membership that lldap does not have yet."""
+    reasons: tuple[str, ...] = ()
+    until: datetime.datetime | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Undeclared:
+    """Describes an account or group that no object manages."""
+
+    kind: str
+    name: str
+    state: str
+    is_privileged: bool
+    related: tuple[str, ...]
+    """These are the groups of an account, or the members of a group."""
+
+
+def build_report(
+    declared: Declarations, user: User | None = None, group: Group | None = None
+) -> Iterator[Row]:
+    """Yield the memberships of one user, of one group or of all, sorted by user and group."""
+    for each in [user] if user else sorted(declared.mirror.users(), key=name_of):
+        rows = _rows_of(declared, each)
+        if group is not None:
+            yield from (row for group_id, row in rows if group_id == group.id)
+        elif rows:
+            yield from (row for _, row in rows)
+        else:
+            yield Row(user=each.id, user_state=_state(declared, each))
+
+
+def find_undeclared(declared: Declarations) -> list[Undeclared]:
+    """Return the accounts and groups without an object, the privileged ones first."""
+    mirror, found = declared.mirror, []
+    entries: list[Entry] = [*mirror.users(), *mirror.groups()]
+    for each in entries:
+        if isinstance(each, Group) and is_built_in(each.display_name):
+            continue
+        if not has_no_object(declared, each):
+            continue
+        related: Iterable[str]
+        if isinstance(each, User):
+            groups = declared.groups(mirror.groups_of(each.id))
+            kind, name, is_privileged = "user", each.id, any(map(gives_rights, groups))
+            related = (group.display_name for group in groups)
+        else:
+            kind, name, is_privileged = "group", each.display_name, is_reserved(each.display_name)
+            related = mirror.members(each.id)
+        is_own = kind == "user" and name == declared.rules.own_user
+        found.append(
+            Undeclared(
+                kind=kind,
+                name=name,
+                state="the operator's account" if is_own else _state(declared, each),
+                is_privileged=is_privileged,
+                related=tuple(sorted(related)),
+            )
+        )
+    return sorted(found, key=lambda e: (not e.is_privileged, e.kind != "user", e.name.casefold()))
+
+
+def _rows_of(declared: Declarations, user: User) -> list[tuple[int, Row]]:
+    mirror = declared.mirror
+    # A pass over the user does not look at groups that only an LldapMembership still asks for.
+    plan = plan_access(declared, user)
+    memberships = declared.cache.memberships_of_user(user.id)
+    named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
+    if any(each.id not in plan.facts.groups for each in named):
+        plan = plan_access(declared, user, [*(each.group for each in plan.decisions), *named])
+    ends, state, rows = _ends(declared, plan, memberships), _state(declared, user), []
+    for decision in sorted(plan.decisions, key=lambda each: name_of(each.group)):
+        group = decision.group
+        is_member = group.id in plan.account.group_ids
+        is_asked = any(each.state is State.ASKS for each in decision.answers)
+        if is_member or (is_asked and not plan.account.disabled):
+            row = Row(
+                user=user.id,
+                user_state=state,
+                group=group.display_name,
+                group_state=_state(declared, group),
+                is_member=is_member,
+                reasons=tuple(dict.fromkeys(_reasons(plan, decision))),
+                until=ends.get(group.id),
+            )
+            rows.append((group.id, row))
+    return rows
+
+
+def _ends(
+    declared: Declarations, plan: AccessPlan, memberships: list[Resource]
+) -> dict[int, datetime.datetime]:
+    """Return when the account leaves each group, by asking the decision at each future expiry."""
+    account, groups = plan.account, [each.group for each in plan.decisions]
+    objects = [*memberships, *filter(None, [account.owner])]
+    expiries = {parse_expiry(each.spec.get("expiresAt")) for each in objects}
+    leaving = {each.group.id for each in plan.decisions if each.verdict is Verdict.LEAVE}
+    ends: dict[int, datetime.datetime] = {}
+    for moment in sorted(each for each in expiries if each and each > declared.now):
+        for each in plan_access(replace(declared, now=moment), account.user, groups).decisions:
+            if each.verdict is Verdict.LEAVE and each.group.id not in leaving:
+                ends.setdefault(each.group.id, moment)
+    return ends
+
+
+def _reasons(plan: AccessPlan, decision: Decision) -> Iterator[str]:
+    facts = plan.facts.groups[decision.group.id]
+    if decision.verdict is Verdict.LEAVE:
+        yield f"to be removed, since {decision.cause}"
+        return
+    if decision.cause is Cause.PROTECTED:
+        yield "granted earlier, and the operator may not remove it"
+        return
+    standing = [each for each in decision.answers if each.cause is not Cause.UNADMITTED]
+    if facts.is_member and not decision.reasons:
+        yield "the operator's own account" if plan.facts.is_own_account else BY_HAND
+    yield from (_describe(plan, each) for each in standing)
+    if not facts.is_member:
+        cause = plan.holding_back(decision)
+        yield "not added yet" if cause is Cause.NONE else f"not added yet, since {cause}"
+    elif decision.leaves_soon:
+        yield "to be removed within a minute of the group's next reconcile"
+    elif facts.owner and is_exact(facts.owner) and not decision.is_declared:
+        written = (each.resource for each in facts.memberships if not each.has_expired)
+        owner, group = facts.owner, facts.group
+        yield from (
+            f"spared by LldapMembership {m.key}" for m in written if spares(m, owner, group)
+        )
+
+
+def _describe(plan: AccessPlan, answer: Answer) -> str:
+    source, reason = answer.source, answer.reason
+    if answer.cause is Cause.GROUPS and plan.account.owner is not None:
+        source = plan.account.owner
+        text = f"spec.groups of {source.key}"
+    elif answer.cause is Cause.MEMBERSHIP and source is not None:
+        text = f"LldapMembership {source.key}"
+    elif answer.cause is Cause.INCLUDED:
+        included = answer.through.display_name if answer.through else "a built-in group"
+        text = f"includes {reason.name if reason else included}"
+        text += "" if source else " (its LldapGroup is gone)"
+    elif reason is None:
+        text = answer.cause
+    elif answer.cause is Cause.FOREIGN:
+        author = reason.author
+        where = f"cluster {author.cluster}, instance {author.instance}" if author else "elsewhere"
+        text = f"{_SOURCES[reason.source]} in namespace {reason.namespace} of {where}"
+    else:
+        state = "waits for a restore" if answer.cause is Cause.RESTORING else "the object is gone"
+        text = f"left by {_SOURCES[reason.source]} in namespace {reason.namespace} ({state})"
+    if source is not None and is_suspended(source):
+        text += " (paused or in dry-run)"
+    return text + (" (kept since the upgrade)" if answer.is_outdated else "")
+
+
+def _state(declared: Declarations, entry: Entry) -> str:
+    return DISABLED if isinstance(entry, User) and declared.account(entry).disabled else ""

@@ -1,0 +1,74 @@
+"""Reads the cluster and lldap once, into the caches from which the operator decides."""
+
+from collections.abc import Iterator
+
+from controller.access.declarations import Declarations
+from controller.access.recovery import GrantRecords
+from controller.access.specs import group_name_of, named_groups, user_id_of
+from controller.access.views import is_view
+from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from controller.commands.connections import pages
+from controller.commands.plan.simulation import PlanClock, Sources
+from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
+from controller.kubernetes.client import GROUP_PATH, Kube
+from controller.kubernetes.resource import Object, Resource, is_suspended
+from controller.ownership.mark import owner_uid
+from controller.ownership.ownership import Ownership
+from controller.ownership.seal import Sealer
+from informers import Lister, ListWatch, Store
+from informers.objects import key_of
+from lldap import Client, Mirror
+from lldap.names import group_key
+
+# These can be large, and say nothing about access.
+_UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "managed")}
+
+
+def read_snapshot(sources: Sources) -> Declarations:
+    """Return what is declared and what lldap has. Raises the errors of both servers."""
+    rules, sealer = sources.rules, Sealer(sources.hash_key)
+    stores = {kind.kind: Store(indexes(kind, rules.instance)) for kind in KINDS}
+    listers = {name: Lister(store) for name, store in stores.items()}
+    cache = Cache(listers, Lister(Store(SECRET_INDEXES)))
+    admissions: dict[str, Resource | None] = {}
+    for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
+        for obj in _objects(sources, kind):
+            # The command has to fit into the operator's Pod, and most objects are generated
+            # memberships. Of those, the decision only needs to know that they were admitted.
+            each = Resource(obj)
+            if kind is LLDAP_MEMBERSHIP and (user := _generated_for(cache, each)):
+                admissions[pair(user_id_of(each), group_name_of(each))] = user
+            else:
+                stores[kind.kind].set(key_of(obj), obj)
+    mirror = Mirror(rules.own_user, owner_uid, clock=PlanClock(sources.now))
+    mirror.refresh(Client(sources.session, ids_first=True), cache.usernames())
+    return Declarations(
+        rules=rules,
+        cache=cache,
+        mirror=mirror,
+        ownership=Ownership(rules, cache, Kube(sources.rest), sealer, mirror),
+        sealer=sealer,
+        records=GrantRecords(sealer, rules.instance),
+        now=sources.now,
+        admissions=admissions,
+    )
+
+
+def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:
+    watched, trim = sources.rules.namespaces, stub_foreign(sources.rules.instance)
+    for scope in [""] if watched is None else [f"/namespaces/{each}" for each in sorted(watched)]:
+        for page in pages(ListWatch(sources.rest, f"{GROUP_PATH}{scope}/{kind.plural}")):
+            for obj in map(trim, page.items):
+                for part, fields in _UNUSED.items():
+                    for field in fields:
+                        (obj.get(part) or {}).pop(field, None)
+                yield obj
+
+
+def _generated_for(cache: Cache, membership: Resource) -> Resource | None:
+    """Return the only LldapUser of its account, if that is active and names the group."""
+    users = cache.rivals(LLDAP_USER, user_id_of(membership)) if membership.spec else []
+    if len(users) != 1 or users[0].namespace != membership.namespace or is_suspended(users[0]):
+        return None
+    is_named = group_key(group_name_of(membership)) in named_groups(users[0])
+    return users[0] if is_named and is_view(membership) else None

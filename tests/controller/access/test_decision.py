@@ -1,0 +1,443 @@
+"""The rules of docs/reference/access.md as tables: facts in, decision out.
+
+Every row is about the account alice and the group devs, both of the namespace `home` unless the row
+says otherwise. It gives the verdict, its cause, and the reasons that the record is to have.
+"""
+
+from dataclasses import replace
+
+import pytest
+
+from controller.access.decision import decide
+from controller.access.facts import (
+    AccountFacts,
+    Admission,
+    GroupFacts,
+    Inclusion,
+    SpecName,
+    Written,
+)
+from controller.access.grants import ENDED, Author, Grant, Source
+from controller.access.verdict import Cause
+from controller.access.views import digest
+from controller.api import LLDAP_MEMBERSHIP
+from controller.kubernetes.resource import Resource
+from lldap import Group
+
+US, THEM = Author("here", "default"), Author("there", "default")
+IDS = {"devs": 7, "team": 8, "lldap_admin": 1}
+
+
+def obj(name, namespace="home", *, deleting=False, finalizer=True, generation=2, **spec):
+    metadata = {
+        "name": name,
+        "namespace": namespace,
+        "uid": f"{name}-uid",
+        "generation": generation,
+    }
+    metadata["finalizers"] = [LLDAP_MEMBERSHIP.finalizer] if finalizer else []
+    if deleting:
+        metadata["deletionTimestamp"] = "2030-01-01T00:00:00Z"
+    return Resource({"metadata": metadata, "spec": spec})
+
+
+def in_lldap(name):
+    return Group(IDS[name], name, f"{name}-uuid", "", {})
+
+
+def group(*reasons, name="devs", **facts):
+    """A group with an active object. The account is a member if a reason is recorded."""
+    defaults = {"owner": obj(name), "is_active": True, "is_member": bool(reasons)}
+    return GroupFacts(
+        group=in_lldap(name),
+        is_built_in=name.startswith("lldap_"),
+        reasons=tuple(each for each in reasons if each.author != THEM),
+        foreign_reasons=tuple(each for each in reasons if each.author == THEM),
+        **{"names": (name,), "joinable_name": name, **defaults, **facts},
+    )
+
+
+def admins(*reasons, **facts):
+    return group(*reasons, name="lldap_admin", **{"owner": obj("admins", "system"), **facts})
+
+
+def written(name="m", *, is_active=True, has_expired=False, **more):
+    return Written(obj(name, **{"groupName": "devs", **more}), is_active, has_expired)
+
+
+def named(admission=Admission.ADMITTED, name="devs"):
+    return SpecName(name, admission)
+
+
+def reason(source, **fields):
+    known = {"given": True, "namespace": "home", "name": "devs", "author": US}
+    return Grant(source=source, group_id=7, group_uuid="devs-uuid", **known | fields)
+
+
+BY_NAME = reason(Source.GROUPS)
+BY_M = reason(Source.MEMBERSHIP, by=digest("m"), owner_uid="alice-uid")
+BY_N = replace(BY_M, by=digest("n"))
+RETAINED = reason(Source.MEMBERSHIP, given=False)
+BY_TEAM = reason(Source.INCLUDE, by="8", name="team")
+SHARED = replace(BY_NAME, shared=True)
+OLD = replace(BY_NAME, author=None)
+THEIRS = replace(BY_NAME, author=THEM)
+
+INCLUDES_TEAM = (Inclusion(in_lldap("team"), "team"),)
+IN_TEAM = group(name="team", is_member=True)
+EXACT, AWAY = obj("devs", exactMembers=True), obj("devs", "away")
+NO_OBJECT = {"owner": None, "is_active": False}
+PAUSED = {"is_active": False}
+
+
+def row(title, facts, outcome, *, team=IN_TEAM, **account):
+    known = {"owner": obj("alice"), "is_active": True, "rights_namespace": "system"}
+    groups = {facts.group.id: facts, team.group.id: team}
+    alice = AccountFacts(author=US, groups=groups, **known | account)
+    return pytest.param(alice, facts, outcome, id=title)
+
+
+def outcome_of(account, facts):
+    """Say the decision in a few words, such as "JOIN GROUPS: groups"."""
+    decision = decide(account, facts)
+    soon = " soon out" if decision.leaves_soon else ""
+    outdated = " outdated" if any(each.is_outdated for each in decision.answers) else ""
+    reasons = [] if decision.verdict.name == "LEAVE" else sorted(map(_word, decision.reasons))
+    words = f"{decision.verdict.name} {decision.cause.name}{soon}{outdated}"
+    return f"{words}: {', '.join(reasons)}" if reasons else words
+
+
+def _word(grant):
+    names = {digest("m"): "m", digest("n"): "n", "": "retained"}
+    word = names[grant.by] if grant.source is Source.MEMBERSHIP else grant.source.value
+    return word + {THEM: " of theirs"}.get(grant.author, "") + " ended" * (grant.owner_uid == ENDED)
+
+
+def table(*rows):
+    return pytest.mark.parametrize(("account", "facts", "outcome"), rows)
+
+
+@table(
+    row("an admitted name asks", group(spec_name=named()), "JOIN GROUPS: groups"),
+    row("a name waits for admission", group(spec_name=named(Admission.PENDING)), "KEEP UNADMITTED"),
+    row("a denied name is nothing", group(spec_name=named(Admission.DENIED)), "IGNORE NONE"),
+    row(
+        "a member is admitted only once",
+        group(BY_NAME, spec_name=named(Admission.DENIED)),
+        "KEEP GROUPS: groups",
+    ),
+    row("a removed name ends", group(BY_NAME), "LEAVE NOT_NAMED"),
+    row("a member added in lldap stays", group(is_member=True), "IGNORE NONE"),
+    row("a paused user holds", group(BY_NAME), "KEEP GROUPS: groups", **PAUSED),
+    row("a retained account stays", group(BY_NAME), "IGNORE NONE: groups", **NO_OBJECT),
+    row(
+        "a group that lost its object keeps members",
+        group(BY_NAME, spec_name=named(), **NO_OBJECT),
+        "KEEP GROUPS: groups",
+    ),
+    row(
+        "a renamed group keeps members",
+        group(BY_NAME, spec_name=named(), joinable_name="engineers"),
+        "KEEP GROUPS: groups",
+    ),
+    row(
+        "an adopted account gives back what it was given",
+        group(BY_NAME, spec_name=named()),
+        "LEAVE USER_DELETED",
+        owner=obj("alice", deleting=True),
+        is_finalizing=True,
+    ),
+    row(
+        "and keeps what it came with",
+        group(replace(BY_NAME, given=False), spec_name=named()),
+        "KEEP GROUPS: groups",
+        owner=obj("alice", deleting=True),
+        is_finalizing=True,
+    ),
+    row(
+        "with Retain it keeps all",
+        group(BY_NAME, spec_name=named()),
+        "JOIN GROUPS: groups",
+        owner=obj("alice", deleting=True, deletionPolicy="Retain"),
+        is_finalizing=True,
+    ),
+)
+def test_a_name_in_spec_groups(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row("it asks", group(memberships=[written()]), "JOIN MEMBERSHIP: m"),
+    row(
+        "not before its finalizer", group(memberships=[written(finalizer=False)]), "KEEP MEMBERSHIP"
+    ),
+    row("not from a closed namespace", group(memberships=[written()], owner=AWAY), "IGNORE NONE"),
+    row("deleted", group(BY_M, memberships=[written(deleting=True)]), "LEAVE MEMBERSHIP_DELETED"),
+    row(
+        "expired, it also removes a member added in lldap",
+        group(memberships=[written(has_expired=True)], is_member=True),
+        "LEAVE MEMBERSHIP_EXPIRED",
+    ),
+    row(
+        "paused, it holds even when expired",
+        group(BY_M, memberships=[written(is_active=False, has_expired=True)]),
+        "KEEP MEMBERSHIP: m",
+    ),
+    row(
+        "deleted with Retain",
+        group(BY_M, memberships=[written(deleting=True, deletionPolicy="Retain")]),
+        "IGNORE NONE: retained",
+    ),
+    row(
+        "its name means another group now",
+        group(BY_M, memberships=[written()], names=("engineers",)),
+        "LEAVE NAME_REUSED",
+    ),
+    row("gone without its finalizer", group(BY_M), "IGNORE NONE: retained"),
+    row(
+        "missing after a restore, for a minute",
+        group(replace(BY_M, owner_uid="former")),
+        "KEEP RESTORING: m",
+        new_for_seconds=30,
+    ),
+    row("and after that", group(replace(BY_M, owner_uid="former")), "LEAVE MEMBERSHIP_DELETED"),
+    row(
+        "missing, and the record is an older copy",
+        group(replace(BY_M, owner_uid=ENDED)),
+        "LEAVE MEMBERSHIP_DELETED",
+    ),
+)
+def test_a_membership(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row("it asks", group(inclusions=INCLUDES_TEAM), "JOIN INCLUDED: include"),
+    row(
+        "it ends",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "LEAVE NOT_INCLUDED",
+        team=group(name="team"),
+    ),
+    row(
+        "it does not claim a member added in lldap",
+        group(inclusions=INCLUDES_TEAM, is_member=True),
+        "JOIN INCLUDED",
+    ),
+    row("a paused group holds", group(BY_TEAM, **PAUSED), "KEEP INCLUDED: include"),
+    row("a group without object holds", group(BY_TEAM, **NO_OBJECT), "KEEP INCLUDED: include"),
+    row(
+        "a cycle keeps nobody in",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "LEAVE NOT_INCLUDED",
+        team=group(BY_TEAM, name="team", inclusions=[Inclusion(in_lldap("devs"), "devs")]),
+    ),
+    row(
+        "nobody joins through a stranger's place",
+        group(inclusions=INCLUDES_TEAM),
+        "IGNORE NONE",
+        team=group(name="team", is_member=True, owner=EXACT),
+    ),
+)
+def test_an_included_group(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row(
+        "each is recorded",
+        group(spec_name=named(), memberships=[written(), written("n")], inclusions=INCLUDES_TEAM),
+        "JOIN MEMBERSHIP: groups, include, m, n",
+    ),
+    row(
+        "one ends, another asks",
+        group(BY_M, BY_N, memberships=[written(deleting=True), written("n")]),
+        "JOIN MEMBERSHIP: n",
+    ),
+    row(
+        "one ends, a paused one holds", group(BY_NAME, BY_TEAM, **PAUSED), "KEEP INCLUDED: include"
+    ),
+    row(
+        "one ends, and stays recorded until the next is",
+        group(BY_M, memberships=[written(deleting=True), written("n", finalizer=False)]),
+        "KEEP MEMBERSHIP: m ended",
+    ),
+    row(
+        "a written membership replaces the name",
+        group(BY_NAME, spec_name=named(Admission.REPLACED), memberships=[written()]),
+        "JOIN MEMBERSHIP: m",
+    ),
+    row(
+        "when it ends, the name has to be admitted again",
+        group(BY_M, spec_name=named(Admission.DENIED), memberships=[written(deleting=True)]),
+        "LEAVE MEMBERSHIP_DELETED",
+    ),
+    row(
+        "a name claims a retained member", group(RETAINED, spec_name=named()), "JOIN GROUPS: groups"
+    ),
+    row(
+        "an inclusion does not",
+        group(RETAINED, inclusions=INCLUDES_TEAM),
+        "JOIN INCLUDED: include, retained",
+    ),
+    row(
+        "a group without object does not outlast a name",
+        group(BY_NAME, BY_TEAM, **NO_OBJECT),
+        "LEAVE NOT_NAMED",
+    ),
+    row("another operator's holds", group(BY_NAME, THEIRS), "KEEP FOREIGN: groups of theirs"),
+)
+def test_several_reasons(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row(
+        "an allowed namespace joins",
+        group(spec_name=named(), owner=obj("devs", "away", allowedNamespaces=["home"])),
+        "JOIN GROUPS: groups",
+    ),
+    row(
+        "a namespace is taken off",
+        group(SHARED, spec_name=named(), owner=AWAY),
+        "LEAVE NOT_ALLOWED",
+    ),
+    row("also for a paused user", group(SHARED, owner=AWAY), "LEAVE NOT_ALLOWED", **PAUSED),
+    row(
+        "not by a paused group",
+        group(SHARED, spec_name=named(), owner=AWAY, **PAUSED),
+        "KEEP GROUPS: groups",
+    ),
+    row("the group has moved", group(BY_NAME, spec_name=named(), owner=AWAY), "LEAVE NOT_ALLOWED"),
+    row(
+        "its new object waits a minute",
+        group(BY_NAME, owner=AWAY, new_for_seconds=30),
+        "KEEP RESTORING: groups",
+        **NO_OBJECT,
+    ),
+    row(
+        "and waits for an account that follows it",
+        group(BY_NAME, spec_name=named(), owner=AWAY),
+        "KEEP GROUPS: groups",
+        claimed_from={"away"},
+    ),
+    row(
+        "it moved before an upgrade",
+        group(OLD, spec_name=named(), owner=AWAY, keeps_old_members=True),
+        "KEEP GROUPS outdated: groups",
+    ),
+    row(
+        "and its spec has changed since",
+        group(OLD, spec_name=named(), owner=AWAY),
+        "LEAVE NOT_ALLOWED",
+    ),
+    row(
+        "another operator's members stay",
+        admins(THEIRS),
+        "KEEP FOREIGN: groups of theirs",
+        **NO_OBJECT,
+    ),
+    row(
+        "a new install takes no rights",
+        admins(SHARED, owner=obj("admins", "system", generation=1)),
+        "IGNORE NONE: groups",
+        **NO_OBJECT,
+    ),
+    row("until its list is written", admins(SHARED), "IGNORE NONE soon out: groups", **NO_OBJECT),
+    row(
+        "and a minute has passed", admins(SHARED, is_overdue=True), "LEAVE NOT_ALLOWED", **NO_OBJECT
+    ),
+    row(
+        "the built-in groups' former namespace removes no admin",
+        admins(BY_NAME),
+        "IGNORE PROTECTED: groups",
+    ),
+)
+def test_allowed_namespaces(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row("a stranger is named", group(is_member=True, owner=EXACT), "IGNORE NONE soon out"),
+    row(
+        "and leaves a minute later",
+        group(is_member=True, owner=EXACT, is_overdue=True),
+        "LEAVE NOT_EXACT",
+    ),
+    row("a retained member is one", group(RETAINED, owner=EXACT), "IGNORE NONE soon out: retained"),
+    row("a paused group names nobody", group(is_member=True, owner=EXACT, **PAUSED), "IGNORE NONE"),
+    row(
+        "an inclusion counts",
+        group(is_member=True, owner=EXACT, inclusions=INCLUDES_TEAM),
+        "JOIN INCLUDED",
+    ),
+    row(
+        "another operator's reason counts",
+        group(THEIRS, owner=EXACT),
+        "KEEP FOREIGN: groups of theirs",
+    ),
+    row(
+        "a membership spares an account without object",
+        group(is_member=True, owner=EXACT, memberships=[written()._replace(may_name_user=False)]),
+        "IGNORE NONE",
+        **NO_OBJECT,
+    ),
+    row(
+        "the operator's own account stays",
+        group(is_member=True, owner=EXACT, is_overdue=True),
+        "IGNORE NONE",
+        is_own_account=True,
+    ),
+)
+def test_exact_members(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome
+
+
+@table(
+    row(
+        "a disabled account leaves, whoever asks",
+        group(BY_NAME, THEIRS, spec_name=named()),
+        "LEAVE DISABLED",
+        is_disabled=True,
+    ),
+    row(
+        "it joins nothing while its object is paused",
+        group(memberships=[written()]),
+        "KEEP DISABLED",
+        is_disabled=True,
+        **PAUSED,
+    ),
+    row(
+        "a protected account keeps what it was given in lldap",
+        admins(is_member=True),
+        "IGNORE NONE",
+        is_disabled=True,
+        is_protected=True,
+    ),
+    row(
+        "no new group before the new password",
+        group(spec_name=named()),
+        "KEEP AWAITS_PASSWORD",
+        joining_blocked=Cause.AWAITS_PASSWORD,
+    ),
+    row(
+        "but a member stays",
+        group(BY_NAME, spec_name=named()),
+        "JOIN GROUPS: groups",
+        joining_blocked=Cause.AWAITS_PASSWORD,
+    ),
+    row(
+        "no rights for an account of another namespace",
+        admins(spec_name=named(name="lldap_admin"), owner=obj("admins")),
+        "KEEP OTHER_NAMESPACE",
+        is_from_other_namespace=True,
+    ),
+    row(
+        "but ordinary groups",
+        group(spec_name=named()),
+        "JOIN GROUPS: groups",
+        is_from_other_namespace=True,
+    ),
+)
+def test_the_state_of_the_account(account, facts, outcome):
+    assert outcome_of(account, facts) == outcome

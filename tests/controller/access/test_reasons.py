@@ -1,0 +1,385 @@
+"""The record of reasons in the whole operator: other clusters, restores, moves and upgrades."""
+
+import json
+from collections import Counter
+
+import pytest
+
+from controller.api import INSTANCE_LABEL
+from controller.api.names import GRANTS_ATTRIBUTE
+from controller.configuration.values import Adoption
+from controller.lifecycle.dispatch import Dispatcher
+from sandbox.lldap.faults import garble, on
+from tests.behaviour.access import groups_of, wait_out, warnings
+from tests.lldap.test_classify import DATABASE
+from tests.support import accounts, backups, beds
+from tests.support.bed import Bed
+from tests.support.directory import Directory, reason_values
+
+OWN = "lldap-system"
+ADMINS, READERS = "default--lldap-admin", "default--lldap-strict-readonly"
+VERIFIED = ("True", "Verified")
+
+
+def allow(bed, group, *namespaces):
+    bed.settle()
+    bed.merge("LldapGroup", group, {"spec": {"allowedNamespaces": list(namespaces)}}, OWN)
+
+
+def resync(bed):
+    bed.run(610, step=610)
+    wait_out(bed)
+
+
+def set_record(bed, user, values):
+    with bed.lldap.database() as store:
+        insert = {GRANTS_ATTRIBUTE: values}
+        store.update(store.state.users, user, columns={}, remove=[], insert=insert)
+
+
+def forget_authors(bed, user):
+    """Make the account's record one of the release before authors were recorded."""
+    set_record(bed, user, reason_values(Directory(bed).user(user).attributes[GRANTS_ATTRIBUTE]))
+
+
+# --- other operators -------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("state", ["managed", "retained", "of an older release"])
+def test_two_clusters_leave_each_others_readers_alone(state):
+    one = Bed()
+    allow(one, READERS, "team-a")
+    one.user("auth", groups=["lldap_strict_readonly"], deletionPolicy="Retain")
+    one.run(3)
+    if state == "retained":
+        one.delete("LldapUser", "auth")
+    if state == "of an older release":
+        one.annotate("LldapUser", "auth", "paused")
+        forget_authors(one, "auth")
+    two = beds.BesideBed(one, "second", api=Bed(seed=2), cluster="cluster-2")
+    allow(two, READERS, "team-b")
+    two.user("media", "team-b", groups=["lldap_strict_readonly"])
+    beds.run(1400, one, two, step=100)
+    assert Directory(one).members("lldap_strict_readonly") == {"auth", "media"}
+    assert "removeUserFromGroup" not in one.mutations() + two.mutations()
+
+
+def test_a_status_in_another_namespace_spares_no_admin():
+    bed = Bed()  # It lacks deploy/policies, which reserve the status.
+    bed.settle()
+    bed.merge("LldapGroup", ADMINS, {"spec": {"exactMembers": True}}, OWN)
+    admins = bed.get("LldapGroup", ADMINS, OWN)["status"]
+    spec = {"userName": "x", "groupName": "x"}
+    bed.apply("LldapMembership", "x", spec, "team-b", labels={INSTANCE_LABEL: "nowhere"})
+    status = {"server": admins["server"], "groupId": admins["groupId"], "userId": "eve"}
+    bed.forge("LldapMembership", "x", status, "team-b")
+    Directory(bed).make_user("eve", "lldap_admin")
+    resync(bed)
+    assert Directory(bed).members("lldap_admin") == {"admin"}
+
+
+# --- restores --------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("restart", [False, True], ids=["running", "restarted"])
+def test_an_older_database_brings_no_revoked_membership_back(restart):
+    bed = Bed()
+    allow(bed, ADMINS, "team-a")
+    for name in ("payroll", "vpn", "wiki", "choir"):
+        bed.group(name)
+    bed.user("nora", groups=["vpn"])
+    bed.membership("nora", "payroll")
+    bed.membership("nora", "wiki")
+    bed.membership("nora", "lldap_admin", name="afternoon", expiresAt="2040-06-30")
+    bed.run(3)
+    Directory(bed).add("nora", "choir")
+    backup = bed.lldap.snapshot()
+    bed.merge("LldapMembership", "afternoon", {"spec": {"expiresAt": "2020-06-30"}})
+    bed.run(3)
+    bed.delete("LldapMembership", "afternoon")
+    bed.delete("LldapMembership", "nora-payroll")
+    bed.user("nora", groups=[])
+    bed.run(3)
+    bed.lldap.restore(backup)
+    assert len(groups_of(bed, "nora")) == 5
+    if restart:
+        bed.start()
+    resync(bed)
+    assert groups_of(bed, "nora") == {"wiki", "choir"}
+    assert bed.ready("LldapUser", "nora") == VERIFIED
+    backups.force_delete(bed, "LldapMembership", "nora-wiki")  # The record is trusted again.
+    resync(bed)
+    assert groups_of(bed, "nora") == {"wiki", "choir"}
+
+
+def test_an_admin_stays_while_a_new_install_adopts_it_into_another_namespace():
+    bed = Bed(adoption=Adoption.ALWAYS)
+    allow(bed, ADMINS, "team-b")
+    bed.user("nils", "team-b", groups=["lldap_admin"], deletionPolicy="Retain")
+    bed.run(3)
+    bed.delete("LldapUser", "nils", "team-b")
+    bed.settle()
+    bed.delete("LldapGroup", ADMINS, OWN)
+    resync(bed)
+    allow(bed, ADMINS, "team-a")
+    bed.run(20, step=10)
+    bed.user("nils", groups=["lldap_admin"])
+    resync(bed)
+    assert groups_of(bed, "nils") == {"lldap_admin"}
+    assert "removeUserFromGroup" not in bed.mutations()
+
+
+# --- moves and upgrades ----------------------------------------------------------------------
+
+
+def move_payroll(bed):
+    bed.group("payroll", exactMembers=True)
+    bed.annotate("LldapGroup", "payroll", "successor", "team-a/payroll", "team-b")
+    bed.run(3)
+    bed.delete("LldapGroup", "payroll", "team-b")
+
+
+@pytest.fixture
+def payroll():
+    bed = Bed()
+    bed.group("payroll", "team-b")
+    bed.user("bob", "team-b", groups=["payroll"])
+    bed.run(3)
+    return bed
+
+
+def test_a_moved_group_keeps_nobody_of_a_namespace_that_it_does_not_allow(payroll):
+    move_payroll(payroll)
+    wait_out(payroll)
+    assert payroll.ready("LldapGroup", "payroll") == VERIFIED
+    assert Directory(payroll).members("payroll") == set()
+
+
+def test_a_group_that_moved_before_the_upgrade_keeps_members_until_its_spec_changes(payroll):
+    bed = payroll
+    move_payroll(bed)
+    bed.settle()
+    forget_authors(bed, "bob")
+    bed.start()
+    resync(bed)
+    assert Directory(bed).members("payroll") == {"bob"}
+    (warning,) = warnings(bed, "MembersKept")
+    assert "bob" in warning
+    assert "bob" in bed.message("LldapGroup", "payroll")
+    bed.group("payroll", exactMembers=False)
+    bed.settle()
+    assert Directory(bed).members("payroll") == set()
+
+
+def test_a_retained_user_and_its_retained_group_move_to_another_namespace_together(payroll):
+    bed = payroll
+    for kind, name in (("LldapUser", "bob"), ("LldapGroup", "payroll")):
+        bed.merge(kind, name, {"spec": {"deletionPolicy": "Retain"}}, "team-b")
+        bed.delete(kind, name, "team-b")
+    bed.run(3)
+    bed.user("bob", groups=["payroll"])
+    bed.run(3)
+    assert bed.ready("LldapUser", "bob") == VERIFIED
+    Directory(bed).set_group_mark("payroll", "invite default team-a/payroll")
+    bed.group("payroll")
+    resync(bed)
+    assert bed.condition("LldapUser", "bob", "GroupsReady")["status"] == "True"
+    assert "removeUserFromGroup" not in bed.mutations()
+
+
+def test_an_admin_whom_its_namespace_can_no_longer_remove_is_not_ready():
+    bed = Bed()
+    bed.user("carol", OWN, groups=["lldap_admin"])
+    bed.run(3)
+    bed.start(rules={"virtual_group_namespace": "team-b"})
+    bed.user("carol", OWN, groups=[])
+    resync(bed)
+    assert groups_of(bed, "carol") == {"lldap_admin"}
+    assert bed.ready("LldapUser", "carol", OWN) == ("False", "ProtectedAccount")
+    Directory(bed).remove("carol", "lldap_admin")
+    resync(bed)
+    assert bed.ready("LldapUser", "carol", OWN) == VERIFIED
+
+
+# --- what other namespaces can do ------------------------------------------------------------
+
+
+def test_a_built_in_group_is_included_only_from_a_namespace_that_it_allows():
+    bed = Bed()
+    Directory(bed).make_user("boss", "lldap_admin")
+    bed.group("ops", allowedNamespaces=["*"], includeGroups=["lldap_admin"])
+    bed.run(3)
+    assert Directory(bed).members("ops") == set()
+    assert f'[team-a]" to the spec of LldapGroup {OWN}/{ADMINS}' in bed.message("LldapGroup", "ops")
+    allow(bed, ADMINS, "team-a")
+    bed.run(3)
+    assert Directory(bed).members("ops") == {"boss"}
+    allow(bed, ADMINS, "team-b")
+    bed.run(3)
+    assert Directory(bed).members("ops") == set()
+
+
+def test_admins_that_were_included_before_the_upgrade_stay_until_the_spec_changes():
+    bed = Bed()
+    Directory(bed).make_user("boss", "lldap_admin")
+    allow(bed, ADMINS, "team-a")
+    bed.group("ops", allowedNamespaces=["*"], includeGroups=["lldap_admin"])
+    bed.run(3)
+    forget_authors(bed, "boss")
+    bed.merge("LldapGroup", ADMINS, {"spec": {"allowedNamespaces": None}}, OWN)
+    bed.start()
+    resync(bed)
+    assert Directory(bed).members("ops") == {"boss"}
+    assert ["boss" in each for each in warnings(bed, "MembersKept")] == [True]
+    bed.merge("LldapGroup", "ops", {"spec": {"exactMembers": False}})
+    bed.settle()
+    assert Directory(bed).members("ops") == set()
+
+
+def test_another_namespace_gets_nobody_with_the_former_name_of_a_renamed_group():
+    bed = Bed()
+    bed.group("devs")
+    bed.user("alice", groups=["devs"])
+    bed.user("bob")
+    bed.membership("bob", "devs")
+    bed.run(3)
+    bed.group("devs", displayName="engineers")
+    bed.run(3)
+    bed.group("devs", "team-b", allowedNamespaces=["*"])
+    resync(bed)
+    assert groups_of(bed, "alice") == groups_of(bed, "bob") == {"engineers"}
+    assert "renamed group" in bed.condition("LldapUser", "alice", "GroupsReady")["message"]
+    assert "renamed group" in bed.message("LldapMembership", "bob-devs")
+
+
+# --- memberships -----------------------------------------------------------------------------
+
+
+def test_nobody_stays_when_the_second_of_two_memberships_goes_before_its_first_pass():
+    bed = Bed()
+    bed.group("staff")
+    bed.user("alice")
+    bed.membership("alice", "staff", name="first")
+    bed.run(30, step=15)
+    bed.delete("LldapMembership", "first")
+    bed.membership("alice", "staff", name="second")
+    bed.has_looked = lambda: False  # The informers go on, and the workers wait.
+    bed.settle()
+    del bed.has_looked
+    while bed.exists("LldapMembership", "first"):
+        assert bed.operator.pool.try_step()
+    assert groups_of(bed, "alice") == {"staff"}
+    bed.delete("LldapMembership", "second")
+    bed.run(3)
+    assert groups_of(bed, "alice") == set()
+
+
+def test_a_membership_that_spares_an_account_without_object_is_ready():
+    bed = Bed()
+    bed.group("crew")
+    bed.settle()
+    Directory(bed).make_user("mona", "crew")
+    bed.group("crew", exactMembers=True)
+    bed.membership("mona", "crew")
+    wait_out(bed)
+    assert bed.ready("LldapMembership", "mona-crew") == VERIFIED
+    assert groups_of(bed, "mona") == {"crew"}
+
+
+def test_an_expiry_that_will_not_end_the_access_is_warned_of_beforehand():
+    bed = Bed()
+    bed.group("vpn")
+    bed.user("alice", groups=["vpn"])
+    bed.user("bob")
+    for user in ("alice", "bob"):
+        bed.membership(user, "vpn", expiresAt="2040-01-01")
+    resync(bed)
+    assert warnings(bed, "ExpiryBlocked") == [
+        "alice in vpn: The user will stay after spec.expiresAt, since spec.groups names the group. "
+        "Change that to end the access"
+    ]
+
+
+def test_a_preview_of_exact_members_names_a_member_that_was_added_a_moment_ago():
+    bed = Bed()
+    bed.settle()
+    Directory(bed).make_user("eve", "lldap_admin")
+    bed.annotate("LldapGroup", ADMINS, "dry-run", "true", OWN)
+    bed.merge("LldapGroup", ADMINS, {"spec": {"exactMembers": True}}, OWN)
+    bed.settle()
+    assert "would do: take eve out of lldap_admin" in bed.message("LldapGroup", ADMINS, OWN)
+    assert bed.mutations() == []
+
+
+# --- cost and limits -------------------------------------------------------------------------
+
+
+def test_taking_one_of_three_groups_away_costs_four_passes(monkeypatch):
+    passes, reconcile = Counter(), Dispatcher.reconcile
+
+    def counted(self, kind, key):
+        passes[kind.kind] += 1
+        return reconcile(self, kind, key)
+
+    monkeypatch.setattr(Dispatcher, "reconcile", counted)
+    bed = Bed()
+    for name in "abc":
+        bed.group(name)
+    bed.user("alice", groups=list("abc"))
+    bed.run(60, step=20)
+    passes.clear()
+    bed.user("alice", groups=list("ab"))
+    bed.run(60, step=20)
+    assert groups_of(bed, "alice") == set("ab")
+    assert passes == {"LldapUser": 1, "LldapMembership": 2, "LldapGroup": 1}
+
+
+def test_the_number_of_members_costs_one_status_write_for_many_who_join():
+    bed = Bed()
+    bed.group("staff")
+    bed.settle()
+    bed.clear_logs()
+    for number in range(8):
+        bed.user(f"user{number}", groups=["staff"])
+        bed.run(1)
+    bed.run(20, step=10)
+    assert bed.get("LldapGroup", "staff")["status"]["memberCount"] == 8
+    assert sum("/lldapgroups/" in path for _, path in bed.api_writes()) == 1
+    bed.delete("LldapUser", "user0")
+    bed.run(20, step=10)
+    assert bed.get("LldapGroup", "staff")["status"]["memberCount"] == 7
+
+
+def test_memory_follows_the_accounts_that_exist_and_not_their_namespaces():
+    bed, names = Bed(), [f"n{number}" for number in range(6)]
+    bed.group("staff", allowedNamespaces=["*"])
+    bed.group("vpn", allowedNamespaces=["*"])
+    for name in names:
+        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
+    for groups in (["staff", "vpn"], ["vpn"]):
+        for name in names:
+            bed.user(name, name, groups=groups, deletionPolicy="Retain")
+        bed.run(3)
+    members = bed.operator.reconcilers.user.members
+    assert len(members.confirmation._known) == len(names) + 5  # That is one for each object.
+    for name in names:
+        bed.delete("LldapUser", name, name)
+        bed.settle()
+        Directory(bed).delete_user(name)
+    accounts.resync(bed)
+    assert members.records._last_seen == {}
+
+
+def test_a_record_that_the_database_cannot_store_is_explained(monkeypatch):
+    monkeypatch.setattr("controller.reconcilers.membership.writer.MARIADB_ATTRIBUTE_BYTES", 100)
+    bed = Bed()
+    bed.group("staff")
+    bed.user("alice")
+    bed.settle()
+    words = f"{DATABASE}1406 (22001): Data too long for column 'user_attribute_value' at row 1`"
+    refusal = {"data": None, "errors": [{"message": words, "path": ["updateUser"]}]}
+    bed.lldap.hooks.append(on("updateUser", garble(lambda _: json.dumps(refusal).encode())))
+    bed.user("alice", groups=["staff"])
+    bed.settle()
+    assert "user alice is in too many groups" in bed.message("LldapUser", "alice")
+    assert groups_of(bed, "alice") == set()

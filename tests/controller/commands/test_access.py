@@ -1,0 +1,143 @@
+"""`lldap-operator access` lists who is in which group, and why."""
+
+import argparse
+import csv
+import json
+from contextlib import nullcontext
+
+import pytest
+
+from controller.access.privileges import count_undeclared_privileged
+from controller.commands.access.command import add_access, run_access
+from tests.support.bed import Bed
+from tests.support.directory import Directory, mark
+from tests.support.kubebed import status_answer
+from tests.support.planning import sources_of
+
+HOSTILE = '=cmd|"x";\x1b[2J\u202e'
+
+
+def access(bed, *flags, **options):
+    """Return the exit code and the lines of the output."""
+    sources, writes = sources_of(bed, **options)
+    parser, said = argparse.ArgumentParser(), []
+    add_access(parser)
+    code = run_access(parser.parse_args(flags), nullcontext(sources), said.append, said.append)
+    assert writes == []
+    return code, said
+
+
+@pytest.fixture(scope="module")
+def bed():
+    bed = Bed()
+    directory = Directory(bed)
+    bed.group("developers")
+    bed.group("oncall")
+    bed.group("wiki", includeGroups=["developers"])
+    bed.group("pager", includeGroups=["oncall"])
+    bed.user("alice", groups=["developers"])
+    bed.membership("alice", "oncall", expiresAt="2040-01-31")
+    bed.user("bob", groups=["developers"], disabled=True)
+    bed.user("carol", groups=["developers", "oncall"], expiresAt="2041-01-01")
+    bed.membership("carol", "oncall", expiresAt="2040-01-31")
+    bed.run(3)
+    directory.make_group("book-club", "alice")
+    directory.make_user("007")
+    directory.make_user("root", "lldap_admin")
+    directory.make_user("far", "lldap_admin", mark=mark("uid-9", "far", cluster="cluster-2"))
+    directory.make_group(HOSTILE, "007")
+    return bed
+
+
+def test_it_lists_the_groups_of_a_user_with_reasons_and_ends(bed):
+    assert access(bed, "--user", "Alice") == (
+        0,
+        [
+            "GROUP       WHY                                  UNTIL",
+            "book-club   added in lldap",
+            "developers  spec.groups of team-a/alice",
+            "oncall      LldapMembership team-a/alice-oncall  2040-01-31 00:00 UTC",
+            "pager       includes oncall                      2040-01-31 00:00 UTC",
+            "wiki        includes developers",
+        ],
+    )
+
+
+def test_it_lists_the_members_of_a_group_with_the_time_at_which_access_really_ends(bed):
+    assert access(bed, "--group", "oncall")[1] == [
+        "USER   WHY                                  UNTIL",
+        "alice  LldapMembership team-a/alice-oncall  2040-01-31 00:00 UTC",
+        "carol  LldapMembership team-a/carol-oncall  2041-01-01 00:00 UTC",
+    ]
+
+
+def test_without_options_it_lists_every_account(bed):
+    lines = [" ".join(each.split()) for each in access(bed)[1]]
+    assert {"bob (disabled) - in no group", "root lldap_admin added in lldap"} <= set(lines)
+    assert "admin lldap_admin the operator's own account" in lines
+    assert all(each.isprintable() for each in lines)
+
+
+def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
+    found = json.loads("".join(access(bed, "--undeclared", "-o", "json")[1]))
+    assert [(each["kind"], each["name"], each["privileged"]) for each in found] == [
+        ("user", "admin", True),
+        ("user", "root", True),
+        ("user", "007", False),
+        ("group", HOSTILE, False),
+        ("group", "book-club", False),
+    ]
+    assert access(bed, "--undeclared")[1][2].split() == ["user", "root", "yes", "lldap_admin"]
+    bed.operator.directory.refresh()
+    assert count_undeclared_privileged(bed.operator.reconcilers.declarations()) == 1
+
+
+def test_names_stay_text_in_json_and_in_a_spreadsheet(bed):
+    lines = access(bed, "--user=007", "--output=json")[1]
+    assert all(each.isascii() and each.isprintable() for each in lines)
+    assert json.loads("".join(lines)) == [
+        {
+            "user": "007",
+            "userState": "",
+            "group": HOSTILE,
+            "groupState": "",
+            "member": True,
+            "reasons": ["added in lldap"],
+            "until": None,
+        }
+    ]
+    (row,) = csv.DictReader(access(bed, "--user=007", "--output=csv")[1])
+    assert (row["user"], row["group"]) == ("'007", '\'=cmd|"x";\\u001b[2J\\u202e')
+
+
+@pytest.mark.parametrize(
+    ("flags", "code", "said"),
+    [
+        (["--user=alise"], 1, 'lldap has no user "alise"; the nearest is "alice"'),
+        (["--group=Wikki"], 1, 'lldap has no group "Wikki"; the nearest is "wiki"'),
+        (["--user="], 1, 'lldap has no user ""'),
+        (["--undeclared", "--group="], 2, "--undeclared cannot be combined with --user or --group"),
+    ],
+)
+def test_a_wrong_name_lists_nothing(bed, flags, code, said):
+    assert access(bed, *flags) == (code, [said])
+
+
+def test_it_lists_nothing_if_the_objects_cannot_be_read(bed):
+    code, (said,) = access(bed, answer=lambda _call: status_answer(403, "Forbidden", "no"))
+    assert (code, said.startswith("the cluster cannot be read")) == (2, True)
+
+
+def test_it_shows_what_the_operator_has_not_done_yet():
+    bed = Bed()
+    bed.group("old")
+    bed.group("new")
+    bed.user("alice", groups=["old"])
+    bed.membership("alice", "new")
+    bed.run(3)
+    bed.user("alice", groups=[])
+    Directory(bed).remove("alice", "new")
+    assert access(bed, "--user=alice")[1][1:] == [
+        "new    LldapMembership team-a/alice-new; not added yet",
+        "old    to be removed, since spec.groups does not name the group",
+    ]
