@@ -286,6 +286,8 @@ ATTEMPTS = {
         "spec.deletionPolicy": ("Delete", "Retain"),
         **_ACCOUNT_STATUS,
         "status.grantsAccess": (True, False),
+        "status.keptAtGeneration": (0, 1, 2**62),
+        "status.memberCount": (-1, 0, 2**62),
         "status.groupId": (1, 2, 3, 4, 5, -1, 2**31 - 1),
     },
     "LldapMembership": {

@@ -109,15 +109,15 @@ class GroupMembers:
                 resource.status.pop(KEPT_AT_GENERATION, None)
             return ""
         words = (
-            "stay only because an older release added them: their namespace is not in "
+            "Some members stay only because an older release added them. Their namespace is not in "
             "spec.allowedNamespaces, or an included built-in group does not allow this namespace. "
-            "Allow it, or they leave at the next change of this object's spec"
+            "Allow it, or they leave at the next change of this object's spec: "
         )
         if KEPT_AT_GENERATION not in resource.recorded:
-            note = f"in {describe_entry(group)}, {list_names(kept, 20)} {words}"
+            note = f"{describe_entry(group)}: {words}{list_names(kept, 20)}"
             self.members.publisher.events.warning(resource, EventReason.MEMBERS_KEPT, note)
         resource.status[KEPT_AT_GENERATION] = resource.generation
-        return f". {list_names(kept)} {words}"
+        return f". {words}{list_names(kept)}"
 
 
 def _concerned(declared: Declarations, resource: Resource, group: Group) -> Iterator[User]:

@@ -128,8 +128,8 @@ class MembershipReconciler:
             note = "expiresAt has no effect here: write your own in place of spec.groups"
         elif cause := _outlasting_cause(replace(declared, now=max(expiry, declared.now)), resource):
             reason = EventReason.EXPIRY_BLOCKED
-            stays = "stays" if expiry <= declared.now else "will stay after spec.expiresAt"
-            note = f"The user {stays}, since {cause}. Change that to end the access"
+            stays = "stays" if expiry <= declared.now else "will stay after that"
+            note = f"It has an expiry, but the user {stays}: {cause}. Change that to end the access"
         else:
             return outcome
         if note not in ready_of(resource.recorded).get("message", ""):

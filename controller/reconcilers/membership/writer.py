@@ -23,6 +23,7 @@ from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
 from controller.access.verdict import Cause, Decision
+from controller.access.views import is_view
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import fail
@@ -183,7 +184,7 @@ class Members:
             with suppress(NotFound):  # somebody was faster: success
                 self.directory.client.remove_user_from_group(user, group.id)
             self.directory.mirror.remove_edge(user, group.id)
-        self._enqueue_others(declared, account, group)
+        self._enqueue_others(declared, account, decision)
         source, events = decision.source or _subject(declared), self.publisher.events
         if decision.cause is Cause.NOT_EXACT:
             note = (
@@ -242,7 +243,7 @@ class Members:
                 self._recover_lost_add(user, group, error)
             mirror.add_edge(user.id, group.id)
         drift.repaired()
-        self._enqueue_others(declared, account, group)
+        self._enqueue_others(declared, account, decision)
         through = f", through {decision.through.display_name}" if decision.through else ""
         self.publisher.events.normal(
             source,
@@ -336,9 +337,13 @@ class Members:
                 "Take the user out of some groups, or give the groups shorter names",
             ) from error
 
-    def _enqueue_others(self, declared: Declarations, account: Account, group: Group) -> None:
+    def _enqueue_others(self, declared: Declarations, account: Account, decision: Decision) -> None:
         """Queue the other objects whose status tells of the membership."""
-        for each in (account.owner, *declared.memberships(account.user.id, group.display_name)):
+        group = decision.group
+        memberships = declared.memberships(account.user.id, group.display_name)
+        if decision.cause is Cause.NOT_NAMED:  # The generated one is about to be deleted.
+            memberships = [each for each in memberships if not is_view(each)]
+        for each in (account.owner, *memberships):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
         if (owner := declared.owner(group)) is not None and not declared.is_subject(owner):

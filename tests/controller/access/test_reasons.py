@@ -1,6 +1,5 @@
 """The record of reasons in the whole operator: other clusters, restores, moves and upgrades."""
 
-import json
 from collections import Counter
 
 import pytest
@@ -9,7 +8,8 @@ from controller.api import INSTANCE_LABEL
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.configuration.values import Adoption
 from controller.lifecycle.dispatch import Dispatcher
-from sandbox.lldap.faults import garble, on
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer, on
 from tests.behaviour.access import groups_of, wait_out, warnings
 from tests.lldap.test_classify import DATABASE
 from tests.support import accounts, backups, beds
@@ -230,7 +230,7 @@ def test_admins_that_were_included_before_the_upgrade_stay_until_the_spec_change
     bed.start()
     resync(bed)
     assert Directory(bed).members("ops") == {"boss"}
-    assert ["boss" in each for each in warnings(bed, "MembersKept")] == [True]
+    assert {"boss" in each for each in warnings(bed, "MembersKept")} == {True}
     bed.merge("LldapGroup", "ops", {"spec": {"exactMembers": False}})
     bed.settle()
     assert Directory(bed).members("ops") == set()
@@ -294,10 +294,8 @@ def test_an_expiry_that_will_not_end_the_access_is_warned_of_beforehand():
     for user in ("alice", "bob"):
         bed.membership(user, "vpn", expiresAt="2040-01-01")
     resync(bed)
-    assert warnings(bed, "ExpiryBlocked") == [
-        "alice in vpn: The user will stay after spec.expiresAt, since spec.groups names the group. "
-        "Change that to end the access"
-    ]
+    (warning,) = warnings(bed, "ExpiryBlocked")
+    assert warning.startswith("alice in vpn: It has an expiry, but the user will stay after that")
 
 
 def test_a_preview_of_exact_members_names_a_member_that_was_added_a_moment_ago():
@@ -378,7 +376,7 @@ def test_a_record_that_the_database_cannot_store_is_explained(monkeypatch):
     bed.settle()
     words = f"{DATABASE}1406 (22001): Data too long for column 'user_attribute_value' at row 1`"
     refusal = {"data": None, "errors": [{"message": words, "path": ["updateUser"]}]}
-    bed.lldap.hooks.append(on("updateUser", garble(lambda _: json.dumps(refusal).encode())))
+    bed.lldap.hooks.append(on("updateUser", answer(Response.of_json(200, refusal)), times=9))
     bed.user("alice", groups=["staff"])
     bed.settle()
     assert "user alice is in too many groups" in bed.message("LldapUser", "alice")

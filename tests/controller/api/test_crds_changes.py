@@ -111,7 +111,14 @@ STATUS = {
         "passwordSecret": {"uid": "u", "resourceVersion": "7"},
         "passwordModifiedDate": "2030-01-01T00:00:00.123456+00:00",
     },
-    LLDAP_GROUP: {**COMMON, **ACCOUNT, "groupId": 2**31 - 1, "grantsAccess": True},
+    LLDAP_GROUP: {
+        **COMMON,
+        **ACCOUNT,
+        "groupId": 2**31 - 1,
+        "grantsAccess": True,
+        "memberCount": 2,
+        "keptAtGeneration": 1,
+    },
     LLDAP_MEMBERSHIP: {
         **COMMON,
         "userId": "alice",
