@@ -15,6 +15,8 @@ from controller.commands.release import add_release, run_release
 from controller.commands.validate.command import add_validate, run_validate
 from controller.configuration.config import add_flags
 
+_WITH_SETTINGS = {"doctor": run_doctor, "purge": run_purge, "release": run_release}
+
 
 def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Add their parsers."""
@@ -87,19 +89,14 @@ def run_tool(
     complain: Callable[[str], None],
 ) -> int:
     """Run the one that `arguments` names; the exit code."""
-    match arguments.command:
-        case "doctor":
-            return run_doctor(arguments, os.environ, detected, say)
-        case "purge":
-            return run_purge(arguments, os.environ, detected, say)
-        case "release":
-            return run_release(arguments, os.environ, detected, say)
-        case "validate":
-            return run_validate(arguments, os.environ, sys.stdin.buffer, say)
-        case "access":
-            sources = connect_sources(os.environ, vars(arguments), detected)
-            return run_access(arguments, sources, say, complain)
-        case "plan":
-            sources = connect_sources(os.environ, vars(arguments), detected)
-            return run_plan(arguments, sources, sys.stdin.buffer, say, complain)
-    return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
+    command = arguments.command
+    if command in _WITH_SETTINGS:
+        return _WITH_SETTINGS[command](arguments, os.environ, detected, say)
+    if command == "validate":
+        return run_validate(arguments, os.environ, sys.stdin.buffer, say)
+    if command not in {"access", "plan"}:
+        return run_migration(arguments, os.environ, sys.stdout, sys.stderr)
+    sources = connect_sources(os.environ, vars(arguments), detected)
+    if command == "access":
+        return run_access(arguments, sources, say, complain)
+    return run_plan(arguments, sources, sys.stdin.buffer, say, complain)
