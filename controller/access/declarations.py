@@ -80,9 +80,7 @@ class Declarations:
 
     def is_own(self, author: Author) -> bool:
         """Tell whether it is this operator, or its predecessor in a cluster that is gone."""
-        rules = self.rules
-        is_here = author.cluster == rules.cluster or author.cluster in rules.dead_clusters
-        return is_here and author.instance == rules.instance
+        return self.rules.answers_for(*author)
 
     # --- objects ---------------------------------------------------------------------------
 

@@ -24,13 +24,16 @@ from controller.access.specs import (
     is_exact,
     says_retain,
 )
+from controller.access.verdict import Cause
 from controller.access.views import digest, is_owned_by, is_view
 from controller.api import LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.kubernetes.cache import pair
-from controller.kubernetes.resource import Resource, instance_of
+from controller.kubernetes.resource import Resource, instance_of, is_suspended
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, claim_of, is_built_in, name_of
 from controller.ownership.mark import Mark, mark_of
+from controller.ownership.passwordrecord import awaits_new_password
 from lldap import Group
 from lldap.names import group_key
 
@@ -71,8 +74,25 @@ def gather_facts(
         ),
         new_for_seconds=declared.restore_seconds_left(owner) if owner else 0.0,
         claimed_from=frozenset(each.namespace for each in rivals),
+        is_untouchable=not owner
+        and (state := binned(user)) is not None
+        and not state.is_locked_out,
+        joining_blocked=Cause.AWAITS_PASSWORD if _awaits_password(declared, account) else None,
+        is_from_other_namespace=bool(
+            owner
+            and any(each.is_built_in for each in found.values())
+            and declared.ownership.taken_from(owner, user)
+        ),
         rights_namespace=rules.virtual_group_namespace,
     )
+
+
+def _awaits_password(declared: Declarations, account: Account) -> bool:
+    """A preview of the LldapUser itself does not wait: the real pass sets the password first."""
+    owner = account.owner
+    if owner is None or (declared.is_subject(owner) and is_suspended(owner)):
+        return False
+    return awaits_new_password(owner, account.user)
 
 
 def _group_facts(
@@ -166,9 +186,9 @@ def _inclusions(
     recorded = next((each for each in reasons if each.source is Source.INCLUDE), None)
     for name in included_groups(owner):
         group = declared.mirror.group_by_name(name)
-        adds = group is not None and not owner.deleting
-        if group is None and recorded is not None:
-            group = _renamed_included_group(declared, recorded, name)
+        adds = not owner.deleting
+        if recorded and (former := _renamed_included_group(declared, recorded, name, group)):
+            group, adds = former, False
         if group is None:
             continue
         child = declared.owner(group)
@@ -188,27 +208,35 @@ def _inclusions(
 # --- renamed groups ----------------------------------------------------------------------------
 
 
-def _renamed_included_group(declared: Declarations, recorded: Grant, name: str) -> Group | None:
-    """Return the recorded group, if `name` is the one that it had or is about to get."""
+def _renamed_included_group(
+    declared: Declarations, recorded: Grant, name: str, namesake: Group | None
+) -> Group | None:
+    """Return the recorded group, if `name` is one that it had or is about to get."""
     group = declared.mirror.group(int(recorded.by)) if recorded.by.isdecimal() else None
-    owner = group and declared.owner(group)
-    return (
-        group if group_key(name) in {group_key(recorded.name), owner and claim_of(owner)} else None
-    )
+    if group is None or (namesake is not None and namesake.id == group.id):
+        return None
+    owner, state = declared.owner(group), binned(group)
+    if group_key(name) not in {group_key(recorded.name), owner and claim_of(owner)}:
+        return None
+    is_replaced = namesake is not None and _may_take_name(declared, namesake, group, recorded)
+    return None if is_replaced or (state is not None and state.is_locked_out) else group
+
+
+def _may_take_name(declared: Declarations, namesake: Group, renamed: Group, reason: Grant) -> bool:
+    """Tell whether the namesake is of the namespace that asked, or of the renamed group's.
+
+    Else anybody could take members out of a renamed group by creating one with its former name.
+    """
+    successor, owner = declared.owner(namesake), declared.owner(renamed)
+    trusted = {reason.namespace, owner and owner.namespace}
+    return successor is None or successor.namespace in trusted
 
 
 def _keeps_its_name(declared: Declarations, group: Group, reason: Grant) -> bool:
-    """Tell whether the recorded name still means the group, which has been renamed since.
-
-    Another group takes the name over only if it is of the namespace that asked or of the renamed
-    group's. Else anybody could take members out by creating a group with the former name.
-    """
+    """Tell whether the recorded name still means the group, which has been renamed since."""
     other = declared.mirror.group_by_name(reason.name)
-    if other is None or not declared.may_join(reason.namespace, other):
-        return True
-    successor, owner = declared.owner(other), declared.owner(group)
-    trusted = {reason.namespace, owner and owner.namespace}
-    return successor is not None and successor.namespace not in trusted
+    is_usable = other is not None and declared.may_join(reason.namespace, other)
+    return not (other and is_usable and _may_take_name(declared, other, group, reason))
 
 
 def _names_of_renamed_groups(declared: Declarations, account: Account) -> dict[str, int]:

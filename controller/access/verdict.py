@@ -50,8 +50,9 @@ class Cause(enum.StrEnum):
     PROTECTED = "it is protected from this namespace"
     AWAITS_PASSWORD = "the account joins no group until its new password is set"  # noqa: S105
     OTHER_NAMESPACE = (
-        "the account was adopted from another namespace, and its former holder may still be logged "
-        "in, so it joins a built-in group only after a hand-over or an invitation"
+        "the account was adopted from another namespace, whose user may still be logged in. To "
+        "allow built-in groups, have an lldap admin set its attribute kubernetes-owner to "
+        '"invite INSTANCE NAMESPACE/NAME" of the LldapUser'
     )
     FORMER_NAME = "the name still means a renamed group that the account is in"
 

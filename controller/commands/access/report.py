@@ -12,6 +12,7 @@ from controller.access.specs import group_name_of, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.api.shared import parse_expiry
 from controller.kubernetes.resource import Resource, is_suspended
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from lldap import Group, User
 
@@ -190,4 +191,6 @@ def _describe(plan: AccessPlan, answer: Answer) -> str:
 
 
 def _state(declared: Declarations, entry: Entry) -> str:
+    if binned(entry) is not None:
+        return IN_RECYCLE_BIN
     return DISABLED if isinstance(entry, User) and declared.account(entry).disabled else ""

@@ -12,7 +12,7 @@ from controller.commands.plan.simulation import PlanClock, Sources
 from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import Object, Resource, is_suspended
-from controller.ownership.mark import owner_uid
+from controller.ownership.binned import index_key
 from controller.ownership.ownership import Ownership
 from controller.ownership.seal import Sealer
 from informers import Lister, ListWatch, Store
@@ -40,7 +40,7 @@ def read_snapshot(sources: Sources) -> Declarations:
                 admissions[pair(user_id_of(each), group_name_of(each))] = user
             else:
                 stores[kind.kind].set(key_of(obj), obj)
-    mirror = Mirror(rules.own_user, owner_uid, clock=PlanClock(sources.now))
+    mirror = Mirror(rules.own_user, index_key, clock=PlanClock(sources.now))
     mirror.refresh(Client(sources.session, ids_first=True), cache.usernames())
     return Declarations(
         rules=rules,

@@ -383,6 +383,13 @@ def test_allowed_namespaces(account, facts, outcome):
         **NO_OBJECT,
     ),
     row(
+        "an account in the recycle bin stays until it is locked out",
+        group(BY_NAME, owner=EXACT),
+        "IGNORE NONE: groups",
+        is_untouchable=True,
+        **NO_OBJECT,
+    ),
+    row(
         "the operator's own account stays",
         group(is_member=True, owner=EXACT, is_overdue=True),
         "IGNORE NONE",

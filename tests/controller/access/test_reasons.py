@@ -10,7 +10,7 @@ from controller.configuration.values import Adoption
 from controller.lifecycle.dispatch import Dispatcher
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
-from tests.behaviour.access import groups_of, wait_out, warnings
+from tests.behaviour.access import generate, groups_of, wait_out, warnings
 from tests.lldap.test_classify import DATABASE
 from tests.support import accounts, backups, beds
 from tests.support.bed import Bed
@@ -242,14 +242,68 @@ def test_another_namespace_gets_nobody_with_the_former_name_of_a_renamed_group()
     bed.user("alice", groups=["devs"])
     bed.user("bob")
     bed.membership("bob", "devs")
+    bed.group("wiki", includeGroups=["devs"], allowedNamespaces=["*"])
     bed.run(3)
     bed.group("devs", displayName="engineers")
     bed.run(3)
     bed.group("devs", "team-b", allowedNamespaces=["*"])
     resync(bed)
-    assert groups_of(bed, "alice") == groups_of(bed, "bob") == {"engineers"}
+    assert groups_of(bed, "alice") == groups_of(bed, "bob") == {"engineers", "wiki"}
     assert "renamed group" in bed.condition("LldapUser", "alice", "GroupsReady")["message"]
     assert "renamed group" in bed.message("LldapMembership", "bob-devs")
+
+
+# --- accounts that are taken over -------------------------------------------------------------
+
+
+def former_carol(namespace):
+    """Return a bed in which that namespace has retained an account carol."""
+    bed = Bed()
+    allow(bed, ADMINS, "team-a")
+    bed.group("payroll")
+    bed.group("wiki", includeGroups=["payroll"])
+    bed.user("carol", namespace, email="old@example.org", deletionPolicy="Retain")
+    bed.run(3)
+    bed.delete("LldapUser", "carol", namespace)
+    bed.run(3)
+    return bed
+
+
+def test_an_account_that_is_taken_over_joins_no_group_until_its_password_is_replaced():
+    bed = former_carol("team-a")
+    secret = {"passwordPolicy": "Manage", "passwordSecretRef": {"name": "later"}}
+    bed.user("carol", groups=["lldap_admin"], **secret)
+    bed.membership("carol", "payroll")
+    resync(bed)
+    assert groups_of(bed, "carol") == set()
+    assert "new password" in bed.message("LldapMembership", "carol-payroll")
+    bed.secret("later", "the new password")
+    bed.run(3)
+    assert groups_of(bed, "carol") == {"lldap_admin", "payroll", "wiki"}
+
+
+def test_an_account_of_another_namespace_gets_rights_only_after_an_invitation():
+    bed = former_carol("team-b")
+    bed.user("carol", groups=["lldap_admin", "payroll"], **generate("carol"))
+    resync(bed)
+    assert groups_of(bed, "carol") == {"payroll", "wiki"}
+    assert "another namespace" in bed.condition("LldapUser", "carol", "GroupsReady")["message"]
+    Directory(bed).set_mark("carol", "invite default team-a/carol")
+    resync(bed)
+    assert "lldap_admin" in groups_of(bed, "carol")
+
+
+def test_an_included_group_passes_nobody_up_once_the_recycle_bin_has_renamed_it():
+    bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=30)
+    bed.group("team")
+    bed.group("vpn", includeGroups=["team"])
+    bed.user("ana", groups=["team"])
+    bed.run(3)
+    bed.delete("LldapGroup", "team")
+    bed.run(20, step=10)
+    assert groups_of(bed, "ana") == {"team", "vpn"}
+    bed.run(20, step=10)
+    assert Directory(bed).members("vpn") == set()
 
 
 # --- memberships -----------------------------------------------------------------------------

@@ -128,6 +128,18 @@ def test_it_lists_nothing_if_the_objects_cannot_be_read(bed):
     assert (code, said.startswith("the cluster cannot be read")) == (2, True)
 
 
+def test_it_marks_what_is_in_the_recycle_bin():
+    bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=600)
+    bed.group("crew")
+    bed.user("alice", groups=["crew"])
+    bed.run(3)
+    bed.delete("LldapUser", "alice")
+    bed.delete("LldapGroup", "crew")
+    bed.run(3)
+    (row,) = json.loads("".join(access(bed, "--user=alice", "-o=json")[1]))
+    assert (row["userState"], row["groupState"]) == ("in the recycle bin",) * 2
+
+
 def test_it_shows_what_the_operator_has_not_done_yet():
     bed = Bed()
     bed.group("old")
