@@ -250,9 +250,11 @@ class Rights:
 
     def against_lost_secret(self, obj):
         """Why the pass over `obj` should not have deleted a Secret."""
-        if obj is None or obj["spec"].get("passwordPolicy") != "Generate":
-            yield "the policy is not Generate"
-        elif password := self._stores.password_of(obj["spec"]["username"]):
+        if obj is None or obj["spec"].get("passwordPolicy") not in {"Generate", "GenerateOnce"}:
+            yield "the policy generates no Secret"
+            return
+        password = self._stores.password_of(obj["spec"]["username"])
+        if password and not password.endswith("'s own password"):
             kept = [each["data"].get("password") for each in self._stores.secrets()]
             if base64.b64encode(password.encode()).decode() not in kept:
                 yield "it was the only copy of a password that works"

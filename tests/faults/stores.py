@@ -125,6 +125,10 @@ class Stores:
             known = self._passwords[id(row.password)] = (row.password, next(tried, None))
         return known[1]
 
+    def forget_passwords(self):
+        """Try all passwords anew, because lldap has another key."""
+        self._passwords.clear()
+
     def logs_in(self, user_id, password):
         """Whether the user can log in with that password."""
         return self.password_of(user_id) == password.decode(errors="replace")

@@ -10,6 +10,7 @@ from controller.commands.connections import (
     listed,
 )
 from controller.commands.doctor.findings import Findings, list_names
+from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.release import marked, words_of
 from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
 from controller.configuration.config import Config
@@ -23,6 +24,7 @@ from lldap import (
     Directory,
     User,
 )
+from lldap.serverkey import ServerKey
 
 POLICIES = (
     "lldap-operator-built-in",
@@ -42,12 +44,18 @@ class ClusterChecks:
     """
 
     def __init__(
-        self, config: Config, rest: RestClient, directory: Directory | None, findings: Findings
+        self,
+        config: Config,
+        rest: RestClient,
+        directory: Directory | None,
+        findings: Findings,
+        key: ServerKey,
     ) -> None:
         self._config = config
         self._rest = rest
         self._directory = directory
         self._findings = findings
+        self._key = key
 
     def run(self) -> None:
         """Run all checks. A check that cannot be made does not stop the others."""
@@ -139,6 +147,9 @@ class ClusterChecks:
         self._marks(uids, rules)
         self._recycle_bin(rules)
         self._privileged_accounts(uids, rules)
+        if self._directory is not None:
+            ours = (each for _, each in objects if instance_of(each.raw) == rules.instance)
+            check_server_key(self._key, ours, self._findings)
 
     def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
         forgotten = {

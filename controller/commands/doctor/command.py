@@ -10,6 +10,7 @@ from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.server import check_lldap, check_passwords
 from controller.configuration.config import load
 from controller.process.clock import SystemClock
+from lldap.serverkey import ServerKey
 
 
 def run_doctor(
@@ -33,6 +34,6 @@ def run_doctor(
         if directory is not None:
             check_passwords(session, own, findings)
         check_base_dn(config, findings)
-        ClusterChecks(config, rest, directory, findings).run()
+        ClusterChecks(config, rest, directory, findings, ServerKey(session)).run()
     say(findings.summary)
     return 1 if findings.wrongs else 0

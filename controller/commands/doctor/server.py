@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
 from controller.api import MARK_ATTRIBUTE
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE
 from controller.commands.connections import (
     opaque_clients,
     whole_directory,
@@ -15,6 +15,7 @@ from controller.lifecycle.errors import explain_probe
 from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import SHAPE
+from controller.ownership.passwordrecord import PASSWORD_SHAPE
 from lldap import (
     AnswerTooLarge,
     BadAnswer,
@@ -110,6 +111,9 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
     if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
         found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
         findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
+    if directory.schema.of(Target.USER).get(PASSWORD_ATTRIBUTE, PASSWORD_SHAPE) != PASSWORD_SHAPE:
+        found = f"{PASSWORD_ATTRIBUTE} of users must be a single String, not visible or editable"
+        findings.wrong("password record", found, "delete that attribute in lldap; it is made anew")
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
     if missing:
         found = f"lldap has no group {', '.join(sorted(missing))}"

@@ -12,12 +12,15 @@ from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.commands.cli import main
 from controller.process.clock import SystemClock
+from lldap import Session
+from lldap.serverkey import ServerKey
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.authorization import Authorizer, Rule, User
 from sandbox.controlplane import free_ports
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
+from sandbox.lldap.transport import InProcessTransport
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
@@ -266,6 +269,19 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
     assert "note    marks: marked for objects that are gone: user bob (team-a/bob)" in said
     assert "note    objects: no operator serves " in said
     assert "LldapUser team-a/carol (instance taem)" in said
+
+
+def test_a_new_key_of_lldap_is_found(ward):
+    transport = InProcessTransport(ward.lldap.lldap, caller="test")
+    key = ServerKey(Session(transport, None, clock=SystemClock(), call_seconds=30))
+    key.refresh()
+    alice = {**ward.user("alice"), "status": {"passwordServerKey": key.current}}
+    ward.admin.put(f"/apis/{GROUP}/v1alpha1/namespaces/team-a/lldapusers/alice/status", alice)
+    assert "ok      lldap's key" in ward.doctor()[1]
+    ward.lldap.lldap.change_key()
+    code, said = ward.doctor()
+    assert code == 1
+    assert "lldap's key: it has changed, so the passwords of team-a/alice no longer work" in said
 
 
 def test_privileged_accounts_without_an_object_are_named(ward):

@@ -185,3 +185,14 @@ def first_password_after_enabling(bed):
     yield
     _user(bed, "GenerateOnce")
     bed.expect("alice", password="a generated first password", secrets=["team-a/pw"])
+
+
+@workload()
+def key_of_lldap_changed(bed):
+    foreign(bed)
+    bed.secret("pw", b"first-password")
+    _user(bed, "Manage")
+    yield
+    bed.lldap.change_key()
+    bed.safety.stores.forget_passwords()
+    bed.expect("alice", password="first-password")

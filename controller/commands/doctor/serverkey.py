@@ -1,0 +1,35 @@
+"""Checks that the users' passwords were set under a key that lldap still has."""
+
+from collections.abc import Iterable
+
+from controller.commands.doctor.findings import Findings, list_names
+from controller.kubernetes.resource import Resource
+from controller.lifecycle.errors import explain_probe
+from controller.ownership.passwordverdict import KEY
+from lldap import LldapError
+from lldap.serverkey import ServerKey
+
+SUBJECT = "lldap's key"
+
+
+def check_server_key(key: ServerKey, users: Iterable[Resource], findings: Findings) -> None:
+    """Compare lldap's present key with the one in the status of each LldapUser."""
+    recorded = {user.key: user.recorded[KEY] for user in users if KEY in user.recorded}
+    if not recorded:
+        return
+    try:
+        key.refresh()
+        stale = sorted(name for name, value in recorded.items() if not key.accepts(value))
+    except LldapError as error:
+        fix = "let a proxy before lldap pass on /auth/opaque"
+        findings.unknown(SUBJECT, explain_probe(error).message, fix)
+        return
+    if not stale:
+        findings.ok(SUBJECT, f"no status of {len(recorded)} LldapUsers has another key")
+        return
+    findings.wrong(
+        SUBJECT,
+        f"it has changed, so the passwords of {list_names(stale)} no longer work",
+        "give lldap its former key seed or key file back. Otherwise the operator sets the "
+        "passwords of Manage and Generate again at the next resync, and other users need new ones",
+    )
