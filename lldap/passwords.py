@@ -102,7 +102,7 @@ def _text(value: bytes) -> str | None:
 
 
 class AuthEndpoints(Protocol):
-    """lldap's HTTP endpoints, as the session serves them. Any thread."""
+    """Sends requests to lldap's paths under /auth. It is thread-safe."""
 
     def post(
         self, path: str, body: Mapping[str, Any], *, authenticated: bool, write: bool
@@ -114,7 +114,7 @@ class AuthEndpoints(Protocol):
 
 
 class Logins(Protocol):
-    """The session's logins. Any thread."""
+    """Logs the operator in to lldap. It is thread-safe."""
 
     def login(self) -> object:
         """The login in force, made if there is none."""
@@ -136,7 +136,7 @@ def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _
 
 
 class PasswordExchange:
-    """Registers and proves passwords in the version that the caller names. Any thread.
+    """Registers and proves passwords in the version that the caller names. It is thread-safe.
 
     Raises InvalidMessage for an answer that is none of the protocol, and what the session raises.
     """
@@ -231,7 +231,7 @@ def _field(answer: dict[str, Any], name: str) -> str:
 
 
 class OwnCredentials:
-    """Hands credentials to the session's logins and remembers the last. Any thread.
+    """Hands credentials to the session's logins and remembers the last. It is thread-safe.
 
     Give it to the session as its `credentials`: it then knows what the newest login used. If a
     login since was refused it knows that one's, and the next login will be refused too.
@@ -255,7 +255,7 @@ class OwnCredentials:
 
 
 class ServerVersion:
-    """Finds the server's version by proofs of the operator's own password. Any thread.
+    """Finds the server's version by proofs of the operator's own password. It is thread-safe.
 
     The server has just accepted that password, so exactly the version that it speaks proves it;
     it may be upgraded at any time, so only a proof that began after something shows anything
@@ -320,7 +320,7 @@ class ServerVersion:
 
 
 class Passwords:
-    """Registers and proves the passwords of users other than the operator. Any thread.
+    """Registers and proves the passwords of users other than the operator. It is thread-safe.
 
     User names are lower-cased as lldap does it. What the session raises passes through, and so
     do UnsupportedServer and InvalidMessage. Raises PasswordNotConfirmed if lldap is upgraded, or

@@ -54,7 +54,10 @@ class Login:
 
 
 class Metrics(Protocol):
-    """Any thread. Never called with a lock held; must not block or raise."""
+    """Counts calls and logins.
+
+    Any thread calls it, with no lock held. It must not block or raise.
+    """
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         """One call: GraphQL field or path; "ok" or the name of the error; how long it took."""
@@ -88,7 +91,7 @@ class _Call:
 
 
 class Session:
-    """Sends calls with the operator's token, and logs in when that is needed. Any thread.
+    """Sends calls with the operator's token, and logs in when that is needed. It is thread-safe.
 
     - The first call logs in. A call that is answered 401 was not carried out: it is repeated once,
       with a login that is newer. A second 401 is Forbidden.

@@ -1,4 +1,4 @@
-"""The operator's requests for Secrets."""
+"""Reads, writes and deletes Secrets."""
 
 from urllib.parse import quote
 
@@ -10,18 +10,18 @@ from informers import PatchType, RestClient, StatusError, StatusKind
 
 
 def is_generated(secret: Resource) -> bool:
-    """Whether an operator made the Secret."""
+    """Return whether an operator made the Secret."""
     return secret.labels.items() >= GENERATED_LABELS.items()
 
 
 def owners_but_users(secret: Resource) -> list[Object]:
-    """Its owner references without the one that version 0.1.0 wrote."""
+    """Return the Secret's owner references without the one that version 0.1.0 wrote."""
     ours = user_owners(secret.metadata)
     return [owner for owner in secret.owners if owner not in ours]
 
 
 class Secrets:
-    """Any thread. All methods raise what the REST client raises.
+    """Sends the requests for Secrets. It is thread-safe, and raises what the REST client raises.
 
     A change is refused if the Secret is no longer the version that was read.
     """
@@ -31,7 +31,7 @@ class Secrets:
         self._kube = kube
 
     def read(self, namespace: str, name: str) -> Object | None:
-        """The Secret with its values, which the caller must not keep; None if there is none."""
+        """Return the Secret, or None if there is none. The caller must not keep its values."""
         try:
             return self._kube.secret(namespace, name)
         except StatusError as error:
@@ -40,18 +40,18 @@ class Secrets:
             raise
 
     def create(self, secret: Object) -> None:
-        """Create it, unless the name is taken."""
+        """Create the Secret. The API server refuses if the name is taken."""
         self._kube.create_secret(secret)
 
     def patch(self, secret: Resource, metadata: Object, data: Object | None = None) -> None:
-        """Merge these in; None takes an entry out."""
+        """Merge metadata and data into the Secret. None removes an entry."""
         body = {"metadata": {**metadata, **_version(secret)}, "data": data or {}}
         self._rest.patch(
             _path(secret), body, content_type=PatchType.MERGE, field_manager=FIELD_MANAGER
         )
 
     def delete(self, secret: Resource) -> None:
-        """Delete it; one that is gone is success."""
+        """Delete the Secret. It is no error if the Secret is already gone."""
         try:
             self._rest.delete(_path(secret), {"preconditions": _version(secret)})
         except StatusError as error:

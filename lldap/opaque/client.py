@@ -34,7 +34,7 @@ class Proof(Protocol):
 
 @runtime_checkable
 class Client(Protocol):
-    """The client's side of one version. Any thread.
+    """The client's side of one version. It is thread-safe.
 
     A password has at most 65,535 bytes. `kept` carries the expensive key from a registration to
     the proof that follows and from one proof to the next; a version that cannot use it leaves it

@@ -42,7 +42,7 @@ class KeptKey:
     """The key that the last stretching gave, for whoever proves the same password again.
 
     It is found by what was stretched, so a key of another user, password or server is never
-    taken. Any thread.
+    taken. It is thread-safe.
     """
 
     __slots__ = ("_entry",)
@@ -61,7 +61,7 @@ class KeptKey:
 
 
 class ClientV07:
-    """The client's side of version 0.7. Any thread.
+    """The client's side of version 0.7. It is thread-safe.
 
     `random` gives that many unpredictable bytes; `stretch` is the key stretching function. A
     password has at most 65,535 bytes. `kept` carries the expensive key from a registration to the

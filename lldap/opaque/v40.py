@@ -16,7 +16,7 @@ def _opaque_ke() -> ModuleType:
 
 
 class ClientV40:
-    """The client's side of version 4.0, on opaque-ke-py: used like that of 0.7. Any thread.
+    """The client's side of version 4.0, on opaque-ke-py: used like that of 0.7. It is thread-safe.
 
     The library draws its own randomness, and runs Argon2 (19 MiB) inside a call that holds the
     interpreter's lock for about 20 ms: it needs no permit and has no key to keep.

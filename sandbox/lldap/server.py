@@ -22,7 +22,7 @@ Handler = Callable[[Call], Response]
 
 
 class Lldap:
-    """An lldap 0.6 on SQLite, embedded. Any thread.
+    """An lldap 0.6 on SQLite, embedded. It is thread-safe.
 
     It knows the admin `admin` with `admin_password`. Dates have whole seconds with
     `whole_seconds`, as on MariaDB. `stretch` is the key stretching of OPAQUE 0.7, and must be the

@@ -18,7 +18,10 @@ from lldap import Group, LldapError
 
 @dataclass(frozen=True, kw_only=True)
 class Fields:
-    """Any thread, one thread an object."""
+    """Sets the declared fields and attributes, and clears those that left the spec.
+
+    It is thread-safe as long as each object is reconciled by one thread at a time.
+    """
 
     directory: LiveDirectory
     ownership: Ownership
@@ -29,7 +32,11 @@ class Fields:
     def step(
         self, refuse: Callable[[P], None], explain: Callable[[P, LldapError], None]
     ) -> Step[P]:
-        """`refuse` raises if the object may not make the change; `explain` as in EntryKind."""
+        """Return the step.
+
+        `refuse` raises if the object may not make the change. `explain` raises a better error than
+        the one with which lldap refused it, if it knows one.
+        """
 
         def plan(task: P) -> list[Change]:
             task.wanted.refuse_invalid()
@@ -48,10 +55,10 @@ class Fields:
         return Step(plan, apply)
 
     def _managed_before(self, task: Task) -> frozenset[str]:
-        """What this object has set.
+        """Return the fields and attributes that this object has set.
 
-        Without a record: what this process knows to have set, or all of an entry that we created
-        and nobody has changed since.
+        Without status.managed, that is what this process knows to have set, or everything in an
+        entry that the operator created and nobody has changed since.
         """
         if task.before is not None:
             return task.before

@@ -43,6 +43,8 @@ from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import ConstraintViolation, Unclassified, User
 
+_ABANDONED_SECONDS = 3600.0  # Its account was deleted or enabled before the confirmation.
+
 
 class _Unconfirmed(NamedTuple):
     """A lock-out that waits for the end of its second."""
@@ -141,6 +143,9 @@ class Disabling:
         if now.password_modified_date and has_whole_seconds(self.directory.mirror, now):
             # A password that a session sets within this second would have the same date.
             confirm_at = self.clock.monotonic() + 1.0
+            for uuid, each in list(self._unconfirmed.items()):
+                if each.confirm_at < confirm_at - _ABANDONED_SECONDS:
+                    self._unconfirmed.pop(uuid, None)
             self._unconfirmed[user.uuid] = _Unconfirmed(password, password_date(now), confirm_at)
             return False
         return self._record_revoked(now, record)

@@ -117,7 +117,7 @@ class PasswordServer:
 
 
 class CountedStretching:
-    """Counts how often `stretch` ran. Any thread."""
+    """Counts how often `stretch` ran. It is thread-safe."""
 
     def __init__(self, stretch: KeyStretching) -> None:
         self._stretch = stretch

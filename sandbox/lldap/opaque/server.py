@@ -6,7 +6,7 @@ from sandbox.lldap.opaque.messages import LoginStart
 
 
 class Server(Protocol):
-    """One version's server. Any thread.
+    """One version's server. It is thread-safe.
 
     `username` is the user id as lldap stores it; a record is the upload as it was accepted. What
     is none of the protocol raises InvalidMessage, which lldap answers with 400.

@@ -16,7 +16,7 @@ _NO_CONTEXT = with_length(b"")
 
 
 class ServerV07:
-    """A server of version 0.7, to the byte what the real one answers. Any thread.
+    """A server of version 0.7, to the byte what the real one answers. It is thread-safe.
 
     `username` is the user id as lldap stores it; a record is the upload as it was accepted. What
     is none of the protocol raises InvalidMessage, which lldap answers with 400.

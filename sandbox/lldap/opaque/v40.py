@@ -11,7 +11,7 @@ from sandbox.lldap.opaque.messages import LoginStart, ServerSetup
 
 
 class ServerV40:
-    """A server of version 4.0, with the methods of ServerV07. Any thread.
+    """A server of version 4.0, with the methods of ServerV07. It is thread-safe.
 
     The library draws randomness of its own and has Argon2 built in, so its answers differ from
     run to run and `verify` always costs the real Argon2. `random` masks the dummy answers.

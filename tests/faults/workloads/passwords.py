@@ -195,4 +195,5 @@ def key_of_lldap_changed(bed):
     yield
     bed.lldap.change_key()
     bed.safety.stores.forget_passwords()
+    bed.safety.guard("admin")  # A new key comes with a new registration of its password.
     bed.expect("alice", password="first-password")
