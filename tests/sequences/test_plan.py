@@ -3,7 +3,6 @@
 Their edits go into files. Each round is planned, then applied and pruned as a Git tool does it.
 """
 
-import json
 import os
 
 import pytest
@@ -15,7 +14,7 @@ from tests.sequences.access.player import RESYNC_SECONDS, Player
 from tests.support.bed import NAMESPACES
 from tests.support.manifestfiles import group, membership, schema, user
 from tests.support.migration import apply_object
-from tests.support.planning import foreseen, happened, observe, plan
+from tests.support.planning import foreseen, happened, observe, report
 
 COUNT = int(os.environ.get("SEQUENCES", "12"))
 IN_FILES = {"create", "edit", "rest", "delete", "rename_object"}
@@ -65,7 +64,7 @@ class Repository:
 
 def plan_and_apply(player, repository, applied):
     bed, files = player.bed, list(repository.files.values())
-    before, said = observe(bed), json.loads(plan(bed, files, "--prune", "--output=json")[1])
+    before, said = observe(bed), report(bed, files, "--prune")
     for each in files:
         apply_object(bed, each)
     pruned = sorted(applied - repository.addresses())

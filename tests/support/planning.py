@@ -1,6 +1,7 @@
 """`plan` on the servers of a bed."""
 
 import argparse
+import json
 import os
 from contextlib import nullcontext
 
@@ -49,6 +50,12 @@ def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY):
     code = run_plan(arguments, nullcontext(sources), stdin, said.append, said.append)
     assert writes == []
     return code, "\n".join(said)
+
+
+def report(bed, objects, *flags):
+    """The plan as JSON, without the warnings that standard error has before it."""
+    text = plan(bed, objects, *flags, "--output=json")[1]
+    return json.loads(text[text.index("{\n") :])
 
 
 def lines(bed, objects, *flags, **options):

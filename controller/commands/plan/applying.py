@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from controller.api import GROUP, INSTANCE_LABEL, Kind
+from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from controller.api.specs import read_object
 from controller.commands.plan.clustercopy import merge_patch
 from controller.commands.plan.managers import (
@@ -29,6 +30,8 @@ from controller.commands.reading.files import mapping_in
 from controller.kubernetes.resource import Object, Resource, instance_of
 
 _METADATA: Final = ("labels", "annotations")
+# These act when their value changes. Removing them does nothing, so it needs no remark.
+_TRIGGERS: Final = (RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION)
 _ASK_BEFORE_FORCING: Final = ("kubectl", "helm")
 
 
@@ -57,7 +60,7 @@ def apply_manifest(kind: Kind, manifest: Object, live: Object | None) -> Applied
     ]
     uncertain: list[str] = []
     agreed = _agreed(now, outcomes, "", uncertain)
-    applied = Applied(_combined(live, agreed, now), uncertain)
+    applied = Applied(_combined(live, manifest, agreed, now), uncertain)
     if len(appliers) == 1 and len(field_managers(live)) > 1:
         _add_remarks(applied, appliers[0], manifest, live)
     return applied
@@ -150,12 +153,16 @@ def _three_way(before: Object, wanted: Object, live: Object) -> Object:
 def _essence(kind: Kind, obj: Object, *, strict: bool) -> Object:
     """Keep what the operator reads, with defaults. If `strict`, raises InvalidSpec."""
     metadata = {
-        name: {k: v for k, v in mapping_in(obj["metadata"], name).items() if k.startswith(GROUP)}
+        name: {k: v for k, v in mapping_in(obj["metadata"], name).items() if _is_setting(k)}
         for name in _METADATA
     }
     spec = mapping_in(obj, "spec")
     spec = read_object(kind.spec, spec, "spec") if strict else merge_patch({}, spec)
     return {"metadata": metadata, "spec": spec}
+
+
+def _is_setting(key: str) -> bool:
+    return key.startswith(GROUP) and key not in _TRIGGERS
 
 
 def _agreed(live: Any, outcomes: Sequence[Any], path: str, uncertain: list[str]) -> Any:  # noqa: ANN401 - any part of an object
@@ -183,13 +190,12 @@ def _agreed(live: Any, outcomes: Sequence[Any], path: str, uncertain: list[str])
     return live if entries == lists[0] else list(entries.values())
 
 
-def _combined(live: Object, agreed: Object, now: Object) -> Object:
+def _combined(live: Object, manifest: Object, agreed: Object, now: Object) -> Object:
     metadata = dict(live["metadata"])
     for name in _METADATA:
-        kept = {
-            k: v for k, v in (metadata.pop(name, None) or {}).items() if not k.startswith(GROUP)
-        }
-        if merged := kept | agreed["metadata"][name]:
+        both = (metadata.pop(name, None) or {}) | mapping_in(manifest["metadata"], name)
+        others = {key: value for key, value in both.items() if not _is_setting(key)}
+        if merged := others | agreed["metadata"][name]:
             metadata[name] = merged
     spec = live["spec"] if agreed["spec"] == now["spec"] else agreed["spec"]  # Nulls are no change.
     return {**live, "metadata": metadata, "spec": spec}

@@ -20,9 +20,10 @@ _KINDS: Final = {kind.plural: kind.kind for kind in KINDS} | {"secrets": SECRET}
 
 
 class ClusterCopy:
-    """A Transport with finalizers and background deletion, and without admission. One thread.
+    """A Transport with finalizers and background deletion, and without admission.
 
     The operator is its only writer and sees each change at once, so no precondition can fail.
+    It is not thread-safe.
     """
 
     def __init__(self, clock: Clock, read_secret: Callable[[str], Object | None]) -> None:
@@ -50,7 +51,7 @@ class ClusterCopy:
         self._notify(kind, key, obj)
 
     def get(self, kind: str, key: str) -> Object | None:
-        """The whole object."""
+        """Return the whole object, and read the values of a Secret if it has none yet."""
         found = self.objects[kind].get(key)
         is_partial = found is not None and kind == SECRET and "data" not in found
         return self._read_secret(key) if is_partial else found
@@ -74,7 +75,7 @@ class ClusterCopy:
         return stored
 
     def delete(self, obj: Object) -> Object:
-        """Delete it, or begin to if it has finalizers."""
+        """Delete an object, or begin to if it has finalizers."""
         return self.put({**obj, "metadata": {"deletionTimestamp": self._now(), **obj["metadata"]}})
 
     def _remove(self, kind: str, key: str) -> None:
@@ -102,7 +103,7 @@ class ClusterCopy:
         body: bytes | None = None,
         **_: object,
     ) -> RawResponse:
-        """See Transport."""
+        """Answer a request of the operator as the API server would."""
         namespace, plural, name, part, *_rest = [
             *path.partition("/namespaces/")[2].split("/"),
             "",
@@ -128,7 +129,7 @@ class ClusterCopy:
         return _answer(self.delete(old) if method == "DELETE" else old)
 
     def stream(self, path: str, **_: object) -> NoReturn:
-        """See Transport. No reflector runs: `watch` fills the informers' stores."""
+        """Refuse a watch. No reflector runs, because `watch` fills the informers' stores."""
         raise NotImplementedError(path)
 
     def _create(self, obj: Object, *, dry_run: bool = False) -> RawResponse:
@@ -167,7 +168,7 @@ def _patched(old: Object, patch: Object | list[Object], *, is_status: bool) -> O
 
 
 def merge_patch(old: Object, patch: Object) -> Object:
-    """`old` with a JSON merge patch."""
+    """Return `old` with a JSON merge patch applied."""
     merged = {
         name: merge_patch(old.get(name) or {}, value) if isinstance(value, dict) else value
         for name, value in patch.items()

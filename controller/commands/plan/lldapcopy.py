@@ -34,14 +34,14 @@ _PASSWORD_DATE = "password_modified_date"  # noqa: S105 - the name of an attribu
 
 
 def picture_of(directory: Directory) -> Picture:
-    """The directory with its indexes."""
+    """Return the directory with its indexes."""
     return Picture.of(directory, lambda _attributes: None)
 
 
 class LldapCopy(Client):
-    """Answers from `picture`, and refuses what lldap's database does. One thread.
+    """Answers from `picture`, and refuses what lldap's database does. It is not thread-safe.
 
-    What it does not override goes to `session`, which must refuse writes.
+    A call that it does not override goes to `session`, which must refuse writes.
     """
 
     def __init__(self, session: Session, directory: Directory, clock: Clock) -> None:
@@ -53,37 +53,37 @@ class LldapCopy(Client):
         self._group_ids = itertools.count(2**30)
 
     def read_directory(self, _known: Iterable[str] = ()) -> Directory:
-        """See Client."""
+        """Return all users, groups and attributes of the copy."""
         users, groups = self.picture.users.values(), map(self.group, self.picture.groups)
         return Directory(list(users), list(groups), self.schema())
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
-        """See Client."""
+        """Return a user and the names of its groups by id. Raises NotFound."""
         user = _existing(self.picture.users.get(user_key(user_id)))
         group_ids = self.picture.group_ids_by_user.get(user.id, ())
         return user, {each: self.picture.groups[each].display_name for each in group_ids}
 
     def find_user_by_email(self, email: str) -> str | None:
-        """See Client."""
+        """Return the id of the user with this e-mail address, if there is one."""
         return self.picture.user_ids_by_email.get(email_key(email))
 
     def find_group_by_name(self, display_name: str) -> int | None:
-        """See Client."""
+        """Return the id of the group with this name, if there is one."""
         return self.picture.group_ids_by_name.get(group_key(display_name))
 
     def group(self, group_id: int) -> GroupWithMembers:
-        """See Client."""
+        """Return a group with its members. Raises NotFound."""
         group = _existing(self.picture.groups.get(group_id))
         return group.with_members(self.picture.members[group_id])
 
     def schema(self) -> Schema:
-        """See Client."""
+        """Return the attributes of users and groups."""
         return Schema(*(dict(self.picture.schemas[each]) for each in (Target.USER, Target.GROUP)))
 
     def create_user(
         self, user_id: str, email: str, *, attributes: Values | None = None, **names: str | None
     ) -> User:
-        """See Client."""
+        """Create a user. Raises UniqueViolation if the e-mail address is taken."""
         dates = self._dates(Target.USER, _PASSWORD_DATE)
         self._put_user(User(user_id, email, "", "", "", str(uuid.uuid4()), self._now(), dates))
         self.update_user(user_id, insert=attributes, remove=(), **names)
@@ -97,7 +97,7 @@ class LldapCopy(Client):
         remove: Iterable[str] = (),
         **fields: str | None,
     ) -> None:
-        """See Client."""
+        """Change the fields and attributes of a user."""
         user = self.user(user_id)
         attributes = self._changed(Target.USER, user.attributes, insert, remove)
         given = {name: text for name, text in fields.items() if text is not None}
@@ -108,13 +108,13 @@ class LldapCopy(Client):
         self.update_user(user_id, insert=self._dates(Target.USER, _PASSWORD_DATE))
 
     def delete_user(self, user_id: str) -> None:
-        """See Client."""
+        """Delete a user and its memberships."""
         self._writable().drop_user(user_id)
 
     def create_group_with_details(
         self, display_name: str, attributes: Values | None = None
     ) -> Group:
-        """See Client."""
+        """Create a group. Raises UniqueViolation if the name is taken."""
         values = self._changed(Target.GROUP, {}, attributes, ())
         group = Group(next(self._group_ids), display_name, str(uuid.uuid4()), self._now(), values)
         self._put_group(group.with_members(()))
@@ -128,32 +128,32 @@ class LldapCopy(Client):
         insert: Values | None = None,
         remove: Iterable[str] = (),
     ) -> None:
-        """See Client."""
+        """Change the name and the attributes of a group."""
         group = self.group(group_id)
         values = self._changed(Target.GROUP, group.attributes, insert, remove)
         name = display_name or group.display_name
         self._put_group(replace(group, display_name=name, attributes=values))
 
     def delete_group(self, group_id: int) -> None:
-        """See Client."""
+        """Delete a group and its memberships."""
         self._writable().drop_group(group_id)
 
     def add_user_to_group(self, user_id: str, group_id: int) -> None:
-        """See Client."""
+        """Add a user to a group."""
         self._writable().add_edge(user_id, group_id)
 
     def remove_user_from_group(self, user_id: str, group_id: int) -> None:
-        """See Client."""
+        """Remove a user from a group."""
         self._writable().remove_edge(user_id, group_id)
 
     def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
-        """See Client."""
+        """Add an attribute to the schema. Raises UniqueViolation if the name is taken."""
         if attribute.name in self.picture.schemas[target]:
             raise UniqueViolation("lldap has an attribute of this name")
         self._writable().put_attribute(target, attribute)
 
     def delete_attribute(self, target: Target, name: str) -> None:
-        """See Client."""
+        """Delete an attribute and its values."""
         self._writable().drop_attribute(target, name)
 
     def _writable(self) -> Picture:
@@ -178,7 +178,7 @@ class LldapCopy(Client):
         return {**kept, **inserted, **self._dates(target, "modified_date")}
 
     def _dates(self, target: Target, name: str) -> Attributes:
-        """Nothing for an lldap that does not have the attribute."""
+        """Return the present time as that attribute, if this version of lldap has it."""
         return {name: (self._now(),)} if name in self.picture.schemas[target] else {}
 
     def _now(self) -> str:
@@ -192,7 +192,7 @@ def _existing(found: _T | None) -> _T:
 
 
 class PasswordsCopy(Passwords):
-    """Remembers what would be registered. Others are proved by `real`, which changes nothing."""
+    """Remembers the passwords that would be set. `real` checks the others, and changes nothing."""
 
     def __init__(self, real: Passwords, lldap: LldapCopy) -> None:
         self._real = real
@@ -200,32 +200,32 @@ class PasswordsCopy(Passwords):
         self._passwords: dict[str, bytes] = {}  # by the account's uuid
 
     def was_set(self, user: User) -> bool:
-        """Whether the account would get a password."""
+        """Return whether the account would get a password."""
         return user.uuid in self._passwords
 
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
     ) -> Version:
-        """See Passwords."""
+        """Remember the password, and move the account's dates."""
         self._passwords[self._lldap.user(username).uuid] = password
         self._lldap.record_new_password(username)
         registered()
         return next(iter(Version))
 
     def has_password(self, username: str, password: bytes) -> bool:
-        """See Passwords."""
+        """Compare with the remembered password, or else ask the real lldap."""
         if password == STAND_IN:
             return True
         known = self._passwords.get(self._lldap.user(username).uuid)
         return self._real.has_password(username, password) if known is None else known == password
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """See Passwords."""
+        """Ask the real lldap, unless the password was set in the copy."""
         is_new = self.was_set(self._lldap.user(username))
         return (
             not is_new and password != STAND_IN and self._real.is_misregistered(username, password)
         )
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
-        """Whether they could be ended."""
+        """Return whether the sessions could be ended, which needs the right password."""
         return self.has_password(user_id, password)

@@ -7,6 +7,7 @@ from controller.access.grants import Source, parse_grants, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
+from controller.ownership.binned import binned
 from controller.ownership.mark import Mark, mark_of
 from controller.reconcilers.entry.passes import USER_FIELDS
 from lldap import Group, Target, User
@@ -21,18 +22,28 @@ def diff_lldap(
 ) -> Iterator[Entry]:
     """Yield an entry for each user, group and attribute; it is empty if nothing differs."""
     for old, new in _pairs(before.users.values(), after.users.values()):
-        if new is not None:
+        if new is not None and not binned(new):
             entry = _user_entry(old, new, sets_password=sets_password(new))
             _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
             yield entry
         elif old is not None:
-            yield Entry("user", old.id, Action.DELETE, steps=["delete the account"])
+            yield _removal("user", old, new)
     for was, now in _pairs(before.groups.values(), after.groups.values()):
-        if now is not None:
+        if now is not None and not binned(now):
             yield _group_entry(was, now)
         elif was is not None:
-            yield Entry("group", was.display_name, Action.DELETE, steps=["delete the group"])
+            yield _removal("group", was, now)
     yield from _diff_schemas(before, after)
+
+
+def _removal(word: str, old: _E, new: _E | None) -> Entry:
+    """Return the entry of a user or group that ends up deleted or in the recycle bin."""
+    state = binned(old)
+    name = state.name if state else old.id if isinstance(old, User) else old.display_name
+    if new is None:
+        what = "account" if isinstance(old, User) else "group"
+        return Entry(word, name, Action.DELETE, steps=[f"delete the {what}"])
+    return Entry(word, name, Action.DELETE, steps=[] if state else ["move to the recycle bin"])
 
 
 def _diff_schemas(before: Picture, after: Picture) -> Iterator[Entry]:
@@ -45,7 +56,7 @@ def _diff_schemas(before: Picture, after: Picture) -> Iterator[Entry]:
 
 
 def _pairs(before: Iterable[_E], after: Iterable[_E]) -> list[tuple[_E | None, _E | None]]:
-    """One that is deleted and created again is two."""
+    """Pair the old and the new entries. One that is deleted and created again gives two pairs."""
     old, new = ({(each.id, each.uuid): each for each in side} for side in (before, after))
     return [(old.get(key), new.get(key)) for key in old | new]
 
@@ -55,14 +66,17 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
     was_disabled = old is not None and has_disabled_address(old)
     if old is None:
         entry.action, entry.steps = Action.CREATE, ["create"]
-        if not disabled:
-            entry.fields.append(FieldChange("email", None, new.email))
+    elif binned(old):
+        entry.action, was_disabled = Action.CREATE, False
+        entry.steps = ["restore", *_attribute_steps(old, new, Target.USER)]
     else:
         entry.steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.USER)]
         for name, python in USER_FIELDS.items():
             was, now = getattr(old, python), getattr(new, python)
             if was != now and not (name == "email" and (disabled or was_disabled)):
                 entry.fields.append(FieldChange(name, was or None, now or None))
+    if entry.action is Action.CREATE and not disabled:
+        entry.fields.append(FieldChange("email", None, new.email))
     if disabled != was_disabled:
         entry.steps.append("disable" if disabled else "enable")
     if sets_password and not disabled:
@@ -73,6 +87,9 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
 def _group_entry(old: Group | None, new: Group) -> Entry:
     if old is None:
         return Entry("group", new.display_name, Action.CREATE, steps=["create"])
+    if binned(old):
+        steps = ["restore", *_attribute_steps(old, new, Target.GROUP)]
+        return Entry("group", new.display_name, Action.CREATE, steps=steps)
     steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.GROUP)]
     entry = Entry("group", new.display_name, steps=steps)
     if old.display_name != new.display_name:
@@ -91,7 +108,7 @@ def _owner_steps(old: _E, new: _E) -> list[str]:
 
 
 def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
-    """Without values: an attribute may hold a picture, or the hash of a password."""
+    """Name the changed attributes, but no value: it may be a picture or a password hash."""
     names = {*old.attributes, *new.attributes} - {
         *OPERATOR_ATTRIBUTES,
         *READ_ONLY_ATTRIBUTES[target],
@@ -109,8 +126,15 @@ def _groups_of(picture: Picture, user: User | None) -> dict[int, GroupChange]:
     found = {
         group_id: GroupChange(picture.groups[group_id].display_name, through.get(group_id))
         for group_id in picture.group_ids_by_user.get(user.id, ())
+        if not _is_hidden(picture.groups[group_id])
     }
     return dict(sorted(found.items(), key=lambda item: (bool(item[1].through), item[1].group)))
+
+
+def _is_hidden(group: Group) -> bool:
+    """Return whether the recycle bin has renamed the group, so that no application finds it."""
+    state = binned(group)
+    return state is not None and state.is_locked_out
 
 
 def _add_groups(entry: Entry, old: dict[int, GroupChange], new: dict[int, GroupChange]) -> None:

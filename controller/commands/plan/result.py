@@ -22,7 +22,7 @@ class GroupChange:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """None is no value."""
+    """A field with its old and its new value. None means that it has no value."""
 
     field: str
     old: object
@@ -72,5 +72,5 @@ class Plan:
         return bool(self.changes) or any(each.new for each in self.blocked)
 
     def count(self, action: Action) -> int:
-        """How many entries have that action."""
+        """Count the entries that have this action."""
         return sum(each.action is action for each in self.changes)

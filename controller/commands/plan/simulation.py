@@ -3,27 +3,33 @@
 import datetime
 import random
 import threading
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
 from controller.access.declarations import RESTORE_SECONDS
-from controller.api import KINDS, LLDAP_USER
+from controller.access.specs import user_id_of
+from controller.api import KINDS, LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
 from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
 from controller.configuration.rules import Rules
 from controller.harness import EventType
 from controller.kubernetes.cache import metadata_only, stub_foreign
+from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Object, Resource
 from controller.operator import Operator, Parts
+from controller.ownership.entries import claim_of
 from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from informers import RestClient
+from informers.handler import Notification, Registration, notifications
 from lldap import Client, Session
 from lldap.passwords import Passwords
 
 MAX_ROUNDS: Final = 100
-_PASSES_A_ROUND: Final = 50  # for each object: a few are needed
+_PASSES_A_ROUND: Final = 50  # This is for each object, which needs only a few.
 
 _TOLD: Final = frozenset(EventReason) - {EventReason.RECORD_LOST}
 
@@ -45,22 +51,22 @@ class Sources:
 
 
 class PlanClock:
-    """Moves when it is told to. Wall time stops after the operator's minute of grace."""
+    """Moves only when it is told to. The time of day stops after the operator's minute of grace."""
 
     def __init__(self, start: datetime.datetime) -> None:
         self._start = start
         self.seconds = 0.0
 
     def monotonic(self) -> float:
-        """See Clock."""
+        """Return the seconds since the start of the simulation."""
         return self.seconds
 
     def now(self) -> datetime.datetime:
-        """See Clock."""
+        """Return the simulated time of day."""
         return self._start + datetime.timedelta(seconds=min(self.seconds, RESTORE_SECONDS + 1))
 
     def wait(self, _condition: threading.Condition, timeout: float | None) -> None:
-        """See Clock."""
+        """Move the clock instead of waiting."""
         self.seconds += timeout or 0.0
 
 
@@ -76,7 +82,7 @@ class _Warnings(EventRecorder):
 
 
 class Simulation:
-    """One run. Raises the errors of lldap, ReasonedError and UnsettledError."""
+    """Runs the operator once. Raises the errors of lldap, ReasonedError and UnsettledError."""
 
     def __init__(self, sources: Sources, cluster: ClusterCopy, clock: PlanClock) -> None:
         known = (each["spec"]["username"] for each in cluster.objects[LLDAP_USER.kind].values())
@@ -90,7 +96,8 @@ class Simulation:
         self.warnings = events.notes
         self._cluster = cluster
         self._clock = clock
-        # Delay and brake change when something happens, and object classes come from no manifest.
+        # The delay and the rate limit change only when something happens, and no manifest
+        # declares object classes.
         rules = replace(
             sources.rules, deletion_delay_seconds=0, user_object_classes=(), group_object_classes=()
         )
@@ -112,11 +119,15 @@ class Simulation:
         )
         self._operator = Operator(parts)
         self._transform = stub_foreign(rules.instance)
+        self._behind: dict[Registration, None] = {}
+        self._is_watching = False
         cluster.watch(self._inform)
+        self._is_watching = True
 
     def run(self) -> None:
-        """Reconcile all objects, again and again, until waiting changes nothing either."""
+        """Resync all objects, again and again, until waiting changes nothing either."""
         self._operator.gate.step()
+        self._deliver_events()
         has_waited = False
         for _ in range(MAX_ROUNDS):
             has_changed = self._reconcile_all()
@@ -127,20 +138,49 @@ class Simulation:
         raise UnsettledError
 
     def _reconcile_all(self) -> bool:
+        """Resync, work until the queue is empty, and return whether anything was written."""
         operator, writes = self._operator, (self.lldap.writes, self._cluster.writes)
-        operator.compare_all()
+        operator.compare_all(but=set(self._created_and_verified()))
         passes = most = 0
         while operator.pool.try_step():
-            operator.gate.check(("", ""))  # lldap has failed a login or a proof
+            operator.gate.check(("", ""))  # It raises if lldap has failed a login or a proof.
+            self._deliver_events()
             passes += 1
             most = max(most, sum(map(len, self._cluster.objects.values())))
             if passes > _PASSES_A_ROUND * most:
                 raise UnsettledError
         return writes != (self.lldap.writes, self._cluster.writes)
 
+    def _created_and_verified(self) -> Iterator[tuple[str, str]]:
+        """Yield the verified objects of accounts that this run has created.
+
+        A resync looks for changes that others made in lldap, and these accounts have none. Watch
+        events and timers still reach their objects.
+        """
+        for kind, name_of in ((LLDAP_USER, claim_of), (LLDAP_MEMBERSHIP, user_id_of)):
+            for key, obj in self._cluster.objects[kind.kind].items():
+                resource = Resource(obj)
+                name, reason = name_of(resource), ready_of(resource.recorded).get("reason")
+                is_new = name in self.lldap.picture.users and name not in self.before.users
+                if is_new and reason == Reason.VERIFIED:
+                    yield kind.kind, key
+
     def _inform(self, kind: str, key: str, obj: Object | None) -> None:
-        store = self._operator.informers.get(kind, self._operator.secrets).store
+        """Update the informer's store at once, and keep the event for its handlers."""
+        informer = self._operator.informers.get(kind, self._operator.secrets)
+        old = informer.store.get(key)
         if obj is None:
-            store.delete(key)
+            informer.store.delete(key)
+            events = [Notification("on_delete", old, False)] if old else []
         else:
-            store.set(key, metadata_only(obj) if kind == SECRET else self._transform(dict(obj)))
+            new = metadata_only(obj) if kind == SECRET else self._transform(dict(obj))
+            informer.store.set(key, new)
+            events = list(notifications(old, new, initial=not self._is_watching))
+        for registration in informer.registrations:
+            registration.enqueue_locked(events)
+            self._behind[registration] = None
+
+    def _deliver_events(self) -> None:
+        while self._behind:
+            registration, _ = self._behind.popitem()
+            registration.step()

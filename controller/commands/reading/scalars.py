@@ -27,7 +27,7 @@ _FLOAT: Final = re.compile(r"[-+]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][-+]?[0-9]+)?
 
 
 def resolve_plain(text: str) -> object:
-    """Null, a boolean, a number, or the text itself."""
+    """Return None, a boolean, a number, or the text itself."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] not in "+-.0123456789":

@@ -5,7 +5,9 @@ import json
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
+from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.faults import ConnectionLostError
+from tests.support.bed import Bed
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
 from tests.support.planning import apply, lines, plan
@@ -306,3 +308,44 @@ def test_an_object_that_lldap_refused_before_is_no_change(bed):
     assert lines(bed, [membership("hugo", "crew"), user("ida")])[-1].startswith("1 to create")
     retried = lines(bed, [user("hugo", attributes=damaged, firstName="Hugo")])
     assert "unknown: whether lldap accepts LldapUser team-a/hugo now" in retried[-2]
+
+
+def once(reset=None):
+    metadata = {"annotations": {RESET_PASSWORD_ANNOTATION: reset}} if reset else {}
+    return admin(metadata, passwordPolicy="GenerateOnce", passwordSecretRef={"name": "ida"})
+
+
+def test_a_first_password_and_its_reset_are_foreseen(bed):
+    assert "create; set the password;" in lines(bed, [ADMINS, once()])[0]
+    apply(bed, [ADMINS, once("1"), GENERATED])
+    for files in ([once("1")], [once()]):
+        assert plan(bed, files) == (0, "nothing to do")
+    assert lines(bed, [once("2")])[0] == "! ida set the password; reset-password-at: 1 → 2"
+    blind = {"answer": refusing("/secrets", 403, "Forbidden")}
+    assert lines(bed, [once("1")], **blind)[1:] == ["no known changes, 1 unknown"]
+    assert lines(bed, [once("2")], **blind)[0] == "! ida reset-password-at: 1 → 2"
+
+
+def test_the_recycle_bin_has_its_own_words():
+    bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=120)
+    bob = user("bob", groups=["crew"])
+    apply(bed, [CREW, IDA, bob])
+    assert lines(bed, [user("bob")], "--prune") == [
+        "~ bob leaves crew",
+        "- group crew move to the recycle bin",
+        "- ida move to the recycle bin",
+        "0 to create, 1 to change, 2 to delete",
+    ]
+    apply(bed, [user("bob")])
+    bed.delete("LldapUser", "ida")
+    bed.delete("LldapGroup", "crew")
+    for seconds in (90, 90):  # The lock-out is first about to come, and then past.
+        bed.run(seconds, step=30)
+        assert plan(bed, [user("bob")], "--prune") == (0, "nothing to do")
+    assert lines(bed, [CREW, IDA, bob])[:3] == [
+        "+ group crew restore",
+        "+ ida restore; email: ida@example.org; joins crew",
+        "~ bob joins crew",
+    ]
+    apply(bed, [CREW, IDA, bob])
+    assert plan(bed, [CREW, IDA, bob]) == (0, "nothing to do")

@@ -20,7 +20,7 @@ from tests.support.envtest import wait_until
 from tests.support.helm import HELM, helm
 from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL, build
 from tests.support.manifestfiles import user, validate
-from tests.support.planning import apply, foreseen, happened, observe, plan
+from tests.support.planning import apply, foreseen, happened, observe, plan, report
 from tests.support.realbed import RealBed
 
 pytestmark = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
@@ -135,8 +135,8 @@ def cluster(crds):
 
 def compare(bed, sync, objects, *flags):
     """Plan, let the tool work, and return what happened. Afterwards no change is left."""
-    flags = (*flags, "--prune", "--output=json")
-    before, said = observe(bed), json.loads(plan(bed, objects, *flags)[1])
+    flags = (*flags, "--prune")
+    before, said = observe(bed), report(bed, objects, *flags)
     sync()
     bed.settle()
     done = set(happened(before, observe(bed)))
