@@ -35,9 +35,9 @@ from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.passwordrecord import PASSWORD_SHAPE
+from controller.ownership.pending import PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.records import Records
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.assembly import Reconcilers
 from controller.reconcilers.common.directory import LiveDirectory
@@ -115,13 +115,13 @@ class Operator:
         self._guard = UninstallGuard(self.kube, parts.own_namespace)
         self.directory = self._connect()
         self.gate, self.mirror = self.directory.gate, self.directory.mirror
-        self.records = Records(self.kube, lambda: self.mirror.server_uuid)
+        self.pending = PendingStatuses(self.kube, lambda: self.mirror.server_uuid)
         self.rate_limiter = DeletionRateLimiter(
             parts.max_deletions_per_minute, parts.clock.monotonic
         )
-        sealer = Sealer(parts.hash_key)
-        self.ownership = Ownership(self.rules, self.cache, self.kube, sealer, self.mirror)
-        self._status = StatusWriter(self.kube, self.records.note)
+        signer = Signer(parts.hash_key)
+        self.ownership = Ownership(self.rules, self.cache, self.kube, signer, self.mirror)
+        self._status = StatusWriter(self.kube, self.pending.note)
         shared = SharedParts(
             rules=self.rules,
             clock=parts.clock,
@@ -134,8 +134,8 @@ class Operator:
             passwords=parts.passwords,
             new_password=parts.new_password,
             ownership=self.ownership,
-            sealer=sealer,
-            records=self.records,
+            signer=signer,
+            pending=self.pending,
             guard=self._guard,
             rate_limiter=self.rate_limiter,
             publisher=Publisher(parts.events, parts.metrics, instance, self.mirror),
@@ -323,7 +323,7 @@ class Operator:
             events=self._parts.events,
             metrics=self._parts.metrics,
             has_mark=self.ownership.has_any,
-            is_contested=self.records.contested,
+            is_contested=self.pending.contested,
             forget=self.reconcilers.forget,
             release_command=moved_command,
         )

@@ -23,7 +23,7 @@ from controller.ownership.entries import (
     virtual_name,
 )
 from controller.ownership.ownership import Ownership
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from lldap import Group, Mirror, User
 from lldap.names import BUILT_IN_GROUPS
 
@@ -57,7 +57,7 @@ class Declarations:
     cache: Cache
     mirror: Mirror
     ownership: Ownership
-    sealer: Sealer
+    signer: Signer
     records: GrantRecords
     now: datetime.datetime
     subject: Resource | None = None
@@ -147,7 +147,7 @@ class Declarations:
             return None
         seal, instance = status.get("seal"), self.rules.instance
         return (
-            edge if self.sealer.holds(seal, membership.uid, instance, edge.sealed_values) else None
+            edge if self.signer.verify(seal, membership.uid, instance, edge.sealed_values) else None
         )
 
     # --- namespaces ------------------------------------------------------------------------

@@ -14,7 +14,7 @@ from controller.access.grants import (
 )
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.kubernetes.resource import Resource
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from lldap import Mirror, User
 
 
@@ -26,8 +26,8 @@ class GrantRecords:
     was restored, because the attribute then has a lower revision than they have.
     """
 
-    def __init__(self, sealer: Sealer, instance: str) -> None:
-        self._sealer = sealer
+    def __init__(self, signer: Signer, instance: str) -> None:
+        self._signer = signer
         self._instance = instance
         self._last_seen: dict[str, tuple[str, ...]] = {}  # The key is the account's uuid.
         self._lock = threading.Lock()  # It guards the next two.
@@ -87,7 +87,7 @@ class GrantRecords:
             for group_id, reasons in record.reasons.items()
         }
         values = list(format_record(replace(record, reasons=reasons)))
-        signature = values and self._sealer.seal(owner.uid, self._instance, _signed(user, values))
+        signature = values and self._signer.sign(owner.uid, self._instance, _signed(user, values))
         for field, value in (("grants", values), ("grantsSeal", signature)):
             if signature:
                 owner.status[field] = value
@@ -99,7 +99,7 @@ class GrantRecords:
             return ()
         values, signature = owner.recorded.get("grants"), owner.recorded.get("grantsSeal")
         signed = values and _signed(user, values)
-        if signed and self._sealer.holds(signature, owner.uid, self._instance, signed):
+        if signed and self._signer.verify(signature, owner.uid, self._instance, signed):
             return tuple(values or ())
         return ()
 

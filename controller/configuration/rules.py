@@ -1,4 +1,4 @@
-"""What of the configuration the reconcilers decide by."""
+"""The part of the configuration by which the reconcilers decide."""
 
 from dataclasses import dataclass
 from typing import Self
@@ -31,7 +31,7 @@ class Rules:
 
     @classmethod
     def of(cls, config: Config, cluster: str) -> Self:
-        """The rules of a configuration; the namespace of the virtual groups is always watched.
+        """Return the rules of a configuration. The built-in groups' namespace is always watched.
 
         Raises ConfigError if the cluster, whose id is known by now, is among the dead ones.
         """
@@ -60,7 +60,7 @@ class Rules:
         )
 
     def watches(self, namespace: str) -> bool:
-        """Whether objects of the namespace are seen."""
+        """Tell whether the operator sees the objects of the namespace."""
         return self.namespaces is None or namespace in self.namespaces
 
     def answers_for(self, cluster: str, instance: str) -> bool:
@@ -69,15 +69,15 @@ class Rules:
         return is_here and instance == self.instance
 
     def hands_out_rights(self, namespace: str) -> bool:
-        """Whether who may write there may make an admin: memberships there can."""
+        """Tell whether an LldapMembership in the namespace can make somebody an admin."""
         return namespace == self.virtual_group_namespace
 
     def may_write_privileged(self, namespace: str) -> bool:
-        """Whether an object there may write an account that has rights in lldap."""
+        """Tell whether an object in the namespace may change a privileged account."""
         return self.adoption is Adoption.ALWAYS or self.hands_out_rights(namespace)
 
     def may_adopt(self, namespace: str, *, privileged: bool) -> bool:
-        """Whether an object there may take over what is nobody's, uninvited."""
+        """Tell whether an object in the namespace may adopt an entry without an invitation."""
         if self.adoption is Adoption.IF_UNPRIVILEGED:
             return not privileged or self.hands_out_rights(namespace)
         return self.adoption is Adoption.ALWAYS

@@ -24,7 +24,7 @@ class StaleObject(Exception):  # noqa: N818 - what happened, and no fault
 
 
 def should_process_deletion(resource: Resource, finalizer: str) -> bool:
-    """Whether the object is being deleted and waits for this finalizer."""
+    """Tell whether the object is being deleted and waits for this finalizer."""
     return resource.deleting and finalizer in resource.finalizers
 
 
@@ -64,7 +64,7 @@ def _test(path: str, value: str) -> Object:
 
 
 def _addition(resource: Resource, finalizer: str) -> list[Object]:
-    """The patch that adds it.
+    """Return the patch that adds the finalizer.
 
     It tests the resourceVersion too: `add` would replace a list that appeared meanwhile, or add the
     finalizer twice beside another replica.

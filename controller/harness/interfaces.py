@@ -20,7 +20,7 @@ class Handler(Protocol[C_contra]):
 
     @property
     def finalizer(self) -> str:
-        """The name of the finalizer; empty if a deletion needs no work."""
+        """Return the name of the finalizer, or "" if a deletion needs no work."""
 
     def converge(self, resource: Resource, client: C_contra, /) -> Outcome:
         """Bring the external state to what the spec says. The finalizer is stored by now.
@@ -37,7 +37,7 @@ class PlanHandler(Protocol[C_contra]):
     """A handler that can fill the message of a dry run."""
 
     def plan(self, resource: Resource, client: C_contra, /) -> list[str]:
-        """What `converge` would do, in words. Changes nothing."""
+        """Describe what `converge` would do, and change nothing."""
 
 
 class DeletionPolicy(enum.StrEnum):
@@ -55,7 +55,7 @@ class DeletionPolicyProvider(Protocol):
     """
 
     def deletion_policy(self, resource: Resource) -> str:
-        """A DeletionPolicy or its text. Only "Delete" deletes."""
+        """Return a DeletionPolicy or its text. Only "Delete" deletes."""
 
 
 @runtime_checkable
@@ -63,7 +63,7 @@ class RetainHandler(Protocol):
     """A handler with work to do when the external state outlives its object."""
 
     def retain(self, resource: Resource, /) -> None:
-        """Called in place of `delete`, and when the object moves to another instance.
+        """Keep the external state, in place of `delete` or when the object changes instance.
 
         An error keeps the finalizer. The method may have its former name, `let_go`.
         """
@@ -82,7 +82,7 @@ class DryRunDeletion(Protocol):
     """A handler that lets an object in dry-run go if it has no external state."""
 
     def owns(self, resource: Resource) -> bool:
-        """Whether `delete` would delete something."""
+        """Tell whether `delete` would delete something."""
 
 
 @runtime_checkable
@@ -98,7 +98,7 @@ class MigrateHandler(Protocol):
     """A handler that updates what an earlier version of the operator stored in Kubernetes."""
 
     def migrate(self, resource: Resource, /) -> None:
-        """Called first in each pass, in pause, dry-run and deletion too. An error ends the pass.
+        """Migrate first in each reconcile, in pause, dry-run and deletion too. It may raise.
 
         It must not need the external system.
         """
@@ -117,23 +117,23 @@ class Instances(Protocol):
     """Divides the objects among several instances of an operator in one cluster."""
 
     def service(self, resource: Resource, /) -> Service:
-        """What this instance is to the object."""
+        """Return how this instance relates to the object."""
 
     def held_error(self, resource: Resource, /) -> ReasonedError:
-        """What an object shows while it is HELD."""
+        """Return the error that an object shows while it is HELD."""
 
     def on_deleted_while_held(self, resource: Resource, /) -> None:
-        """The object went, and its external state stays with the former instance."""
+        """Report that the object is gone, and the former instance keeps its external state."""
 
     def on_released(self, resource: Resource, /) -> None:
-        """The object was left to its new instance."""
+        """Report that the object was left to its new instance."""
 
 
 class CircuitBreaker(Protocol):
     """Lets objects wait for the external system, and queues them when it is back."""
 
     def defer_until_synced(self, resource: Resource, /) -> bool:
-        """True if the external system was not read since the start; then the object waits."""
+        """Let the object wait, and return True, if the external system was never read."""
 
     def trip(self, resource: Resource, error: Exception, /) -> bool:
-        """Told of each failure. True if it concerns the whole system and the object waits."""
+        """Note a failure. Return True if it concerns the whole system and the object waits."""

@@ -47,7 +47,7 @@ class Harness(Generic[C]):
         self._report = Reporter(config)
 
     def run(self, resource: Resource, handler: Handler[C]) -> Result:
-        """One pass over the object. Errors of the handler and the API server become the Result."""
+        """Reconcile the object once. Errors of handler and API server become the Result."""
         result = self.guarded(resource, lambda: self._route(resource, handler))
         breaker, error = self._config.breaker, result.error
         if breaker and isinstance(error, Exception) and breaker.trip(resource, error):
@@ -75,7 +75,7 @@ class Harness(Generic[C]):
             return self._report.failure(resource, error)
 
     def _serve(self, resource: Resource, handler: Handler[C]) -> Result:
-        """The steps for an object of this instance."""
+        """Take the steps for an object of this instance."""
         config = self._config
         unwanted = config.unwanted_finalizers(resource)
         for finalizer in unwanted:

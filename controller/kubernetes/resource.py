@@ -24,12 +24,12 @@ __all__ = [
 
 
 def in_dry_run(resource: Resource) -> bool:
-    """Whether the object only asks what would be done."""
+    """Tell whether the object only asks what would be done."""
     return resource.asks_for(DRY_RUN_ANNOTATION)
 
 
 def is_paused(resource: Resource) -> bool:
-    """Whether nothing is to be done for the object."""
+    """Tell whether nothing is to be done for the object."""
     return resource.asks_for(PAUSED_ANNOTATION)
 
 
@@ -44,18 +44,18 @@ def can_inherit(resource: Resource) -> bool:
 
 
 def instance_of(obj: Object) -> str:
-    """The instance that an object belongs to, also without the label."""
+    """Return the instance that an object belongs to, also without the label."""
     labels = obj["metadata"].get("labels") or {}
     return labels.get(INSTANCE_LABEL) or DEFAULT_INSTANCE
 
 
 def service(resource: Resource, instance: str) -> Service:
-    """What this operator is to the object, by its label and status."""
+    """Return how this operator relates to the object, by its label and status."""
     return service_of(resource.raw, instance)
 
 
 def service_of(obj: Object, instance: str) -> Service:
-    """The same for an object as plain JSON."""
+    """Return the same as `service`, for an object as plain JSON."""
     recorded = (obj.get("status") or {}).get("instance")
     if instance_of(obj) == instance:
         return Service.SERVED if recorded in (None, "", instance) else Service.HELD

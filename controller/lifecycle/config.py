@@ -58,7 +58,7 @@ def base_config(
     uninstalling: Callable[[Resource], bool],
     recorder: Recorder,
 ) -> HarnessConfig[C]:
-    """Reasons, retries and conditions. `failures`: how often an object has failed in a row."""
+    """Return the reasons, retries and conditions. `failures` counts failures in a row."""
     return HarnessConfig(
         kube=kube,
         status=status,
@@ -123,13 +123,13 @@ def harness_config(
 
 
 def _unenforced_fields(resource: Resource) -> str:
-    """Whoever disables a paused user must not take Ready for a lock-out."""
+    """Name what the pause holds back, so that nobody takes Ready for a lock-out."""
     return ". ".join(note for field, note in _HELD_BY_PAUSE.items() if resource.spec.get(field))
 
 
 @dataclass(frozen=True)
 class _GateBreaker:
-    """The gate as a CircuitBreaker."""
+    """Adapts the circuit breaker for lldap to the protocol of the harness."""
 
     gate: Gate
     mirror: Mirror

@@ -1,1 +1,1 @@
-"""Whose an account of lldap is: the mark, the record, the claims."""
+"""Says which object owns a user or group of lldap, and what the operator notes there."""

@@ -1,4 +1,4 @@
-"""Whether an object may create or take over the user or group that it names."""
+"""Decides whether an object may create or take over the user or group that it names."""
 
 import enum
 from collections.abc import Callable
@@ -63,7 +63,7 @@ class AdoptionRules:
         self._privilege = privilege
 
     def standing(self, resource: Resource, entry: Entry | None) -> Standing:
-        """How the object stands to `entry`, which has the name that it claims.
+        """Return how the object relates to `entry`, which has the name that it claims.
 
         Raises ReasonedError: Conflict naming the owner, or NotAdopted; and what the REST client
         raises, if the API server did not say whether the owner lives.
@@ -106,7 +106,7 @@ class AdoptionRules:
             )
 
     def retry_after(self, entry: Entry) -> float | None:
-        """Seconds until a conflict is looked at again, if the owner is about to free the name."""
+        """Return the seconds until the next attempt, if the owner is about to free the name."""
         owner = self._ownership.owner(entry)
         leaving = owner is not None and (owner.deleting or claim_of(owner) != name_of(entry))
         return NAME_FREED_SECONDS if leaving else None
@@ -196,6 +196,6 @@ def _binned_error(resource: Resource, entry: Entry, state: Binned) -> ReasonedEr
 
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:
-    """Whether the entry's mark or invitation has the namespace and name of the object."""
+    """Tell whether the entry's mark or invitation has the namespace and name of the object."""
     mark = mark_of(entry.attributes) if entry else None
     return isinstance(mark, (Mark, Invitation)) and mark.key == resource.key

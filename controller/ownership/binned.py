@@ -40,7 +40,7 @@ Attributes = Mapping[str, Sequence[str]]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Binned:
-    """What lldap records of a user or group in the recycle bin."""
+    """The state of a user or group in the recycle bin."""
 
     mark: Mark
     """The owner attribute, which names the deleted object."""
@@ -86,7 +86,7 @@ class Binned:
 
 
 def binned(entry: Entry) -> Binned | None:
-    """Return what lldap records of an entry in the recycle bin, or None for any other entry."""
+    """Return the state of an entry in the recycle bin, or None for any other entry."""
     return _parse(entry.attributes)
 
 

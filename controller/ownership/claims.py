@@ -1,4 +1,4 @@
-"""Which of several objects that claim the same thing gets it."""
+"""Decides which of several objects gets something that they all claim."""
 
 from collections.abc import Callable, Iterable
 
@@ -8,7 +8,7 @@ from controller.kubernetes.resource import Resource
 def rank_claimants(
     claimants: Iterable[Resource], holds: Callable[[Resource], bool] = lambda _: False
 ) -> list[Resource]:
-    """The winner first: one that `holds` the thing already, then the oldest, then by name.
+    """Sort the winner first: an object that `holds` the thing, then the oldest, then by name.
 
     Pass only objects that may have the thing: one that may not must never block one that may.
     """

@@ -15,41 +15,41 @@ Entry = User | Group
 
 
 def kind_of(subject: Entry | Resource) -> Kind:
-    """LldapUser or LldapGroup, for an entry or for its object."""
+    """Return LldapUser or LldapGroup, for an entry or for its object."""
     if isinstance(subject, Resource):
         return LLDAP_USER if subject.kind == LLDAP_USER.kind else LLDAP_GROUP
     return LLDAP_USER if isinstance(subject, User) else LLDAP_GROUP
 
 
 def name_of(entry: Entry) -> str:
-    """Its name as lldap compares it."""
+    """Return the entry's name as lldap compares it."""
     return entry.id if isinstance(entry, User) else group_key(entry.display_name)
 
 
 def claim_of(resource: Resource) -> str:
-    """The name that an LldapUser or LldapGroup asks for, whether its spec is valid or not."""
+    """Return the name that an LldapUser or LldapGroup asks for, even in an invalid spec."""
     return next(iter(targets_of(kind_of(resource))(resource.raw)), "")
 
 
 def describe_entry(entry: Entry) -> str:
-    """What messages call it."""
+    """Name the entry for a message."""
     if isinstance(entry, User):
         return f"user {entry.id}"
     return f"group {bounded(entry.display_name, SHOWN_NAME_BYTES)}"
 
 
 def is_reserved(group: str) -> bool:
-    """Whether lldap gives rights by a group of this name, or may come to."""
+    """Tell whether lldap gives rights by a group of this name, or may come to."""
     return group_key(group).strip().startswith(RESERVED_GROUP_PREFIX)
 
 
 def virtual_name(instance: str, group: str) -> str:
-    """The object's name: object names take no underscore."""
+    """Return the name of a built-in group's object, which can have no underscore."""
     return f"{instance}--{group.replace('_', '-')}"
 
 
 def virtual_groups(rules: Rules) -> dict[str, str]:
-    """Keys of the virtual objects, and the built-in group that each stands for."""
+    """Map the key of each built-in group's object to the name of that group."""
     return {
         f"{rules.virtual_group_namespace}/{virtual_name(rules.instance, group)}": group
         for group in sorted(BUILT_IN_GROUPS)
@@ -57,7 +57,7 @@ def virtual_groups(rules: Rules) -> dict[str, str]:
 
 
 def is_built_in(group: str) -> bool:
-    """Whether a group's name is a built-in one.
+    """Tell whether a group's name is a built-in one.
 
     Spaces around it do not count: people cannot see them, LDAP ignores them in comparisons, and
     one of lldap's databases ignores those behind.

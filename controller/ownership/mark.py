@@ -31,8 +31,8 @@ class Origin(enum.StrEnum):
     ADOPTED = "adopted"
 
     @property
-    def recorded(self) -> str:
-        """The word that status.origin uses."""
+    def status_word(self) -> str:
+        """Return the word that status.origin uses."""
         return self.value.capitalize()
 
 
@@ -52,13 +52,13 @@ class Mark:
 
     @property
     def key(self) -> str:
-        """The object's `namespace/name`."""
+        """Return the object's `namespace/name`."""
         return f"{self.namespace}/{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class Invitation:
-    """A mark set by hand: nobody's account, for one object alone."""
+    """A mark that keeps an entry without an owner for one object."""
 
     instance: str
     namespace: str
@@ -69,13 +69,13 @@ class Invitation:
 
     @property
     def key(self) -> str:
-        """The object's `namespace/name`."""
+        """Return the object's `namespace/name`."""
         return f"{self.namespace}/{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class UnknownMark:
-    """Something else stands where the mark belongs: it counts as another's."""
+    """A value that is not understood. It counts as the mark of another owner."""
 
     text: str
 
@@ -86,7 +86,7 @@ class UnknownMark:
 AnyMark = Mark | Invitation | UnknownMark
 
 
-@functools.lru_cache(maxsize=1024)  # a pass asks for the same few again and again
+@functools.lru_cache(maxsize=1024)  # A reconcile asks for the same few values again and again.
 def parse(text: str) -> AnyMark | None:
     """Read one value of the mark attribute; nothing is raised, the empty text is no mark.
 
@@ -104,23 +104,23 @@ def parse(text: str) -> AnyMark | None:
 
 
 def mark_of(attributes: Mapping[str, Sequence[str]]) -> AnyMark | None:
-    """The mark among the attributes of a user or a group of lldap."""
+    """Return the mark among the attributes of a user or a group of lldap."""
     values = attributes.get(MARK_ATTRIBUTE)
     return parse(values[0]) if values else None
 
 
 def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
-    """The uid in the mark: by it the mirror finds the target of an object."""
+    """Return the uid in the mark, by which the cache finds the entries of an object."""
     mark = mark_of(attributes)
     return mark.uid if isinstance(mark, Mark) else None
 
 
-# People neither see nor edit it. They can remove it from themselves, which the seal answers.
+# People cannot edit it, but LDAP shows it. If they remove it, the signed status brings it back.
 SHAPE = AttributeSchema(name=MARK_ATTRIBUTE, attribute_type=AttributeType.STRING)
 
 
 class OperatorAttribute:
-    """Makes sure that lldap's schema has an attribute of the operator's. Any thread."""
+    """Makes sure that lldap's schema has an attribute of the operator's. It is thread-safe."""
 
     def __init__(
         self, client: Client, mirror: Mirror, shape: AttributeSchema, targets: Sequence[Target]
@@ -145,14 +145,14 @@ class OperatorAttribute:
                 self._add(target)
 
     def _is_on(self, target: Target) -> bool:
-        """Whether the target has it; raises UnsupportedServer for one of another shape."""
+        """Tell whether the target has the attribute. Raises UnsupportedServer for a wrong shape."""
         live = self._mirror.attribute(target, self._shape.name)
         if live is not None and live != self._shape:
             values = "list of Strings" if self._shape.is_list else "single String"
             raise fail(
                 Reason.UNSUPPORTED_SERVER,
                 f"lldap has an attribute {live.name} of {target.name.lower()}s that is not a "
-                f"{values}, neither visible nor editable: the operator cannot record what it "
+                f"{values}, neither visible nor editable: the operator cannot note what it "
                 "manages. Delete that attribute in lldap",
             )
         return live is not None

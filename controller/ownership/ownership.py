@@ -1,4 +1,4 @@
-"""Who owns a user or group of lldap, by its owner attribute or a signed status."""
+"""Decides who owns a user or group of lldap, by its owner attribute or a signed status."""
 
 from typing import Final
 
@@ -11,30 +11,30 @@ from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM, taken_from
 from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from informers import StatusError, StatusKind
 from lldap import Group, Mirror, User
 
 
 class Ownership:
-    """Decides who owns what; writes nothing. Any thread.
+    """Decides who owns what. It writes nothing, and is thread-safe.
 
     It asks the API server for an object that a mark names and the informers do not have.
     """
 
     def __init__(
-        self, rules: Rules, cache: Cache, kube: Kube, sealer: Sealer, mirror: Mirror
+        self, rules: Rules, cache: Cache, kube: Kube, signer: Signer, mirror: Mirror
     ) -> None:
         self._rules = rules
         self._cache = cache
         self._kube = kube
-        self._sealer = sealer
+        self._signer = signer
         self._mirror = mirror
 
     # --- what is ours --------------------------------------------------------------------
 
     def new_mark(self, resource: Resource, origin: Origin) -> Mark:
-        """The mark of this object."""
+        """Return the mark that names this object."""
         rules = self._rules
         return Mark(
             origin, rules.cluster, rules.instance, resource.namespace, resource.name, resource.uid
@@ -58,7 +58,7 @@ class Ownership:
         """
         if self.marked_ours(resource, entry):
             return True
-        return self.is_unowned(entry) and self.recorded(resource, entry.uuid)
+        return self.is_unowned(entry) and self.has_signed_status(resource, entry.uuid)
 
     def is_unowned(self, entry: Entry) -> bool:
         """Tell from the caches whether no object, invitation or recycle bin holds the entry."""
@@ -72,7 +72,7 @@ class Ownership:
 
         A signed status counts too, because an older database may show an owned entry in the bin.
         """
-        is_meant = state.is_for(resource) or self.recorded(resource, entry.uuid)
+        is_meant = state.is_for(resource) or self.has_signed_status(resource, entry.uuid)
         return is_meant and state.is_of(self._rules)
 
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
@@ -83,9 +83,9 @@ class Ownership:
         return taken_from(self._rules, owner, entry)
 
     def owner(self, entry: Entry) -> Resource | None:
-        """The object of this instance that has the entry, even one in deletion or dry-run."""
+        """Return the object of this instance that owns the entry, even a deleted or paused one."""
         kind, mark = kind_of(entry), mark_of(entry.attributes)
-        if isinstance(mark, Mark):  # a group's object may ask for another name by now
+        if isinstance(mark, Mark):  # A group's object may ask for another name by now.
             named = self._cache.get(kind, mark.namespace, mark.name)
             if named and self.marked_ours(named, entry):
                 return named if instance_of(named.raw) == self._rules.instance else None
@@ -93,7 +93,7 @@ class Ownership:
         return next((each for each in rivals if self.is_ours(each, entry)), None)
 
     def entries(self, resource: Resource) -> list[Entry]:
-        """What the object has in the mirror, whatever it is called there.
+        """List the cached entries that the object owns, whatever their names.
 
         There are two groups if lldap carried out a creation late, after the name was edited.
         """
@@ -101,24 +101,24 @@ class Ownership:
             user = self._mirror.user(claim_of(resource))
             return [user] if user and self.is_ours(resource, user) else []
         number = resource.recorded.get("groupId")
-        recorded = self._mirror.group(number) if isinstance(number, int) else None
-        found = [*self._mirror.groups_by_index(resource.uid), *([recorded] if recorded else [])]
+        numbered = self._mirror.group(number) if isinstance(number, int) else None
+        found = [*self._mirror.groups_by_index(resource.uid), *([numbered] if numbered else [])]
         by_id = sorted({group.id: group for group in found}.items())
         return [group for _, group in by_id if self.is_ours(resource, group)]
 
     def is_restored(self, resource: Resource, entry: Entry) -> bool:
-        """Whether the mark is that of an earlier object with this namespace and name."""
+        """Tell whether the mark is that of an earlier object with this namespace and name."""
         mark = mark_of(entry.attributes)
         return isinstance(mark, Mark) and mark.key == resource.key and self.is_unowned(entry)
 
     def has_any(self, resource: Resource) -> bool:
-        """Whether some user or group of lldap, as last read, has this object's mark."""
+        """Tell whether some cached user or group has this object's mark."""
         mirror, uid = self._mirror, resource.uid
         found: list[User | Group] = [*mirror.users_by_index(uid), *mirror.groups_by_index(uid)]
         return any(self._is_mark_of(resource, mark_of(each.attributes)) for each in found)
 
     def origin(self, resource: Resource, entry: Entry) -> Origin | None:
-        """How an entry of ours came to us: the mark's first word, else the sealed record's."""
+        """Return whether the entry was created or adopted, by the mark or the signed status."""
         mark = mark_of(entry.attributes)
         if isinstance(mark, Mark) and self.marked_ours(resource, entry):
             return mark.origin
@@ -126,37 +126,37 @@ class Ownership:
 
     def signed_origin(self, resource: Resource, entry: Entry) -> Origin | None:
         """Return the origin in the object's status, if the status is signed for this entry."""
-        return recorded_origin(resource) if self.recorded(resource, entry.uuid) else None
+        return origin_in_status(resource) if self.has_signed_status(resource, entry.uuid) else None
 
-    # --- the record ------------------------------------------------------------------------
+    # --- the signed status -----------------------------------------------------------------
 
-    def seal(self, resource: Resource, uuid: str, origin: Origin | None) -> str | None:
-        """The seal over what is to be recorded of an account; None without a key.
+    def sign(self, resource: Resource, uuid: str, origin: Origin | None) -> str | None:
+        """Return the signature of an entry's uuid and origin, or None without a key.
 
-        The origin is under it: a mark that was taken off is put back with it.
+        The origin is signed because a mark that somebody removed is put back with it.
         """
-        return self._sealer.seal(resource.uid, self._rules.instance, _sealed(uuid, origin))
+        return self._signer.sign(resource.uid, self._rules.instance, _signed_values(uuid, origin))
 
-    def recorded(self, resource: Resource, uuid: str) -> bool:
-        """Whether the sealed status says that the object has this account."""
+    def has_signed_status(self, resource: Resource, uuid: str) -> bool:
+        """Tell whether the signed status says that the object owns the entry with this uuid."""
         status = resource.recorded
         return (
             status.get("uuid") == uuid
             and status.get("server") == self._mirror.server_uuid
-            and self._seal_holds(resource)
+            and self._verify(resource)
         )
 
-    def sealed(self, resource: Resource) -> bool | None:
-        """Whether the seal of the status is valid; None if there is none."""
-        return None if resource.recorded.get("seal") is None else self._seal_holds(resource)
+    def has_valid_signature(self, resource: Resource) -> bool | None:
+        """Tell whether the signature of the status is valid, or return None if it has none."""
+        return None if resource.recorded.get("seal") is None else self._verify(resource)
 
-    def _seal_holds(self, resource: Resource) -> bool:
+    def _verify(self, resource: Resource) -> bool:
         status = resource.recorded
-        values = _sealed(status.get("uuid"), recorded_origin(resource))
-        return self._sealer.holds(status.get("seal"), resource.uid, self._rules.instance, values)
+        values = _signed_values(status.get("uuid"), origin_in_status(resource))
+        return self._signer.verify(status.get("seal"), resource.uid, self._rules.instance, values)
 
     def deletion_policy(self, resource: Resource, entry: Entry | None) -> DeletionPolicy:
-        """What deleting the object does in lldap, unless the operator is uninstalled.
+        """Return what deleting the object does in lldap, unless the operator is uninstalled.
 
         Without deletionPolicy in the spec, what the operator created is deleted and what it adopted
         stays. The mark says which. If it cannot be read, a status that says "adopted" is believed;
@@ -166,13 +166,13 @@ class Ownership:
         if word in set(DeletionPolicy):
             return DeletionPolicy(word)
         origin = self.origin(resource, entry) if entry else None
-        origin = origin or recorded_origin(resource)
+        origin = origin or origin_in_status(resource)
         return DeletionPolicy.RETAIN if origin is Origin.ADOPTED else DeletionPolicy.DELETE
 
     # --- dead marks ----------------------------------------------------------------------------
 
     def dead(self, kind: Kind, mark: Mark) -> bool:
-        """Whether the object in a mark is gone; the API server is asked.
+        """Ask the API server whether the object in a mark is gone.
 
         Raises what the REST client raises: without a clear answer the object counts as there.
         """
@@ -180,7 +180,7 @@ class Ownership:
         return self.seems_dead(kind, mark) and (elsewhere or not self._lives(kind, mark))
 
     def seems_dead(self, kind: Kind, mark: Mark) -> bool:
-        """The same without asking, by what the informers have."""
+        """Tell from the informers' caches whether the object in a mark is gone."""
         rules = self._rules
         if mark.instance != rules.instance:
             return False
@@ -199,9 +199,9 @@ class Ownership:
         return self._is_owner(Resource(found), mark)
 
     def count_dead_marks(self) -> int:
-        """How many users and groups bear the mark of an object that the informers do not have.
+        """Count the users and groups whose owner is gone, except those in the recycle bin.
 
-        For a metric: nothing in lldap is changed on this word.
+        The count is for a metric. Nothing in lldap is changed because of it.
         """
         mirror = self._mirror
         if not mirror.loaded:
@@ -210,7 +210,7 @@ class Ownership:
         return sum(bool(mark_of(each.attributes)) and self.is_unowned(each) for each in entries)
 
     def _is_owner(self, found: Resource, mark: Mark) -> bool:
-        """Whether the object is the one in the mark and still belongs to this instance.
+        """Tell whether the object is the one in the mark and still belongs to this instance.
 
         An object that changed its instance while lldap was down has left its mark there.
         """
@@ -219,18 +219,18 @@ class Ownership:
 
 
 def moved_command(instance: str, resource: Resource) -> str:
-    """The command that frees objects whose former instance no longer has an operator."""
+    """Return the command that frees objects whose former instance no longer has an operator."""
     where = f"--lldap-instance {instance} --namespace {resource.namespace}"
     return f"lldap-operator release {where} --moved"
 
 
-def recorded_origin(resource: Resource) -> Origin | None:
-    """What the status says of the origin. Anybody may have written it."""
-    return _BY_RECORD.get(str(resource.recorded.get("origin")))
+def origin_in_status(resource: Resource) -> Origin | None:
+    """Return the origin in the status, which anybody may have written."""
+    return _BY_STATUS_WORD.get(str(resource.recorded.get("origin")))
 
 
-_BY_RECORD: Final = {origin.recorded: origin for origin in Origin}
+_BY_STATUS_WORD: Final = {origin.status_word: origin for origin in Origin}
 
 
-def _sealed(uuid: object, origin: Origin | None) -> list[object]:
-    return [uuid, origin.recorded if origin else ""]
+def _signed_values(uuid: object, origin: Origin | None) -> list[object]:
+    return [uuid, origin.status_word if origin else ""]

@@ -1,4 +1,4 @@
-"""Which object takes over a user or group when its owner is deleted."""
+"""Decides which object takes over a user or group when its owner is deleted."""
 
 from collections.abc import Iterable
 

@@ -27,7 +27,7 @@ class Reconcilers:
         self.recheck = Recheck(access.declarations, parts.directory, parts.queues, parts.clock)
         self.declarations = access.declarations
         self._memories = (
-            parts.records,
+            parts.pending,
             self.user.generated,
             self.user.disabling,
             self.user.passwords.secret,

@@ -12,7 +12,7 @@ from controller.api.names import (
     OPERATOR_ATTRIBUTES,
     PASSWORD_ATTRIBUTE,
 )
-from tests.faults.stores import SEALER, key_of, sealed_edge
+from tests.faults.stores import SIGNER, key_of, sealed_edge
 from tests.faults.stores import sealed_account as sealed
 from tests.support.directory import reason_values
 
@@ -200,12 +200,12 @@ class _Meaning:
 
     def _grants_seal(self, value, obj):
         values = [GRANTS_ATTRIBUTE, obj["status"].get("uuid"), *obj["status"]["grants"]]
-        return SEALER.holds(value, obj["metadata"]["uid"], "default", values)
+        return SIGNER.verify(value, obj["metadata"]["uid"], "default", values)
 
     def _password_hash(self, value, obj):
         secret = self._stores.secret_value(obj)
         uid = obj["metadata"]["uid"]
-        good = secret is not None and SEALER.password_hash(uid, secret) == value
+        good = secret is not None and SIGNER.password_hash(uid, secret) == value
         return "of the Secret" if good else "of something else"
 
     def _password_secret(self, value, obj):

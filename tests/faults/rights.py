@@ -14,6 +14,7 @@ from controller.api import (
     MARK_ATTRIBUTE,
 )
 from controller.api.names import (
+    DELETION_ATTRIBUTES,
     FORMER_OWNER_ATTRIBUTE,
     GRANTS_ATTRIBUTE,
     OPERATOR_ATTRIBUTES,
@@ -320,7 +321,7 @@ class Rights:
             yield from self._held(obj, row)
             yield from _living(obj)
             return
-        if inserted or fields or set(sent["removeAttributes"]) - {FORMER_OWNER_ATTRIBUTE}:
+        if inserted or fields or set(sent["removeAttributes"]) - set(DELETION_ATTRIBUTES):
             yield "the mark is not the first write"
         target = mark_of({MARK_ATTRIBUTE: new})
         if target == mark(row):
@@ -378,7 +379,9 @@ class Rights:
                 yield "the deletion delay is not over"
         policy = obj["spec"].get("deletionPolicy")
         found = mark(row)
-        origin = found.origin.recorded if isinstance(found, Mark) else obj["status"].get("origin")
+        origin = (
+            found.origin.status_word if isinstance(found, Mark) else obj["status"].get("origin")
+        )
         if policy == "Retain" or (policy is None and origin == "Adopted"):
             yield "the deletion means Retain"
 

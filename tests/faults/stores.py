@@ -7,14 +7,14 @@ from typing import NamedTuple
 from controller.api import DEFAULT_INSTANCE, INSTANCE_LABEL, KINDS
 from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, USER_LABEL
 from controller.ownership.mark import mark_of
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from lldap.names import group_key, user_key
 from tests.support.bed import HASH_KEY
 from tests.support.directory import reason_values
 
 GROUP = "lldap-operator.lukidoescode.com"
 _STORAGE = {kind.kind: f"{kind.plural}.{GROUP}" for kind in KINDS}
-SEALER = Sealer(HASH_KEY)
+SIGNER = Signer(HASH_KEY)
 
 
 class Stores:
@@ -208,7 +208,7 @@ def sealed_account(obj, uuid):
     """Whether the object's status says under seal that it has this very account."""
     status = obj.get("status") or {}
     values = [status.get("uuid"), status.get("origin", "")]
-    return status.get("uuid") == uuid and SEALER.holds(
+    return status.get("uuid") == uuid and SIGNER.verify(
         status.get("seal"), obj["metadata"]["uid"], "default", values
     )
 
@@ -217,5 +217,5 @@ def sealed_edge(obj):
     """The edge that a membership's status records under seal."""
     status = obj.get("status") or {}
     values = [status.get(name) for name in ("userUuid", "groupId", "groupUuid")]
-    holds = SEALER.holds(status.get("seal"), obj["metadata"]["uid"], "default", values)
+    holds = SIGNER.verify(status.get("seal"), obj["metadata"]["uid"], "default", values)
     return (status["userId"], status["groupId"]) if holds else None

@@ -14,7 +14,7 @@ from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import Object, Resource, is_suspended
 from controller.ownership.binned import index_key
 from controller.ownership.ownership import Ownership
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from informers import Lister, ListWatch, Store
 from informers.objects import key_of
 from lldap import Client, Mirror
@@ -26,7 +26,7 @@ _UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "m
 
 def read_snapshot(sources: Sources) -> Declarations:
     """Return what is declared and what lldap has. Raises the errors of both servers."""
-    rules, sealer = sources.rules, Sealer(sources.hash_key)
+    rules, signer = sources.rules, Signer(sources.hash_key)
     stores = {kind.kind: Store(indexes(kind, rules.instance)) for kind in KINDS}
     listers = {name: Lister(store) for name, store in stores.items()}
     cache = Cache(listers, Lister(Store(SECRET_INDEXES)))
@@ -46,9 +46,9 @@ def read_snapshot(sources: Sources) -> Declarations:
         rules=rules,
         cache=cache,
         mirror=mirror,
-        ownership=Ownership(rules, cache, Kube(sources.rest), sealer, mirror),
-        sealer=sealer,
-        records=GrantRecords(sealer, rules.instance),
+        ownership=Ownership(rules, cache, Kube(sources.rest), signer, mirror),
+        signer=signer,
+        records=GrantRecords(signer, rules.instance),
         now=sources.now,
         admissions=admissions,
     )

@@ -15,8 +15,8 @@ from controller.harness import Outcome, ReasonedError, converged, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import Resource, can_inherit
 from controller.ownership.claims import rank_claimants
+from controller.ownership.pending import MadeAttribute, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.records import MadeAttribute, Records
 from controller.ownership.transfer import refuse_while_suspended
 from controller.reconcilers.common.changes import Change, Create
 from controller.reconcilers.common.deletion import Effect
@@ -43,7 +43,7 @@ class AttributeSchemaReconciler:
 
     cache: Cache
     directory: LiveDirectory
-    records: Records
+    pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
     publisher: Publisher
 
@@ -67,7 +67,7 @@ class AttributeSchemaReconciler:
         return self.directory.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
 
     def _claimed(self, resource: Resource) -> AttributeSchemaSpec:
-        """The spec, if the object may have its attribute; raises ReasonedError."""
+        """Return the spec if the object may have its attribute, or raise ReasonedError."""
         spec = read_spec(AttributeSchemaSpec, resource)
         holder = self._winner([r for r in self._rivals(resource, spec) if not r.deleting], spec)
         if holder is not None and self._winner([holder, resource], spec) is holder:
@@ -80,12 +80,12 @@ class AttributeSchemaReconciler:
         return spec
 
     def _rivals(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
-        """The other objects that declare it, whatever their shape."""
+        """List the other objects that declare it, whatever their shape."""
         schemas = self.cache.schemas(spec.target, spec.attribute_name)
         return [r for r in schemas if r.uid != resource.uid]
 
     def _winner(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
-        """The object that owns the attribute: one that declares what lldap has, then the oldest."""
+        """Return the owner: an object that declares what lldap has, and then the oldest."""
         live = self._live(spec)
         ranked = rank_claimants(contenders, lambda r: live is not None and declares(r, live))
         return next(iter(ranked), None)
@@ -130,7 +130,7 @@ class AttributeSchemaReconciler:
         return self._live(spec)
 
     def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
-        """Create it. After an error read whether lldap has it all the same."""
+        """Create the attribute. After an error, read whether lldap has it all the same."""
         target, wanted = lldap_target(spec.target), shape_of(spec)
         drift = Drift(resource, self.publisher.metrics)
         drift.differs()
@@ -143,7 +143,7 @@ class AttributeSchemaReconciler:
                 raise
             return found
         self.directory.mirror.put_attribute(target, wanted)
-        self.records.made(resource, MadeAttribute(self.directory.mirror.server_uuid))
+        self.pending.made(resource, MadeAttribute(self.directory.mirror.server_uuid))
         drift.repaired()
         reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
         self.publisher.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
@@ -156,7 +156,7 @@ class AttributeSchemaReconciler:
         return [change.words for change in self.changes(resource)]
 
     def changes(self, resource: Resource) -> list[Change]:
-        """What a pass would change."""
+        """List what a reconcile would change."""
         spec = self._claimed(resource)
         live = self._live(spec)
         if live is not None:
@@ -203,7 +203,7 @@ class AttributeSchemaReconciler:
             return None
 
     def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
-        """The object that takes over: the oldest that declares exactly the same."""
+        """Return the object that takes over, which is the oldest that declares the same."""
         return self._winner(list(filter(can_inherit, self._heirs(resource, spec))), spec)
 
     def _heirs(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
@@ -211,21 +211,21 @@ class AttributeSchemaReconciler:
         return [r for r in rivals if not r.deleting and declares(r, shape_of(spec))]
 
     def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
-        """Whether the attribute belongs to this object.
+        """Tell whether the attribute belongs to this object.
 
         Its status says that it was Ready with this lldap, and no other object comes before it. The
         status alone could be forged.
         """
         made = MadeAttribute(self.directory.mirror.server_uuid)
-        was_made = self.records.unrecorded(resource) == made
-        if not was_made and not made.is_recorded(resource.recorded):
+        was_made = self.pending.get(resource) == made
+        if not was_made and not made.is_in_status(resource.recorded):
             return False
         return self._winner([*self._rivals(resource, spec), resource], spec) is resource
 
     def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         if self._live(spec) == shape_of(spec):
             refuse_while_suspended(_words(spec), self._heirs(resource, spec))
-            self._refuse_while_used(spec)  # as far as is known: what waits makes no calls
+            self._refuse_while_used(spec)  # By the cache, so that waiting costs no call.
         lock = attribute_lock(spec.target, spec.attribute_name)
         with self.directory.writing(resource, [lock]):
             live = self._read_again(spec)
@@ -286,7 +286,7 @@ def _words(spec: AttributeSchemaSpec) -> str:
 
 
 def _differences(wanted: AttributeSchema, live: AttributeSchema) -> list[str]:
-    """What lldap has and what is declared, for each property that differs."""
+    """Say what lldap has and what is declared, for each property that differs."""
     words = {
         "attributeType": (type_word(live.attribute_type), type_word(wanted.attribute_type)),
         "isList": (_word(live.is_list), _word(wanted.is_list)),
@@ -302,7 +302,7 @@ def _word(flag: bool) -> str:
 
 
 def _shown(holders: Iterable[str]) -> str:
-    """The first of those who use it, for a sentence."""
+    """Name the first few users of an attribute, for a message."""
     names = list(holders)
     if len(names) == 1:
         return f"{names[0]} has or names"

@@ -9,7 +9,7 @@ def build_attribute_schema_reconciler(parts: SharedParts) -> AttributeSchemaReco
     return AttributeSchemaReconciler(
         cache=parts.cache,
         directory=parts.directory,
-        records=parts.records,
+        pending=parts.pending,
         rate_limiter=parts.rate_limiter,
         publisher=parts.publisher,
     )

@@ -10,9 +10,9 @@ from controller.kubernetes.secrets import Secrets
 from controller.kubernetes.updates import StatusWriter
 from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.ownership import Ownership
+from controller.ownership.pending import PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.records import Records
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
@@ -38,8 +38,8 @@ class SharedParts:
     passwords: Passwords
     new_password: Callable[[], str]
     ownership: Ownership
-    sealer: Sealer
-    records: Records
+    signer: Signer
+    pending: PendingStatuses
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
     publisher: Publisher

@@ -15,7 +15,7 @@ from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
 from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
-from controller.ownership.records import MadeAccount, Records
+from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.transfer import Transfers
 from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields
 from controller.reconcilers.common.directory import LiveDirectory
@@ -88,7 +88,7 @@ class Entries:
     adoption: AdoptionRules
     transfers: Transfers
     dependencies: AttributeDependencies
-    records: Records
+    pending: PendingStatuses
     publisher: Publisher
 
     def converge(self, task: P, kind: EntryKind[P]) -> Outcome | None:
@@ -218,7 +218,7 @@ class Entries:
         except LldapError as error:
             task.live = self._recover_lost_create(task, kind, error)
         task.created = True
-        self.records.made(task.resource, MadeAccount(task.live.uuid, task.declared))
+        self.pending.made(task.resource, MadeAccount(task.live.uuid, task.declared))
         note = f"{task.words} was created in lldap"
         self.publisher.events.normal(task.resource, EventReason.CREATED, note)
 
@@ -248,7 +248,7 @@ class Entries:
     def _record_entry(self, task: Task) -> None:
         """Write into the status which entry the object has, and seal it."""
         resource, entry, status = task.resource, task.entry, task.resource.status
-        if self.ownership.sealed(resource) is False:
+        if self.ownership.has_valid_signature(resource) is False:
             self.publisher.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
         self.publisher.record_server(resource)
         status["userId" if isinstance(entry, User) else "groupId"] = entry.id
@@ -257,9 +257,9 @@ class Entries:
         status["uuid"] = entry.uuid
         origin = self.ownership.origin(resource, entry)
         if origin is not None:
-            status["origin"] = origin.recorded
+            status["origin"] = origin.status_word
         # None, without a key, is left out when it is written.
-        status["seal"] = self.ownership.seal(resource, entry.uuid, origin)
+        status["seal"] = self.ownership.sign(resource, entry.uuid, origin)
 
     def _finish(self, task: Task) -> None:
         task.wanted.refuse_missing(task.words)

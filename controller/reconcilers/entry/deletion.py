@@ -20,8 +20,8 @@ from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
 from controller.ownership.mark import Origin, mark_of
 from controller.ownership.ownership import Ownership
+from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.records import MadeAccount, Records
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, refuse_while_suspended
 from controller.reconcilers.common.changes import Change
@@ -70,7 +70,7 @@ class EntryDeletion:
     ownership: Ownership
     transfers: Transfers
     live_successors: LiveSuccessors
-    records: Records
+    pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
     publisher: Publisher
     declarations: Callable[[], Declarations]
@@ -268,7 +268,7 @@ class EntryDeletion:
         if resource.recorded.get("uuid") == entry.uuid:
             # What the successor does not declare is cleared.
             names = frozenset(resource.recorded.get("managed") or ())
-            self.records.made(successor, MadeAccount(entry.uuid, names))
+            self.pending.made(successor, MadeAccount(entry.uuid, names))
         self.directory.reread(entry)
         note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
         for each in (resource, successor):

@@ -7,7 +7,7 @@ from controller.kubernetes.updates import StatusWriter
 from controller.ownership.entries import describe_entry
 from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
-from controller.ownership.records import MadeAccount, Records
+from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.reconcilers.common.changes import Change, SetFields
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.converge import P, Step, Task
@@ -25,7 +25,7 @@ class Fields:
 
     directory: LiveDirectory
     ownership: Ownership
-    records: Records
+    pending: PendingStatuses
     status: StatusWriter
     events: EventRecorder
 
@@ -62,7 +62,7 @@ class Fields:
         """
         if task.before is not None:
             return task.before
-        entry, fact = task.entry, self.records.unrecorded(task.resource)
+        entry, fact = task.entry, self.pending.get(task.resource)
         if isinstance(fact, MadeAccount) and fact.uuid == entry.uuid:
             return fact.names
         created = self.ownership.origin(task.resource, entry) is Origin.CREATED

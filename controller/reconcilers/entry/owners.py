@@ -80,6 +80,8 @@ class Owners:
         insert = {name: values for name, values in wanted.items() if values}
         remove = tuple(name for name in wanted if name in entry.attributes and name not in insert)
         update = Update(fields or {}, insert, remove)
+        if not update.remove and all(entry.attributes.get(k) == v for k, v in insert.items()):
+            return  # An earlier attempt has written it.
         if note:
             self.directory.update_with_schema(entry, update, FORMER_OWNER_SHAPE)
         else:

@@ -64,13 +64,13 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         adoption=adoption,
         transfers=transfers,
         dependencies=dependencies,
-        records=parts.records,
+        pending=parts.pending,
         publisher=parts.publisher,
     )
     fields = Fields(
         directory=directory,
         ownership=ownership,
-        records=parts.records,
+        pending=parts.pending,
         status=parts.status,
         events=parts.publisher.events,
     )
@@ -83,7 +83,7 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         ownership=ownership,
         transfers=transfers,
         live_successors=LiveSuccessors(rules, parts.kube, transfers, parts.clock.monotonic),
-        records=parts.records,
+        pending=parts.pending,
         rate_limiter=parts.rate_limiter,
         publisher=parts.publisher,
         declarations=declarations,

@@ -112,7 +112,7 @@ class MembershipReconciler:
             )
         edge = Edge.between(user, group)
         edge.record(resource.status)
-        seal = declared.sealer.seal(resource.uid, declared.rules.instance, edge.sealed_values)
+        seal = declared.signer.sign(resource.uid, declared.rules.instance, edge.sealed_values)
         resource.status["seal"] = seal  # None, without a key, is left out when it is written
         return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
 

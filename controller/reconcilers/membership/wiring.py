@@ -30,7 +30,7 @@ class AccessParts:
 def build_access_parts(parts: SharedParts) -> AccessParts:
     """Build the parts that users, groups and memberships share to change members."""
     directory = parts.directory
-    grants = GrantRecords(parts.sealer, parts.rules.instance)
+    grants = GrantRecords(parts.signer, parts.rules.instance)
 
     def declarations() -> Declarations:
         return Declarations(
@@ -38,7 +38,7 @@ def build_access_parts(parts: SharedParts) -> AccessParts:
             cache=parts.cache,
             mirror=directory.mirror,
             ownership=parts.ownership,
-            sealer=parts.sealer,
+            signer=parts.signer,
             records=grants,
             now=parts.clock.now(),
         )

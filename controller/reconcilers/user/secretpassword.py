@@ -11,7 +11,7 @@ from controller.kubernetes.resource import Object
 from controller.kubernetes.secrets import Secrets
 from controller.ownership.passwordrecord import PasswordRecord, password_date
 from controller.ownership.passwordverdict import DATE, HASH, INVALID, KEY, SECRET
-from controller.ownership.seal import Sealer
+from controller.ownership.signature import Signer
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked
@@ -45,7 +45,7 @@ class SecretPasswords:
     directory: LiveDirectory
     cache: Cache
     secrets: Secrets
-    sealer: Sealer
+    signer: Signer
     publisher: Publisher
     _proved_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uid.
 
@@ -97,7 +97,7 @@ class SecretPasswords:
             words = f"{name}, key {reference.key}: {error}. Put another password into it"
             raise fail(Reason.PASSWORD_REJECTED, words) from None
         version = _version(found["metadata"]["uid"], found["metadata"]["resourceVersion"])
-        return SecretPassword(value, self.sealer.password_hash(resource.uid, value), version)
+        return SecretPassword(value, self.signer.password_hash(resource.uid, value), version)
 
     def is_already_proved(self, task: UserPass, secret: SecretPassword) -> bool:
         """Return whether the status has a proof of this value that still holds."""

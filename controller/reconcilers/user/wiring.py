@@ -42,7 +42,7 @@ def build_user_reconciler(
         directory=parts.directory,
         cache=parts.cache,
         secrets=parts.secrets,
-        sealer=parts.sealer,
+        signer=parts.signer,
         publisher=parts.publisher,
     )
     passwords = UserPasswords(

@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import KINDS
 from controller.kubernetes.resource import Resource
-from controller.ownership.records import MadeAccount, MadeAttribute, Records
+from controller.ownership.pending import MadeAccount, MadeAttribute, PendingStatuses
 from informers import ConnectionFailed
 from tests.support.accounts import (
     FIRST,
@@ -35,29 +35,29 @@ def resource(status=None):
 
 @pytest.mark.parametrize("fact", FACTS)
 def test_it_is_known_until_a_status_says_so_or_its_object_is_gone(fact):
-    records, (made, said) = Records(kube=None, server=lambda: None), FACTS[fact]
-    records.made(resource(), made)
-    records.note(resource({"instance": "default"}))  # a status that says something else
-    records.forget("another uid")
-    assert records.unrecorded(resource()) == made
-    records.note(resource(said))
-    assert records.unrecorded(resource()) is None
-    records.made(resource(), made)
-    records.forget("1")
-    assert records.unrecorded(resource()) is None
+    pending, (made, said) = PendingStatuses(kube=None, server=lambda: None), FACTS[fact]
+    pending.made(resource(), made)
+    pending.note(resource({"instance": "default"}))  # a status that says something else
+    pending.forget("another uid")
+    assert pending.get(resource()) == made
+    pending.note(resource(said))
+    assert pending.get(resource()) is None
+    pending.made(resource(), made)
+    pending.forget("1")
+    assert pending.get(resource()) is None
 
 
 def test_an_object_that_goes_while_its_status_is_written_is_no_error():
-    records = Records(kube=None, server=lambda: None)
+    pending = PendingStatuses(kube=None, server=lambda: None)
 
     class Gone(MadeAccount):
-        def is_recorded(self, status):
-            records.forget("1")
-            return super().is_recorded(status)
+        def is_in_status(self, status):
+            pending.forget("1")
+            return super().is_in_status(status)
 
-    records.made(resource(), Gone("u1", frozenset()))
-    records.note(resource({"uuid": "u1", "managed": []}))
-    assert records.unrecorded(resource()) is None
+    pending.made(resource(), Gone("u1", frozenset()))
+    pending.note(resource({"uuid": "u1", "managed": []}))
+    assert pending.get(resource()) is None
 
 
 @pytest.mark.parametrize(
@@ -109,7 +109,7 @@ def bed(request):
 def kept(bed):
     """Objects of which something is remembered."""
     listed = [each for kind in KINDS for each in bed.operator.cache.all(kind)]
-    return [each.key for each in listed if bed.operator.records.unrecorded(each)]
+    return [each.key for each in listed if bed.operator.pending.get(each)]
 
 
 def test_an_attribute_of_an_account_goes_when_it_is_dropped(bed):

@@ -1,4 +1,4 @@
-"""What this process has written, until the statuses say it."""
+"""Remembers what this process has created in lldap, until the object's status says so."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -12,8 +12,8 @@ from controller.kubernetes.updates import StaleObject, reread
 class Fact(Protocol):
     """Something that a reconcile made in lldap."""
 
-    def is_recorded(self, status: Object) -> bool:
-        """Whether the status, as the API server has it, says so."""
+    def is_in_status(self, status: Object) -> bool:
+        """Tell whether the stored status says so."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,8 +23,8 @@ class MadeAccount:
     uuid: str
     names: frozenset[str]
 
-    def is_recorded(self, status: Object) -> bool:
-        """See Fact."""
+    def is_in_status(self, status: Object) -> bool:
+        """Tell whether the status has the uuid and the names."""
         return status.get("uuid") == self.uuid and "managed" in status
 
 
@@ -34,13 +34,13 @@ class MadeAttribute:
 
     server: str | None
 
-    def is_recorded(self, status: Object) -> bool:
-        """See Fact."""
+    def is_in_status(self, status: Object) -> bool:
+        """Tell whether the status names that lldap."""
         return status.get("server") == self.server
 
 
-class Records:
-    """What this process has written, by the uid of the object. Any thread, one thread an object.
+class PendingStatuses:
+    """Holds what the statuses do not say yet. One thread at a time works on an object.
 
     The API server refuses the status after a creation if the object was edited meanwhile. Without
     the memory of what was made, the next reconcile would not know what it may remove. It is lost
@@ -52,33 +52,33 @@ class Records:
     def __init__(self, kube: Kube, server: Callable[[], str | None]) -> None:
         self._kube = kube
         self._server = server
-        self._made: dict[str, Fact] = {}  # until a status records it
-        self._servers: dict[str, str] = {}  # as last written into the status
+        self._made: dict[str, Fact] = {}  # Each stays until the status has it.
+        self._servers: dict[str, str] = {}  # The value of status.server that was written last.
 
     def made(self, resource: Resource, fact: Fact) -> None:
-        """It is in lldap now. Things that were found do not count."""
+        """Remember something that was created for the object, and not merely found."""
         self._made[resource.uid] = fact
 
-    def unrecorded(self, resource: Resource) -> Fact | None:
-        """What was made for the object and is not recorded yet."""
+    def get(self, resource: Resource) -> Fact | None:
+        """Return what was created for the object and is not in its status yet."""
         return self._made.get(resource.uid)
 
     def note(self, resource: Resource) -> None:
-        """See StatusWriter."""
+        """Learn from a status that was just written."""
         status = resource.recorded
-        fact = self.unrecorded(resource)
-        if fact is not None and fact.is_recorded(status):
-            self._made.pop(resource.uid, None)  # the object may be gone by now
+        fact = self.get(resource)
+        if fact is not None and fact.is_in_status(status):
+            self._made.pop(resource.uid, None)  # The object may be gone by now.
         if status.get("server") is not None and status["server"] == self._server():
             self._servers[resource.uid] = status["server"]
 
     def forget(self, uid: str) -> None:
-        """The object is gone, or belongs to another instance."""
+        """Drop an object that is gone, or that belongs to another instance."""
         self._made.pop(uid, None)
         self._servers.pop(uid, None)
 
     def contested(self, resource: Resource) -> bool:
-        """Whether a second operator of this instance, with another lldap, has written the status.
+        """Tell whether another operator of this instance, with another lldap, wrote the status.
 
         The two would overwrite each other for ever. After a restart the first write decides anew.
         The informer may lag behind, so the API server is asked first. Raises StaleObject if it
