@@ -123,6 +123,10 @@ linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in n
 cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=
 	$(BIN)/python -m tests.cluster
 
+gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
+	$(BIN)/python -m tests.tools.argocd
+	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
+
 $(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
 	@$(PYTHON) -m venv --clear $(BENCH)
 	@$(BENCH)/bin/python $(INSTALL) --require-hashes $(^:%=-r %)

@@ -11,7 +11,11 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION, KINDS
-from tests.support.kustomize import DEPLOY, one, overlay
+from tests.deploy.test_folders import settings_of
+from tests.gitops.guide import GUIDE
+from tests.support.docpages import blocks
+from tests.support.helm import render
+from tests.support.kustomize import DEPLOY, build, one, overlay
 
 FLUX = DEPLOY / "gitops" / "flux" / "kustomization-sample.yaml"
 
@@ -69,6 +73,11 @@ CASES = {
         "in progress",
     ),
     "paused": Case(obj(condition("Ready", "Unknown", "Paused")), "Suspended", "in progress"),
+    "paused and changed": Case(
+        obj(READY | {"reason": "Paused"}, generation=3), "Suspended", "in progress"
+    ),
+    "paused when ready": Case(obj(READY | {"reason": "Paused"}), "Suspended", "current"),
+    "dry run": Case(obj(READY | {"reason": "DryRun"}), "Suspended", "in progress"),
     "being deleted": Case(
         obj(READY, deletionTimestamp="2030-01-01T00:00:00Z"), "Progressing", "current"
     ),
@@ -119,6 +128,11 @@ def test_argo_cd_shows_why_a_user_is_not_in_its_groups():
     assert argo_health(obj(READY, NO_GROUP))[1] == "GroupNotFound: m"
 
 
+@pytest.mark.parametrize("reason", ["Paused", "Pending"])
+def test_argo_cd_shows_why_no_operator_has_observed_the_change(reason):
+    assert argo_health(obj(condition("Ready", "Unknown", reason, 0)))[1] == f"{reason}: m"
+
+
 def flux_verdict(check, value):
     context = cel.Context(variables=value)
     for verdict in ("failed", "current"):
@@ -137,6 +151,39 @@ def test_flux(kind):
     )
     for name, case in (USER_CASES if kind == "LldapUser" else CASES).items():
         assert flux_verdict(check, case.obj) == case.flux, name
+
+
+def sample(name):
+    return yaml.safe_load((DEPLOY / "gitops" / f"{name}.yaml").read_text())["spec"]
+
+
+@pytest.mark.slow
+def test_every_way_to_install_the_operator_switches_the_recycle_bin_on(tmp_path):
+    values = sample("flux/operator-helmrelease")["values"]
+    assert values == sample("argocd/operator")["source"]["helm"]["valuesObject"]
+    (text,) = (b.text for b in blocks(GUIDE) if b.file == "lldap-operator/kustomization.yaml")
+    for manifests in (render(**values), overlay(tmp_path, text.replace("../deploy", "DEPLOY"))):
+        settings = settings_of(manifests)
+        assert settings["LLDAP_DELETION_DELAY_SECONDS"] == "120"
+        assert settings["LLDAP_RECYCLE_BIN_SECONDS"] == "7d"
+
+
+def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
+    people = sample("flux/kustomization-sample")
+    delay = sample("flux/operator-helmrelease")["values"]["settings"][
+        "LLDAP_DELETION_DELAY_SECONDS"
+    ]
+    assert sum(int(people[name].removesuffix("s")) for name in ("timeout", "retryInterval")) < delay
+    assert not people["force"]
+
+
+@pytest.mark.parametrize("folder", ["all-in-one", "second-instance", "../docs/examples/gitops"])
+def test_neither_tool_may_delete_a_shipped_namespace(folder):
+    protection = build("crds")[0]["metadata"]["annotations"].copy()
+    del protection["helm.sh/resource-policy"]
+    namespaces = [each for each in build(folder) if each["kind"] == "Namespace"]
+    assert namespaces
+    assert all(each["metadata"]["annotations"] == protection for each in namespaces)
 
 
 GENERATED = """

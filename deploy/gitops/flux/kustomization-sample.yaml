@@ -1,26 +1,34 @@
-# For Flux: the healthCheckExprs belong into the Kustomization that applies objects of the four
-# kinds. With `wait: true` alone Flux waits for Ready, and so takes a user for done whose
-# spec.groups names a group that does not exist.
+# Applies the folder people/ of your repository: a copy of docs/examples/gitops.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
   name: people
   namespace: flux-system
 spec:
-  interval: 10m
-  path: ./people
-  prune: true
-  wait: true
-  timeout: 5m
   sourceRef:
     kind: GitRepository
     name: people
+  path: ./people
+  prune: true
+  # With `true`, Flux deletes an object that the API server refuses, for example for a wrong date.
+  force: false
+  # Deleting this Kustomization leaves the users and groups as they are.
+  deletionPolicy: Orphan
+  interval: 10m
+  # A failed run, such as the first one before the CRDs exist, is repeated soon.
+  retryInterval: 30s
+  wait: true
+  # Flux takes no new commit while it waits, so a mistyped group delays a lock-out by this long.
+  # Keep it well below LLDAP_DELETION_DELAY_SECONDS.
+  timeout: 30s
+  # Without these, Flux calls a dry run Ready, and also a user whose group does not exist.
   healthCheckExprs:
     - apiVersion: lldap-operator.lukidoescode.com/v1alpha1
       kind: LldapUser
       current: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True') &&
+        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True' &&
+        c.reason != 'DryRun') &&
         status.conditions.all(c, c.type != 'GroupsReady' ||
         (c.status == 'True' && c.observedGeneration == metadata.generation))
       failed: >-
@@ -30,7 +38,8 @@ spec:
       kind: LldapGroup
       current: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True' &&
+        c.reason != 'DryRun')
       failed: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
         status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')
@@ -38,7 +47,8 @@ spec:
       kind: LldapMembership
       current: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True' &&
+        c.reason != 'DryRun')
       failed: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
         status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')
@@ -46,7 +56,8 @@ spec:
       kind: LldapAttributeSchema
       current: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        status.conditions.exists(c, c.type == 'Ready' && c.status == 'True' &&
+        c.reason != 'DryRun')
       failed: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
         status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')

@@ -1,12 +1,14 @@
-# A folder for Git, with a file for each person and each group. Apply it with
-#   kubectl apply --server-side -k .
-# or let Flux or Argo CD do it.
+# A folder for Git, with one file for each person and each group. Run the operator with
+#   LLDAP_DELETION_DELAY_SECONDS=120
+#   LLDAP_RECYCLE_BIN_SECONDS=7d
+# as the samples in deploy/gitops do. Otherwise, removing a file deletes the account at once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: people
 components:
   - secret-names # for secretGenerator and namePrefix
 resources:
+  - namespace.yaml
   - people/alice.yaml
   - people/bob.yaml
   - groups/developers.yaml

@@ -4,3 +4,4 @@ metadata:
   name: developers
 spec:
   displayName: developers
+  deletionPolicy: Retain # the group stays in lldap if this file is removed

@@ -7,5 +7,6 @@ spec:
   email: alice@example.org
   displayName: Alice Example
   groups: [developers]
-  passwordPolicy: Ignore # she sets it herself, in lldap
-  deletionPolicy: Retain # the account stays if this file is removed
+  passwordPolicy: GenerateOnce
+  passwordSecretRef:
+    name: alice-first-password # the operator creates this Secret

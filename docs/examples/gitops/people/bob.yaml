@@ -7,5 +7,6 @@ spec:
   email: bob@example.org
   displayName: Bob Example
   groups: [developers]
-  passwordPolicy: Ignore
-  deletionPolicy: Retain
+  passwordPolicy: GenerateOnce
+  passwordSecretRef:
+    name: bob-first-password # the operator creates this Secret

@@ -1,0 +1,30 @@
+"""Runs the commands of docs/guides/gitops.md that need Argo CD or Flux."""
+
+import os
+import subprocess
+from pathlib import Path
+
+from tests.support.docpages import DOCS, blocks
+from tests.support.kustomize import KUBECTL
+
+GUIDE = DOCS / "guides" / "gitops.md"
+
+
+def run_block(kubeconfig, *words, **names):
+    """Run the one block of commands that has all `words`, with `names` replaced."""
+    commands = (block.text for block in blocks(GUIDE) if block.language == "sh")
+    (text,) = (each for each in commands if all(word in each for word in words))
+    for name, replacement in names.items():
+        text = text.replace(name, replacement)
+    ran = subprocess.run(
+        ["bash", "-ec", f'kubectl() {{ "{KUBECTL}" "$@"; }}\n{text}'],
+        env={
+            "PATH": os.environ["PATH"],
+            "HOME": str(Path(kubeconfig).parent),
+            "KUBECONFIG": str(kubeconfig),
+        },
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert ran.returncode == 0, text + ran.stderr
