@@ -4,14 +4,6 @@
 #   kubectl --namespace lldap-operator get lldapgroups
 #
 # Here the help desk may set other people's passwords.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: helpdesk-password
-  namespace: lldap-operator
-stringData:
-  password: another horse with another staple
----
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
@@ -22,6 +14,7 @@ spec:
   email: helpdesk@example.org
   displayName: Help desk
   groups: [lldap_password_manager]
+  passwordPolicy: GenerateOnce
   passwordSecretRef:
     name: helpdesk-password
     key: password

@@ -1,5 +1,5 @@
-# An account for a program. The operator makes the password, and the Secret jellyfin-ldap with all
-# that the program needs to log in. In its Deployment:
+# A service account for an application. The operator makes the password, and writes the Secret
+# jellyfin-ldap with all that the application needs to log in. In its Deployment:
 #
 #   env:
 #     - name: LDAP_PASSWORD

@@ -3,16 +3,10 @@
 #   kubectl apply -f user.yaml
 #   kubectl wait --for=condition=Ready lldapuser/alice
 #
-# Change the Secret, and the operator sets the new password.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: alice-password
-  namespace: default
-stringData:
-  # Every character counts, a line end too.
-  password: correct horse battery staple
----
+# The operator makes her first password, if generated passwords are switched on
+# (docs/run/install.md). To read it:
+#
+#   kubectl get secret alice-password -o jsonpath='{.data.password}' | base64 -d
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
@@ -30,9 +24,9 @@ spec:
       value: ["4711"]
   # Her groups, by their names in lldap (group.yaml). Each becomes an LldapMembership.
   groups: [family]
-  # Manage: the Secret is always the password. InitialOnly: it is the first password, then alice
-  # changes it herself. Ignore: the operator never sets a password.
-  passwordPolicy: Manage
+  # GenerateOnce: the operator writes a first password into the Secret, and alice changes it herself.
+  # The other policies are InitialOnly, Manage, Generate and Ignore: see docs/guides/passwords.md.
+  passwordPolicy: GenerateOnce
   passwordSecretRef:
     name: alice-password
     key: password

@@ -15,6 +15,7 @@ from types import TracebackType
 from typing import Self
 
 from controller.api import KINDS, LLDAP_USER
+from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.process.clock import SystemClock
 from informers import ApiFailure
 from sandbox.apiserver.http import ApiServerHttp
@@ -30,7 +31,14 @@ from sandbox.demo.manifests import (
 )
 from sandbox.demo.person import Person
 from sandbox.demo.progress import Progress, Watching, table
-from sandbox.demo.servers import ADMIN_CONFIG, OPERATOR_CONFIG, OperatorProcess, api_server
+from sandbox.demo.servers import (
+    ADMIN_CONFIG,
+    OPERATOR_CONFIG,
+    PACKAGES,
+    OperatorProcess,
+    api_server,
+    run_command,
+)
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import ADMIN, Lldap
 
@@ -84,6 +92,7 @@ class Demo:
         self._apply_examples()
         self._show()
         self._prove_login()
+        self._show_access()
         self._disable_and_enable()
 
     def _start_api_server(self) -> ApiServerHttp:
@@ -137,30 +146,47 @@ class Demo:
         return next(d for d in self._examples if (d["kind"], d["metadata"]["name"]) == (kind, name))
 
     def _prove_login(self) -> None:
-        password = self._example("Secret", PERSON_SECRET)["stringData"]["password"]
-        self._person = Person(self._lldap.url, PERSON, password)
+        self._person = Person(self._lldap.url, PERSON)
         self._wait_for_access()
-        self._progress.say(f"{PERSON} logs in with the password of the Secret {PERSON_SECRET}")
-        self._progress.say(f"  lldap has her in {', '.join(GROUPS)}: media includes family")
+        self._progress.say(f"{PERSON} logs in with the first password that the operator made")
+        self._progress.say(f"  it is in the Secret {PERSON_SECRET}, and in no manifest")
+
+    def _show_access(self) -> None:
+        arguments = ["access", "--user", PERSON]
+        self._progress.say(f"lldap-operator {' '.join(arguments)} lists her groups, and why")
+        self._progress.plain(f"\n{run_command(arguments, self._settings())}")
+
+    def _settings(self) -> dict[str, str]:
+        """Return the variables that the commands of lldap-operator need here."""
+        return {
+            "KUBECONFIG": str(self._folder / ADMIN_CONFIG),
+            "LLDAP_URL": self._lldap.url,
+            "LLDAP_ADMIN_PASSWORD_FILE": str(self._folder / "lldap-password"),
+            "LLDAP_VIRTUAL_GROUP_NAMESPACE": OPERATOR_NAMESPACE,
+        }
+
+    def _read_password(self) -> str:
+        return self._cluster.read_password("default", PERSON_SECRET)
 
     def _disable_and_enable(self) -> None:
         user = self._example(LLDAP_USER.kind, PERSON)
+        password = self._read_password()
         self._progress.say(f"{PERSON} leaves: her manifest gets disabled: true")
         self._cluster.apply({**user, "spec": {**user["spec"], "disabled": True}})
         self._wait(
             f"{PERSON} is locked out",
-            lambda: self._person.groups() is None and not self._person.log_in(),
+            lambda: self._person.groups() is None and not self._person.log_in(password),
         )
         self._progress.say("  lldap refuses her password and her open session")
         self._progress.say(f"{PERSON} comes back: the line is removed")
         self._cluster.apply(user)
         self._wait_for_access()
-        self._progress.say("  she logs in again, with the same groups")
+        self._progress.say("  she logs in again with a new first password, and has the same groups")
 
     def _wait_for_access(self) -> None:
         self._wait(
             f"{PERSON} logs in and is in {', '.join(GROUPS)}",
-            lambda: self._person.log_in() and self._person.groups() == GROUPS,
+            lambda: self._person.log_in(self._read_password()) and self._person.groups() == GROUPS,
         )
 
     def _show(self) -> None:
@@ -204,7 +230,10 @@ class Demo:
     def _directions(self) -> str:
         operator, kubeconfig = self._operator, self._folder / ADMIN_CONFIG
         assert operator is not None
-        login = f"""'{{"username": "{PERSON}", "password": "a new password"}}'"""
+        exports = "\n  ".join(
+            f"export {name}={shlex.quote(value)}" for name, value in self._settings().items()
+        )
+        program = f"cd {shlex.quote(str(PACKAGES))} && {shlex.quote(sys.executable)} -m controller"
         return f"""All of it runs until Ctrl-C.
 
   API server   {self._api.url}
@@ -217,11 +246,12 @@ class Demo:
 
 Try, in another terminal:
 
-  export KUBECONFIG={shlex.quote(str(kubeconfig))}
+  {exports}
   kubectl get lldap --all-namespaces
   kubectl describe lldapuser {PERSON}
-  kubectl patch secret {PERSON_SECRET} --patch '{{"stringData": {{"password": "a new password"}}}}'
-  curl --include --json {login} {self._lldap.url}/auth/simple/login
+  kubectl get secret {PERSON_SECRET} -o jsonpath='{{.data.password}}' | base64 -d
+  kubectl annotate lldapuser {PERSON} {RESET_PASSWORD_ANNOTATION}=now
+  ({program} access)
   kubectl delete lldapgroup developers && kubectl get lldapmembership
 
 lldap's built-in groups are in the namespace {OPERATOR_NAMESPACE}.

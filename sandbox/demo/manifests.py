@@ -1,5 +1,6 @@
 """Reads the shipped manifests and applies them to an API server."""
 
+import base64
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -26,7 +27,6 @@ TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 _COLLECTIONS = {
     "Namespace": "/api/v1/namespaces",
-    "Secret": "/api/v1/namespaces/{namespace}/secrets",
     "CustomResourceDefinition": "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
     "ValidatingAdmissionPolicy": f"{_ADMISSION}/validatingadmissionpolicies",
     "ValidatingAdmissionPolicyBinding": f"{_ADMISSION}/validatingadmissionpolicybindings",
@@ -102,6 +102,11 @@ class Cluster:
         """List all objects of a kind. Raises ApiFailure."""
         found: list[Document] = self._rest.get(f"/apis/{API_VERSION}/{kind.plural}")["items"]
         return found
+
+    def read_password(self, namespace: str, secret: str) -> str:
+        """Return the password in a generated Secret. Raises ApiFailure."""
+        found = self._rest.get(f"/api/v1/namespaces/{namespace}/secrets/{secret}")
+        return base64.b64decode(found["data"]["password"]).decode()
 
     def table(self, kind: Kind) -> Document:
         """List all objects of a kind as a Table. Raises ApiFailure."""

@@ -11,15 +11,14 @@ _GROUPS = "query($id: String!) {user(userId: $id) {groups {displayName}}}"
 class Person:
     """Keeps the session of the last login that worked."""
 
-    def __init__(self, url: str, name: str, password: str) -> None:
+    def __init__(self, url: str, name: str) -> None:
         self._url = url
         self._name = name
-        self._password = password
         self._token = ""
 
-    def log_in(self) -> bool:
+    def log_in(self, password: str) -> bool:
         """Log in, and tell whether lldap accepted the password."""
-        body = {"username": self._name, "password": self._password}
+        body = {"username": self._name, "password": password}
         answer = self._post("/auth/simple/login", body)
         if answer.ok:
             self._token = answer.json()["token"]

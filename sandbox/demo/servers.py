@@ -5,7 +5,7 @@ import random
 import secrets
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from types import TracebackType
@@ -27,6 +27,7 @@ from sandbox.demo.manifests import DemoError, Document, roles
 
 ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator"
 ADMIN_CONFIG, OPERATOR_CONFIG = "admin.kubeconfig", "operator.kubeconfig"
+PACKAGES = Path(__file__).parents[2]
 STOP_SECONDS = 10.0
 TAIL_LINES = 25
 _KEPT = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")  # nothing that configures an operator
@@ -70,6 +71,27 @@ def _rule(rule: Document, namespaces: tuple[str, ...] | None) -> Rule:
     )
 
 
+def run_command(arguments: Sequence[str], settings: Mapping[str, str]) -> str:
+    """Run a command of lldap-operator, and return its output. Raises DemoError."""
+    done = subprocess.run(  # noqa: S603 - the operator, by arguments of our own
+        [sys.executable, "-m", "controller", *arguments],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        env={**_inherited_environment(), **settings},
+        cwd=PACKAGES,
+        check=False,
+    )
+    if done.returncode:
+        msg = f"lldap-operator {' '.join(arguments)} ended with {done.returncode}: {done.stderr}"
+        raise DemoError(msg)
+    return done.stdout
+
+
+def _inherited_environment() -> dict[str, str]:
+    return {name: os.environ[name] for name in _KEPT if name in os.environ}
+
+
 class OperatorProcess:
     """Runs between `__enter__` and `__exit__`; killed, and `folder` removed, if this process is."""
 
@@ -96,8 +118,8 @@ class OperatorProcess:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                env={name: os.environ[name] for name in _KEPT if name in os.environ},
-                cwd=Path(__file__).parents[2],  # where the packages are
+                env=_inherited_environment(),
+                cwd=PACKAGES,
             )
         self._watchdog = Watchdog(self._folder, self._process.pid)
         return self

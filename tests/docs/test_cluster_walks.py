@@ -24,7 +24,7 @@ PAGES = [
     "run/upgrade.md",
     "guides/tenants.md",
 ]
-PASSWORD = "correct horse battery staple"
+FIRST_PASSWORD = "kubectl get secret alice-password -o jsonpath={.data.password} | base64 -d"
 READ_PASSWORD = "kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password} | base64 -d"
 HELM_PAGE, SWITCH = DOCS / "run/helm.md", "## Switch to Helm"
 OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
@@ -42,14 +42,14 @@ def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader)
     assert {DOCS / page for page in (*PAGES, "run/helm.md")} == ON_A_CLUSTER
     start, trouble, uninstall, *again = (DOCS / page for page in PAGES)
     reader.go(start)
-    lldap = reader.nodes.lldap
-    assert lldap.login("alice", PASSWORD) == 200
+    lldap, password = reader.nodes.lldap, run(reader, FIRST_PASSWORD)
+    assert lldap.login("alice", password) == 200
     reader.go(trouble)
     save_release(reader)
     run_what_sentences_name(reader)
     before = run(reader, WHAT_STAYS)
     reader.go(uninstall)
-    assert lldap.login("alice", PASSWORD) == 200, "the uninstall took somebody away"
+    assert lldap.login("alice", password) == 200, "the uninstall took somebody away"
     assert run(reader, WHAT_STAYS) == before
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     reader.shell.typed = run(reader, READ_PASSWORD)

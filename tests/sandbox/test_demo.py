@@ -12,7 +12,9 @@ from pathlib import Path
 import pytest
 import requests
 
+from sandbox.demo.person import Person
 from sandbox.demo.progress import table
+from tests.support.envtest import wait_until
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
 ROOT = Path(__file__).parents[2]
@@ -89,8 +91,10 @@ def demo(folder, **environ):
 
 
 def assert_shown(text):
-    assert "alice logs in with the password of the Secret alice-password" in text
-    assert "lldap has her in developers, family, media" in text
+    assert "alice logs in with the first password that the operator made" in text
+    assert re.search(r"\ndevelopers +LldapMembership default/alice-developers", text)
+    assert re.search(r"\nfamily +spec.groups of default/alice", text)
+    assert re.search(r"\nmedia +includes family", text)
     assert re.search(r"refuses her password and her open session\n.*\n.*logs in again", text)
     assert re.search(r"\ndefault +alice +alice +alice@example.org +True +Verified", text)
     assert re.search(r"\ndefault +alice-\w+ +alice +family +True +Verified", text)
@@ -120,20 +124,18 @@ def test_keep_leaves_all_running_until_ctrl_c_and_says_what_to_try(tmp_path):
         metrics = requests.get(running.found(r"metrics +(\S+)"), timeout=5).text
         assert "lldap_operator_build_info" in metrics
         assert "INFO    working" in Path(running.found(r"  log +(\S+)")).read_text()
-        environ = {
-            "KUBECONFIG": running.found(r"export KUBECONFIG=(\S+)"),
-            "PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}",
-            "HOME": str(tmp_path),
-        }
-        said = [
-            said_by(command, environ)
-            for command in re.findall(r"^  ((?:kubectl|curl) .*)", running.text, re.MULTILINE)
-        ]
-        table, description, patched, login, memberships = said
+        environ = dict(re.findall(r"^  export (\w+)=(\S+)", running.text, re.MULTILINE))
+        environ |= {"PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+        commands = re.findall(r"^  ((?:kubectl|\(cd) .*)", running.text, re.MULTILINE)
+        table, description, password, _, access, memberships = (
+            said_by(command, environ) for command in commands
+        )
         assert re.search(r"lldapuser\S*/alice +alice +alice@example.org +True +Verified", table)
         assert re.search(r"Normal +UserCreated|Normal +Created", description)
-        assert "secret/alice-password patched" in patched
-        assert "HTTP/1.1 200 OK" in login
+        assert re.search(r"helpdesk +lldap_password_manager +spec.groups", access)
+        person = Person(running.found(r"  lldap +(http\S+)"), "alice")
+        wait_until(lambda: not person.log_in(password), "the reset", SECONDS)
+        wait_until(lambda: person.log_in(said_by(commands[2], environ)), "a new password", SECONDS)
         assert "deleted" in memberships
         running.process.send_signal(signal.SIGINT)
         assert running.process.wait(SECONDS) == 0, running.text
@@ -141,21 +143,16 @@ def test_keep_leaves_all_running_until_ctrl_c_and_says_what_to_try(tmp_path):
 
 
 def said_by(command, environ):
-    """What a command says; again while lldap refuses a login whose password is on its way."""
-    deadline = time.monotonic() + 20.0
-    while True:
-        ran = subprocess.run(
-            ["/bin/sh", "-c", command],
-            env=environ,
-            capture_output=True,
-            text=True,
-            timeout=SECONDS,
-            check=False,
-        )
-        assert ran.returncode == 0, f"{command}: {ran.stdout}{ran.stderr}"
-        if " 401 " not in ran.stdout or time.monotonic() > deadline:
-            return ran.stdout
-        time.sleep(0.2)
+    ran = subprocess.run(
+        ["/bin/sh", "-c", command],
+        env=environ,
+        capture_output=True,
+        text=True,
+        timeout=SECONDS,
+        check=False,
+    )
+    assert ran.returncode == 0, f"{command}: {ran.stdout}{ran.stderr}"
+    return ran.stdout
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """The examples of the docs work, applied and deleted in any order, and touch nothing else."""
 
+import base64
 import random
 
 import pytest
@@ -41,8 +42,6 @@ def apply(bed, document):
 def not_ready(bed, wanted):
     found = []
     for document in wanted:
-        if document["kind"] == "Secret":
-            continue
         metadata = document["metadata"]
         status, reason = bed.ready(document["kind"], metadata["name"], metadata["namespace"])
         if status != "True":
@@ -79,7 +78,7 @@ def everything(bed):
 
 
 def test_there_is_an_example_of_each_kind():
-    assert {d["kind"] for d in documents()} == {"Secret", *(kind.kind for kind in KINDS)}
+    assert {d["kind"] for d in documents()} == {kind.kind for kind in KINDS}
     assert {path.name for path in FOLDER.glob("*.yaml")} == {
         "attribute-schema.yaml",
         "built-in-group.yaml",
@@ -102,8 +101,9 @@ def test_the_examples_work_in_any_order_and_leave_nothing_behind(seed):
         bed.run(chance.choice([0, 0, 1, 30]))
     bed.run(60)
     assert not_ready(bed, wanted) == []
-    assert bed.login("alice", "correct horse battery staple") == 200
-    assert bed.login("helpdesk", "another horse with another staple") == 200
+    for name, namespace in (("alice", "default"), ("helpdesk", OPERATOR_NAMESPACE)):
+        secret = bed.get("Secret", f"{name}-password", namespace)
+        assert bed.login(name, base64.b64decode(secret["data"]["password"]).decode()) == 200
     chance.shuffle(wanted)
     for document in wanted:
         bed.admin.delete(path_of(document))
@@ -123,8 +123,7 @@ def test_the_examples_are_ready_at_once_and_nothing_is_written_a_second_time():
     assert not_ready(bed, documents()) == []
     bed.clear_logs()
     for document in documents():
-        if document["kind"] != "Secret":  # a Secret that is written again has another version
-            apply(bed, document)
+        apply(bed, document)
     bed.run(SECONDS, step=100)
     assert bed.mutations() == []
     assert bed.api_writes() == []

@@ -15,6 +15,8 @@ from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.report import Report, group_words, user_words
 from controller.commands.words import quoted
+from controller.ownership.binned import binned, describe_binned
+from controller.ownership.entries import Entry
 from lldap import (
     Attributes,
     AttributeSchema,
@@ -64,6 +66,7 @@ def read_content(
     )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     names = {str(group.id): group.display_name for group in directory.groups}
+    directory = _without_recycle_bin(directory, report)
     directory = _whole(_selected(directory, selection, report), selection, client, report)
     directory, includes = _without_included_members(directory, names, report)
     return Content(
@@ -75,6 +78,19 @@ def read_content(
 
 
 # --- what the operator has done -----------------------------------------------------------------
+
+
+def _without_recycle_bin(directory: Directory, report: Report) -> Directory:
+    """Leave out what is in the recycle bin, which a manifest would restore."""
+    entries: list[Entry] = [*directory.users, *directory.groups]
+    found = {each.uuid: (each, state) for each in entries if (state := binned(each))}
+    for entry, state in found.values():
+        report.note(f"{describe_binned(entry, state)} is in the recycle bin, and left out")
+    return replace(
+        directory,
+        users=[each for each in directory.users if each.uuid not in found],
+        groups=[each for each in directory.groups if each.uuid not in found],
+    )
 
 
 def _disabled_users(directory: Directory, report: Report) -> set[str]:

@@ -227,3 +227,28 @@ def test_an_attribute_comes_with_its_values_and_no_other():
     run = exported(bed, attributes=["Phone"])
     assert names(run) == {"AttributeSchema user-phone", "User alice"}
     assert run.spec("LldapUser", "alice")["attributes"] == [{"name": "phone", "value": ["1"]}]
+
+
+@pytest.mark.parametrize("seconds", [5, 60], ids=["in the delay", "locked out"])
+def test_the_recycle_bin_and_the_operators_attributes_are_left_out(seconds):
+    bed = Bed(deletion_delay_seconds=30.0, recycle_bin_seconds=3600.0)
+    bed.group("old")
+    bed.group("devs")
+    bed.user("gone", groups=["devs"])
+    bed.user("retained", deletionPolicy="Retain")
+    bed.user("ida", groups=["devs"], passwordPolicy="GenerateOnce", passwordSecretRef={"name": "i"})
+    bed.run(5)
+    Directory(bed).add("ida", "old")
+    for kind, name in (("LldapUser", "gone"), ("LldapUser", "retained"), ("LldapGroup", "old")):
+        bed.delete(kind, name)
+    bed.run(seconds)
+    assert set(OPERATOR_ATTRIBUTES) <= client_of(bed).schema().user.keys()
+    run = exported(bed)
+    assert run.of("LldapUser").keys() == {"ida", "retained"}
+    assert run.of("LldapGroup").keys() == {"devs"}
+    assert [each["spec"] for each in run.of("LldapMembership").values()] == [
+        {"userName": "ida", "groupName": "devs"}
+    ]
+    assert "kubernetes-" not in run.text
+    assert "note: user gone is in the recycle bin, and left out" in run.notes
+    assert "note: group old is in the recycle bin, and left out" in run.notes

@@ -8,6 +8,9 @@ from controller.configuration.values import Adoption
 from lldap import AttributeSchema, AttributeType, Target
 from sandbox.lldap.http import LldapServer
 from tests.controller.commands.test_export_command import exported
+from tests.reallldap.__main__ import real_bed
+from tests.reallldap.bed import LldapAdmin
+from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.directory import Directory, mark
 from tests.support.migration import VIRTUAL, apply_text, client_of
@@ -49,6 +52,26 @@ def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
     assert bed.login("boss", "the password of before") == 200
     assert not directory.mark("admin")
     assert not directory.group_mark("lldap_admin")
+
+
+@pytest.mark.slow
+@pytest.mark.envtest
+@needs_servers
+@pytest.mark.parametrize("version", VERSIONS or [""])
+def test_an_admin_moves_in_on_real_servers(version, crds):
+    with running_lldap(version) as (url, _), real_bed(url, crds) as bed:
+        admin = LldapAdmin(bed)
+        admin.make_user("boss")
+        admin.add("boss", 1)
+        admin.make_group("family", "boss")
+        flags = ("--invite", "--namespace=team-a", "--groups-in-users")
+        found = exported(url, *flags, POD_NAMESPACE=VIRTUAL)
+        assert "invitations written in lldap: 1 user, 1 group" in found.said
+        apply_text(bed, found.out.getvalue())
+        bed.until(lambda: bed.ready("LldapGroup", "family") == ("True", "Verified"))
+        bed.until(lambda: bed.ready("LldapUser", "boss") == ("True", "Verified"))
+        bed.run(5)
+        assert admin.directory()["users"][1]["groups"] == ["family", "lldap_admin"]
 
 
 def test_a_dry_run_counts_and_a_second_run_changes_nothing():
