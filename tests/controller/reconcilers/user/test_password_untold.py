@@ -9,14 +9,17 @@ from tests.support.accounts import (
     REGISTER_FINISH,
     SECOND,
     can_log_in,
+    password_date,
     proofs,
     registrations,
     remove_record,
     restart_without_status,
     resync,
     settled_user,
+    status,
     with_password,
     without_dates,
+    write_status,
 )
 from tests.support.bed import Bed
 
@@ -122,3 +125,15 @@ def test_a_disabled_account_stays_ready_while_each_resync_replaces_its_password(
     resync(bed)
     assert not can_log_in(bed, HERS.encode())
     assert (bed.ready("LldapUser", "alice"), bed.api_writes()) == (("True", "Disabled"), [])
+
+
+def test_a_first_password_that_an_earlier_release_set_in_a_rollback_counts_as_set(bed):
+    with_password(bed, policy="InitialOnly")
+    bed.settle()
+    assert bed.ready("LldapUser", "alice") == ("False", "SecretNotFound")
+    bed.lldap.set_password("alice", HERS)
+    write_status(bed, {**status(bed), "passwordModifiedDate": password_date(bed)})
+    bed.secret("pw", FIRST)
+    bed.start()
+    bed.run(3)
+    assert (can_log_in(bed, HERS.encode()), registrations(bed)) == (True, 0)
