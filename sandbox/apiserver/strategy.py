@@ -18,7 +18,7 @@ from sandbox.apiserver.errors import (
 )
 from sandbox.apiserver.objects import Object, Value, meta, with_metadata
 from sandbox.apiserver.resources import CRDS, Resource, custom_resources
-from sandbox.apiserver.schema import fill_defaults
+from sandbox.apiserver.schema import fill_defaults, prune
 
 DATA_KEY = re.compile(r"[-._a-zA-Z0-9]+", re.ASCII)
 MICRO_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)", re.ASCII)
@@ -60,7 +60,13 @@ class CustomStrategy(Strategy):
     """The kinds of CRDs: what the schema says."""
 
     def load(self, resource: Resource, stored: Object) -> Object:
-        """See Strategy: defaults count for objects that are older too, and for a cleared status."""
+        """Return a stored object by the present schema, which may be newer or older than it.
+
+        Defaults are filled in. Fields of the status that the schema no longer has are left out.
+        """
+        status, node = stored.get("status"), resource.schema.properties.get("status")
+        if status and node and not status.keys() <= node.properties.keys():
+            stored = {**stored, "status": prune(node, status, "status", lambda _path: None)}
         shown: Object = fill_defaults(resource.schema, stored)
         return shown
 

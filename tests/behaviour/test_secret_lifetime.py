@@ -53,3 +53,20 @@ def test_the_password_moves_along_to_a_new_name_and_back(bed, password):
         assert password_in(bed, name) == password
         bed.until(lambda name=name: bed.names("Secret", "team-a") == [name])
     assert bed.mutations() == []
+
+
+def test_a_first_password_survives_a_restore_and_its_secret_goes_when_it_is_changed(bed):
+    joins(bed, "dana", [], **generate("login") | {"passwordPolicy": "GenerateOnce"})
+    first = password_in(bed, "login")
+    bed.annotate("LldapUser", "dana", "reset-password-at", "today")
+    bed.until(lambda: "PasswordReset" in bed.events.reasons())
+    second = password_in(bed, "login")
+    bed.stop()
+    restore(bed)
+    bed.start()
+    becomes(bed, "LldapUser", "dana")
+    assert (bed.login("dana", first), bed.login("dana", second)) == (401, 200)
+    bed.lldap.set_password("dana", "her own password")
+    bed.annotate("LldapUser", "dana", "reconcile-at", "now")
+    bed.until(lambda: not bed.exists("Secret", "login"))
+    assert bed.login("dana", "her own password") == 200
