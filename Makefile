@@ -141,6 +141,9 @@ bench-targets: $(BENCH)/.set-up ## only the tables of docs/performance.md; COUNT
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute
 	$(BIN)/python -m benchmarks.validating
 
+bench-plan: $(STAMP) ## CPU time of plan for 1,000 new users; AGAINST= a checkout of another version
+	$(BIN)/python -m benchmarks.planning $(if $(AGAINST),--against $(AGAINST))
+
 bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 objects: hours
 	$(BENCH)/bin/python -m benchmarks full
 

@@ -79,12 +79,12 @@ _YES_OR_NO: Final = {
 
 
 def _flag(value: object) -> bool | None:
-    """Whether it says yes, as people and spreadsheets write it; None for anything else."""
+    """Read yes or no as people and spreadsheets write it; return None for anything else."""
     return _YES_OR_NO.get(_whole_number(str(value)) or str(value).strip().lower())
 
 
 def _whole_number(text: str) -> str | None:
-    """The digits of `1000.0`, `1e3` or `10000e-1`; None for what is no whole number of lldap's."""
+    """Return the digits of `1000.0` or `1e3`, or None if lldap has no such whole number."""
     if not _NUMBER.fullmatch(text):
         return None
     number = Decimal(text)
@@ -94,7 +94,7 @@ def _whole_number(text: str) -> str | None:
 def read_content(
     folder: BootstrapFolder, own_user: str, report: Report, *, passwords: bool
 ) -> Content:
-    """All that the folder asks for. `passwords`: whether these are read."""
+    """Read all that the folder declares, and the passwords only if `passwords` is set."""
     schema = Schema(
         user={_AVATAR.name: _AVATAR, **_schemas(folder.records(USER_SCHEMAS))},
         group=_schemas(folder.records(GROUP_SCHEMAS)),
@@ -111,7 +111,7 @@ def _named(
     spellings: Mapping[str, str],
     declared: Container[str] = (),
 ) -> Iterator[tuple[str, Record]]:
-    """The records that have a name, which is in `field`, and that name."""
+    """Yield each record that has a name in `field`, together with that name."""
     for each in records:
         record = each.with_names(spellings, declared)
         name = record.required_text(field)
@@ -123,7 +123,7 @@ def _named(
 
 
 def _schemas(records: Iterator[Record]) -> dict[str, AttributeSchema]:
-    """The attributes by their names in lldap; of two of one name the first counts."""
+    """Return the attributes by their names in lldap. Of two with one name, the first counts."""
     found: dict[str, AttributeSchema] = {}
     for name, record in _named(records, "name", "attribute", _OF_SCHEMAS):
         attribute = _schema(attribute_key(name), record)
@@ -152,7 +152,7 @@ def _schema(name: str, record: Record) -> AttributeSchema | None:
 
 
 def _repeats(later: Record, earlier: Record, name_field: str) -> bool:
-    """Whether nothing is lost if only the later one counts."""
+    """Return whether nothing is lost if only the later record counts."""
     for name, value in earlier.fields.items():
         again = later.fields.get(name)
         if name == "groups" and isinstance(value, list) and isinstance(again, list):
@@ -164,7 +164,7 @@ def _repeats(later: Record, earlier: Record, name_field: str) -> bool:
 
 
 class _Reading:
-    """One reading of groups and users."""
+    """Reads the groups and users of a folder once."""
 
     def __init__(
         self, folder: BootstrapFolder, schema: Schema, report: Report, *, passwords: bool
@@ -192,7 +192,7 @@ class _Reading:
     def _last(
         self, part: str, target: Target, field: str, key: Callable[[str], str]
     ) -> Iterator[tuple[str, Record]]:
-        """The records with their names; of two of one name the later counts."""
+        """Yield the records with their names. Of two with one name, the later counts."""
         found: dict[str, tuple[str, Record]] = {}
         records, declared = self._folder.records(part), self._schema.of(target)
         kind = target.name.lower()
@@ -251,7 +251,7 @@ class _Reading:
                 record.left_out("one of them is no name", "groups")
 
     def _group(self, name: str) -> str:
-        """The key of a group that a user names."""
+        """Return the key of a group that a user names, and note it if no file declares it."""
         key = group_key(name)
         if key not in self._groups:
             self._groups[key] = Group(0, name, "", "")
@@ -265,7 +265,7 @@ class _Reading:
     # --- values ------------------------------------------------------------------------------
 
     def _attributes(self, target: Target, record: Record) -> Attributes:
-        """The values by attribute; what is none is reported and left out."""
+        """Return the values by attribute. An invalid value is reported and left out."""
         found: dict[str, tuple[str, ...]] = {}
         for name, value in record.fields.items():
             if name in STANDARD[target] or value is None:
@@ -283,7 +283,7 @@ class _Reading:
         return found
 
     def _texts(self, name: str, schema: AttributeSchema | None, value: object) -> tuple[str, ...]:
-        """The values as bootstrap.sh sends them. Raises InvalidValue."""
+        """Return the values as bootstrap.sh sends them. Raises InvalidValue."""
         is_integer = schema is not None and schema.attribute_type is AttributeType.INTEGER
         values = value if isinstance(value, list) else [value]
         texts = tuple(self._text(name, each, is_integer=is_integer) for each in values)
@@ -343,7 +343,7 @@ class _Reading:
 
 
 def _password(folder: BootstrapFolder, field: str, given: object) -> bytes:
-    """The password that a field has or names a file of. Raises NoFile."""
+    """Return the password in a field, or in the file that it names. Raises NoFile."""
     if not isinstance(given, str):
         raise NoFile("it is no text")
     if why := why_unclear(given):

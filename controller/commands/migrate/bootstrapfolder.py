@@ -35,16 +35,16 @@ _CHANGED_NUMBER: Final = re.compile(r"-?\d+(\.0+|(\.\d+)?[eE][+-]?\d+)")
 
 
 class FolderError(Exception):
-    """The folder is none of bootstrap.sh."""
+    """The folder cannot be read, or is not a folder of bootstrap.sh."""
 
 
 class NoFile(Exception):  # noqa: N818 - it says what a path leads to
-    """There is no file to read; says what to do, and quotes nothing of one."""
+    """There is no file to read. The message says what to do, and quotes no content."""
 
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One object of a file. Its fields may hold a password: no repr.
+    """One object of a file. Its fields may hold a password, so its repr leaves them out.
 
     `where` tells people which it is, `words` what.
     """
@@ -58,7 +58,7 @@ class Record:
         return f"<Record {self.where}>"
 
     def text(self, name: str) -> str | None:
-        """A text without blanks around it; None without one, reported if it is something else."""
+        """Return a text without spaces around it, or None. Report a value of another type."""
         value = self.fields.get(name)
         if value is None:
             return None
@@ -74,7 +74,7 @@ class Record:
         return plain
 
     def required_text(self, name: str) -> str | None:
-        """The same of a field without which the whole object is left out."""
+        """Return a text as `text` does, and leave the whole object out if it is missing."""
         text = self.text(name)
         if text is None:
             for other, value in self.fields.items():
@@ -89,7 +89,7 @@ class Record:
         self.report.left_out(what, f"{why}; see {self.where}")
 
     def with_names(self, names: Mapping[str, str], declared: Container[str] = ()) -> "Record":
-        """The same with `names` for the fields that are spelled otherwise, and lldap's for others.
+        """Return the record with its fields renamed to `names`, or else as lldap spells them.
 
         `names` has them by `spelling`. What is `declared` is an attribute's own name. If one is
         there in two spellings, that of `names` counts, which bootstrap.sh reads, or the first.
@@ -109,7 +109,7 @@ class Record:
 
 
 def mended(text: str, *, wide: bool = False) -> str:
-    """Without blanks around it, and in one form of each letter, whatever program wrote it.
+    """Strip spaces and normalize Unicode, whatever program wrote the text.
 
     `wide`: letters as they are typed where Chinese is become narrow.
     """
@@ -118,7 +118,7 @@ def mended(text: str, *, wide: bool = False) -> str:
 
 
 def why_unclear(value: str) -> str | None:
-    """Why a text or number may not be the value that is meant, and what to do."""
+    """Say why a text or number may not be the value that is meant, and what to do."""
     if isinstance(value, Number) and _CHANGED_NUMBER.fullmatch(value):
         return "a spreadsheet may have changed this number, so write it in double quotes"
     if what := describe_placeholder(value):
@@ -127,7 +127,7 @@ def why_unclear(value: str) -> str | None:
 
 
 def spelling(word: str) -> str:
-    """What words have in common that differ in letter case, underscores and blanks alone.
+    """Return a word in lower case, without underscores and spaces.
 
     No attribute has underscores or blanks in its name.
     """
@@ -169,7 +169,7 @@ class BootstrapFolder:
             )
 
     def records(self, part: str) -> Iterator[Record]:
-        """The objects of one folder's files, whether they stand in lists or not."""
+        """Yield the objects of one folder's files, whether they are in lists or not."""
         folder = self._folders[part]
         files = [path for path in _entries(folder) if _is_visible_file(path)]
         sources = dict(self._json_files(part, files)) or dict(self._config_maps(part, files))
@@ -207,7 +207,7 @@ class BootstrapFolder:
             self._report.left_out(f"folder {quoted(str(self._path))}", why)
 
     def read_named(self, name: str, limit: int) -> bytes:
-        """The content of the file that a user names, at most `limit` + 1 bytes. Raises NoFile."""
+        """Read at most `limit` + 1 bytes of the file that a user names. Raises NoFile."""
         for path in self._candidates(name):
             try:
                 if path.is_file():
@@ -230,7 +230,7 @@ class BootstrapFolder:
         return Path(os.devnull)
 
     def _candidates(self, name: str) -> Iterator[Path]:
-        """Where a path may lead: bootstrap.sh runs in a container that has it all in /bootstrap."""
+        """Yield where a path may lead: bootstrap.sh runs in a container, in /bootstrap."""
         path = PurePosixPath(name)
         yield Path(path)
         if not path.is_absolute():
@@ -253,7 +253,7 @@ class BootstrapFolder:
                 self._report.left_out(name, f"it cannot be read ({error.strerror})")
 
     def _config_maps(self, part: str, files: list[Path]) -> Iterator[tuple[str, bytes]]:
-        """The JSON files that a Pod would get. Beside real ones they could be an old copy."""
+        """Yield the JSON files of ConfigMaps. Next to real files they could be an old copy."""
         for file in (each for each in files if each.suffix.lower() in {".yaml", ".yml"}):
             name = quoted(f"{part}/{file.name}")
             try:
@@ -298,7 +298,7 @@ def _entries(folder: Path) -> list[Path]:
 
 
 def _is_visible_file(path: Path) -> bool:
-    """A link that leads nowhere counts: reading it says so."""
+    """Return whether to read a path. A broken link is read, so that it gets reported."""
     try:
         return not path.name.startswith(".") and (path.is_file() or not path.exists())
     except OSError as error:
@@ -314,7 +314,7 @@ def _why_unread(path: Path) -> str:
 
 
 def _mounted_json(file: Path) -> Iterator[tuple[int, str, str]]:
-    """Line, key and text of each `*.json` in the file's ConfigMaps. Raises UnreadableError."""
+    """Yield line, key and text of each `*.json` in a file's ConfigMaps. Raises UnreadableError."""
     for document in read_documents(decode_text(read_bytes(file))):
         if document.error is not None:
             raise document.error

@@ -48,11 +48,11 @@ class Number(str):
 
 
 class NotJson(Exception):  # noqa: N818 - it says what the text is
-    """The text cannot be read; says where, why and what to write, and quotes no value."""
+    """The text cannot be read. The message says where and why, and quotes no value."""
 
 
 def read_json(data: bytes) -> tuple[list[tuple[str, object]], list[str]]:
-    """The values that stand one after the other, as jq reads them, or in lists. Raises NotJson.
+    """Read values that follow each other, as jq does, or that are in lists. Raises NotJson.
 
     Each with its place in words. Numbers are `Number`. Then what is to be known of the text.
     """
@@ -73,7 +73,7 @@ def _values(text: str, notes: list[str]) -> tuple[list[tuple[str, object]], list
 
 
 class _Reader:
-    """One reading of a text."""
+    """Reads one text."""
 
     def __init__(self, text: str) -> None:
         self.notes: list[str] = []
@@ -88,7 +88,7 @@ class _Reader:
         )
 
     def values(self) -> Iterator[tuple[str, object]]:
-        """The values and where they begin; the brackets and commas of lists do not matter."""
+        """Find the values and where they begin; brackets and commas of lists do not matter."""
         lists: list[int] = []
         position = 0
         while found := _NOT_BLANK.search(self._text, position):
@@ -147,7 +147,7 @@ class _Reader:
 
 
 def _mended(text: str) -> tuple[str, list[str]]:
-    """`text` with blanks for what is no JSON and has no meaning, and what that was, with lines."""
+    """Replace with spaces what is not JSON and has no meaning, and say what and where it was."""
     notes: dict[str, str] = {}
 
     def replaced(found: re.Match[str]) -> str:
@@ -165,6 +165,6 @@ def _mended(text: str) -> tuple[str, list[str]]:
 
 
 def _constant(word: str) -> None:
-    """NaN is what pandas writes for an empty cell, and null for jq."""
+    """Handle NaN, which pandas writes for an empty cell and jq reads as null."""
     if word != "NaN":
         raise NotJson(f"{word} is no number: correct it")

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from controller.api import LLDAP_USER, InvalidSpec
 from controller.commands.connections import listed
 from controller.commands.plan.applying import Applied, apply_manifest, refused_changes
+from controller.commands.plan.managers import is_left_alone_by_flux
 from controller.commands.plan.pruning import Pruning, Scope
 from controller.commands.plan.secrets import StagedSecrets
 from controller.commands.plan.substitution import is_identified, may_stand_for, without_variables
@@ -96,6 +97,9 @@ class Staging:
         kind = KINDS_BY_NAME[file.resource.kind]
         if not is_identified(file):
             self._leave_out(file)
+            return
+        if live is None and is_left_alone_by_flux(file.resource.raw):
+            self._notes.add(f"whether {file} is created: its manifest tells Flux not to apply it")
             return
         try:
             applied = apply_manifest(kind, without_variables(file, live), live)

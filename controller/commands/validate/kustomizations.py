@@ -103,10 +103,15 @@ class Kustomizations:
                 changing[given] = True  # It patches objects of a remote base or of a chart.
             for each in objects:
                 each.builds.add(given.file)
-        for given, doubtful in (*self._unlisted(inputs), *self._alternatives(inputs)):
-            for each in doubtful:
-                each.unknown["metadata.namespace"] = ""
-            changing[given] = True
+        # A file that no kustomization lists may be a patch, so none of its fields is certain.
+        for doubts, paths in (
+            (self._unlisted(inputs), _EVERYTHING),
+            (self._alternatives(inputs), ["metadata.namespace"]),
+        ):
+            for given, doubtful in doubts:
+                for each in doubtful:
+                    each.unknown.update(dict.fromkeys(paths, ""))
+                changing[given] = True
         return list(changing)
 
     def _unlisted(

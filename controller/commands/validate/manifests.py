@@ -30,6 +30,8 @@ SECRET_KINDS: Final = re.compile(
     rf"{_KIND_IS}(?:[a-z]{{0,20}}Secret|OnePasswordItem)", re.IGNORECASE
 )
 
+_FLUX_PATH: Final = re.compile(r"\bpath[\"']?:[\s\"']*([\w./-]+)")
+
 ENCRYPTED: Final = "the Secret is encrypted"
 # Kinds from which a controller makes a Secret, and the field of the spec that may name it.
 _SECRET_MAKERS: Final = {
@@ -76,6 +78,9 @@ def _bodies(document: Document, manifests: Manifests) -> Iterator[Fields]:
         errors.append((document.error.line, str(document.error)))
         if SECRET_KINDS.search(document.text):
             manifests.broken_secrets.append(document.text)
+        if FLUX_GROUP in document.text and (path := _FLUX_PATH.search(document.text)):
+            # It may do anything to the objects below its path, as a transformer may.
+            manifests.flux_kustomizations.append({"path": path[1], "transformers": ["unknown"]})
         return
     if document.repeated_keys and OUR_KINDS.search(document.text):
         advice = "is there twice: keep one, or write --- between objects"

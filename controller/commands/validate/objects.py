@@ -156,7 +156,7 @@ def _refusal(parse: Callable[[str], str], text: str) -> str | None:
 
 
 def _warn_of_misspelt_keys(found: FileObject, findings: Findings) -> None:
-    """The API server takes `…/dryrun`, and the operator then does it all for real."""
+    """Warn of a key such as `…/dryrun`, with which the operator would act for real."""
     for part, word in (("labels", "Label"), ("annotations", "Annotation")):
         for key in found.resource.metadata.get(part, ()):
             if key.startswith(f"{GROUP}/") and not METADATA.get(key, "").startswith(word):

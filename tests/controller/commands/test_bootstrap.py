@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from controller.commands.migrate.bootstrapfolder import LARGEST_FILE, FolderError
+from tests.controller.commands.test_export_invite import invite, peopled
 from tests.support.bed import Bed
 from tests.support.bootstrapfolder import Bootstrap
 from tests.support.directory import Directory
@@ -354,6 +355,20 @@ def test_one_kind_of_entry_is_never_taken_for_another(folder):
     assert "it describes a user: move it to user-configs" in ran.said
     shared = command(folder, USER_CONFIGS_DIR="group-configs", USER_SCHEMAS_DIR="group-configs")
     assert (shared.code, shared.kinds) == (0, ["LldapAttributeSchema", "LldapGroup", "LldapUser"])
+
+
+def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
+    bed, _ = peopled()
+    bed.settle()
+    folder.group("Family")
+    folder.user("Boss", groups=["lldap_admin", "Family"])
+    imported = command(folder, "--namespace=team-a", "--groups-in-users")
+    assert invite(bed).code == 0
+    apply_text(bed, imported.out.getvalue())
+    bed.run(5)
+    assert (
+        bed.ready("LldapUser", "boss") == bed.ready("LldapGroup", "family") == ("True", "Verified")
+    )
 
 
 def test_the_command_has_exit_codes_for_mistakes(folder, tmp_path):

@@ -43,6 +43,8 @@ def test_flux_undoes_what_kubectl_wrote_unless_it_is_told_not_to(bed):
     ]
     for policy in ("Merge", "IfNotPresent", "Ignore"):
         assert plan(bed, [annotated(IDA, {f"{FLUX}/ssa": policy})]) == (0, "nothing to do")
+    ignored = annotated(user("new"), {f"{FLUX}/ssa": "Ignore"})
+    assert lines(bed, [ignored])[-1] == "no known changes, 1 unknown"
 
 
 @pytest.mark.slow

@@ -3,14 +3,14 @@
 import pytest
 import yaml
 
-from tests.support.manifestfiles import group, schema, secret, user, validate
+from tests.support.manifestfiles import group, manifest, schema, secret, user, validate
 
 IDA = user("ida", passwordPolicy="Manage", passwordSecretRef={"name": "pw"}, groups=["crew"])
 FILES = {
     "app/people.yaml": [group("crew"), IDA],
     "app/kustomization.yaml": {"resources": ["people.yaml"]},
 }
-PATCH = {"kind": "LldapUser", "metadata": {"name": "ida"}, "spec": {"disabled": True}}
+PATCH = manifest("LldapUser", "ida", {"disabled": True})
 FLUX = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization"}
 
 
@@ -50,7 +50,8 @@ CHANGING = {
     "password": overlay(secretGenerator=[{"name": "pw"}]),
     "component": overlay(components=["../c"]) | {"c/Kustomization": {"nameSuffix": "-x"}},
     "left out": {"app/kustomization.yaml": {"resources": []}},
-    "broken": {"app/kustomization.yaml": "resources: ["},
+    "broken": {"app/kustomization.yaml": "resources: [", "app/patch.yaml": PATCH},
+    "broken Flux": {"ks.yaml": yaml.safe_dump(FLUX) + "spec:\n\tpath: ./app\n"},
     "remote base": targeting(kind="LldapUser")
     | {"app/kustomization.yaml": {"resources": ["git@x"]}},
     "two overlays": {f"b/{name[4:]}": content for name, content in FILES.items()},
