@@ -51,6 +51,16 @@ def test_a_withdrawn_deletion_repairs_the_password_or_says_that_it_cannot(bed, h
     assert any("replaced its password" in each for each in warnings(bed, "Retained")) != has_secret
 
 
+def test_a_retained_disabled_account_leaves_a_group_that_it_was_just_added_to(bed):
+    Directory(bed).make_group("vpn")
+    bed.user("dana", disabled=True, deletionPolicy="Retain")
+    bed.until(lambda: bed.ready("LldapUser", "dana") == ("True", "Disabled"))
+    Directory(bed).add("dana", "vpn")
+    bed.delete("LldapUser", "dana")
+    goes(bed, "LldapUser", "dana")
+    assert groups_of(bed, "dana") == set()
+
+
 def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):
     bed.schema("room", deletionPolicy="Delete")
     becomes(bed, "LldapAttributeSchema", "user-room")

@@ -10,7 +10,7 @@ from controller.commands.purge import Purge
 from controller.commands.release import Release
 from sandbox.lldap.faults import lose_answer, on, refuse
 from tests.behaviour.access import generate, groups_of, warnings
-from tests.support import beds
+from tests.support import accounts, beds
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
@@ -89,6 +89,39 @@ def test_a_paused_object_holds_its_entry_until_it_is_deleted(bed):
     bed.delete("LldapUser", "dana")
     bed.run(60, step=30)
     assert is_empty(bed)
+
+
+@pytest.mark.parametrize("server", ["whole seconds", "no dates"])
+def test_the_lock_out_is_confirmed_once_on_an_lldap_with_poor_dates(server):
+    bed = Bed(recycle_bin_seconds=2000, whole_seconds=server == "whole seconds")
+    bed.lldap.hooks += [accounts.without_dates] * (server == "no dates")
+    bed.user("dana")
+    bed.settle()
+    bed.lldap.set_password("dana", OWN)
+    bed.delete("LldapUser", "dana")
+    bed.run(4)
+    assert (bed.login("dana", OWN), bed.events.reasons().count("Disabled")) == (401, 1)
+    bed.clear_logs()
+    bed.run(1400, step=700)
+    assert bed.mutations() == []
+    bed.run(700, step=700)
+    assert is_empty(bed)
+
+
+def test_access_through_a_group_ends_at_its_lock_out_and_comes_back_with_it():
+    bed = Bed(deletion_delay_seconds=60, recycle_bin_seconds=1000)
+    bed.group("team")
+    bed.group("vpn", includeGroups=["team"])
+    bed.user("ana", groups=["team"])
+    bed.run(2)
+    bed.delete("LldapGroup", "team")
+    bed.run(50, step=50)
+    assert groups_of(bed, "ana") == {"team", "vpn"}
+    bed.run(12, step=6)
+    assert not groups_of(bed, "ana") & {"team", "vpn"}
+    bed.group("team")
+    bed.run(2)
+    assert groups_of(bed, "ana") == {"team", "vpn"}
 
 
 def test_the_rate_limit_covers_the_lock_out():

@@ -1,0 +1,45 @@
+"""What the last release does with the recycle bin and with the note of a former owner."""
+
+import pytest
+
+from tests.sequences.test_upgrade import release, upgrade  # noqa: F401 - a fixture
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+pytestmark = pytest.mark.slow
+
+
+def test_a_rollback_deletes_nothing_and_the_next_upgrade_goes_on(release):  # noqa: F811
+    bed = Bed(recycle_bin_seconds=100)
+    directory = Directory(bed)
+    for name in ("taken", "left"):
+        bed.user(name)
+        bed.group(name)
+    bed.user("retained", deletionPolicy="Retain")
+    bed.settle()
+    uuids = directory.uuid("taken"), directory.group_uuid("taken"), directory.group_uuid("left")
+    bed.delete("LldapUser", "")
+    bed.delete("LldapGroup", "")
+    bed.run(2)
+    before = directory.dump()
+
+    with release.running(bed) as old:
+        old.run(700, step=350)
+        assert directory.dump() == before
+        with bed.lldap.database() as store:
+            key = store.state.groups.keys[f"recycle-bin-{uuids[1]}"]
+            columns = {"display_name": "taken"}
+            store.update(store.state.groups, key, columns=columns, remove=[], insert={})
+        old.run(700, step=350)
+        bed.user("taken")
+        bed.group("taken")
+        bed.user("retained", "team-b")
+        old.run(2)
+        assert bed.ready("LldapUser", "retained", "team-b") == ("True", "Verified")
+
+    upgrade(bed)
+    for kind in ("LldapUser", "LldapGroup"):
+        assert bed.ready(kind, "taken") == ("True", "Verified")
+    assert (directory.uuid("taken"), directory.group_uuid("taken")) == uuids[:2]
+    assert not directory.has_user("left")
+    assert not directory.has_group(f"recycle-bin-{uuids[2]}")
