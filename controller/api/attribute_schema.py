@@ -57,21 +57,22 @@ _SPEC: Final = Object(
             type=String(enum=tuple(AttributeType)),
             required=True,
             immutable=_INSTEAD,
-            description="Type of its values. It cannot be changed.",
+            description="The type of the attribute's values. It cannot be changed.",
         ),
         Field(
             name="target",
             type=String(enum=tuple(Target)),
             required=True,
             immutable=_INSTEAD,
-            description="Whether users or groups have it. It cannot be changed.",
+            description="Whether the attribute is for users or for groups. It cannot be changed.",
         ),
-        _flag("isList", "Whether it holds any number of values instead of one."),
-        _flag("isVisible", "Whether people see it on their own page in lldap."),
+        _flag("isList", "Whether the attribute holds a list of values instead of a single value."),
+        _flag("isVisible", "Whether people see the attribute on their own page in lldap's web UI."),
         _flag("isEditable", "Whether people can change their own value in lldap."),
         deletion_policy(
-            "Whether the attribute, and with it everybody's values, is removed from lldap when "
-            "this object is deleted. Left out: Retain. Delete waits while somebody has a value."
+            "Whether the attribute is deleted in lldap (Delete) or stays (Retain) when this "
+            "object is deleted. If not set, it stays. Delete waits as long as a user or group "
+            "has a value for it."
         ),
     ),
     rules=(
@@ -88,7 +89,7 @@ _SPEC: Final = Object(
             field="attributeName",
             expression=f"self.attributeName.lowerAscii() != '{MARK_ATTRIBUTE}'",
             holds=lambda spec: spec["attributeName"].lower() != MARK_ATTRIBUTE,
-            message="the operator keeps its mark in the attribute of this name: choose another",
+            message="the operator records owners in the attribute of this name: choose another",
         ),
         Rule(
             field="attributeName",

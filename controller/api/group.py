@@ -47,9 +47,9 @@ _GROUP_SPEC: Final = Object(
             type=LLDAP_NAME,
             required=True,
             description=(
-                "The group's name in lldap; no two groups of one lldap have the same in any letter "
-                "case. A change renames the group in place, its members stay. "
-                "LldapMemberships call it groupName."
+                "The group's name in lldap. It must be unique, ignoring case. If you change it, "
+                "the group is renamed and keeps its members. An LldapMembership refers to it as "
+                "groupName."
             ),
         ),
         attributes(
@@ -66,9 +66,10 @@ _GROUP_SPEC: Final = Object(
             type=Boolean(),
             nullable=True,
             description=(
-                "true: only LldapMemberships and includeGroups decide who is in the group. Anybody "
-                "else is taken out, a minute after the operator finds them; its own account stays. "
-                "Left out: members that were added in lldap stay."
+                "If true, only spec.groups of users, LldapMemberships and includeGroups decide "
+                "who is in the group. The operator removes any other member a minute after it "
+                "finds that member, except for its own account. If not set, members that were "
+                "added in lldap stay."
             ),
         ),
         Field(
@@ -76,8 +77,8 @@ _GROUP_SPEC: Final = Object(
             type=Array(items=_NAMESPACE, is_set=True, max_items=1024),
             nullable=True,
             description=(
-                'Other namespaces whose users may join the group; ["*"] is all. Taking a namespace '
-                "off the list takes its users out of the group."
+                'Other namespaces whose users may join the group; ["*"] allows all. When you '
+                "remove a namespace from the list, its users leave the group."
             ),
         ),
         Field(
@@ -85,14 +86,15 @@ _GROUP_SPEC: Final = Object(
             type=Array(items=LLDAP_NAME, is_set=True, max_items=128),
             nullable=True,
             description=(
-                "Names in lldap of groups whose members are members of this one too, up to "
-                f"{MAX_INCLUDE_DEPTH} levels deep. Their LldapGroups are in this namespace, or in "
-                "one of this group's allowedNamespaces."
+                "Groups whose members are also members of this group, by their names in lldap, "
+                f"up to {MAX_INCLUDE_DEPTH} levels deep. Their LldapGroups must be in this "
+                "namespace, or in one of this group's allowedNamespaces."
             ),
         ),
         deletion_policy(
-            "What becomes of the group in lldap when this object is deleted. Left out: Delete if "
-            "the operator created it, Retain if it adopted it."
+            "Whether the group is deleted in lldap (Delete) or stays (Retain) when this object "
+            "is deleted. If not set, a group that the operator created is deleted, and an "
+            "adopted group stays."
         ),
     ),
     rules=(
@@ -120,8 +122,8 @@ _GROUP_SPEC: Final = Object(
                 or not spec["displayName"].lower().startswith(RESERVED_GROUP_PREFIX)
             ),
             message=(
-                f"a group whose name begins with {RESERVED_GROUP_PREFIX} gives rights and includes "
-                "no groups: name it in spec.groups of each user"
+                f"a group whose name begins with {RESERVED_GROUP_PREFIX} is privileged and cannot "
+                "have includeGroups: name it in spec.groups of each user"
             ),
         ),
     ),
@@ -132,7 +134,7 @@ LLDAP_GROUP: Final = Kind(
     plural="lldapgroups",
     short="llg",
     finalizer=f"{GROUP}/group-cleanup",
-    description="A group of lldap. LldapMembership objects add its members.",
+    description="A group in lldap. Users join it by their spec.groups, or by an LldapMembership.",
     spec=_GROUP_SPEC,
     status=status(
         GROUP_ID,
@@ -142,7 +144,10 @@ LLDAP_GROUP: Final = Kind(
         Field(
             name="grantsAccess",
             type=Boolean(),
-            description="Whether allowedNamespaces or includeGroups may have put somebody into it.",
+            description=(
+                "Whether allowedNamespaces or includeGroups may have added members. If so, "
+                "deleting this object waits until lldap answers."
+            ),
         ),
         Field(
             name="memberCount",
@@ -178,8 +183,8 @@ _MEMBERSHIP_SPEC: Final = Object(
             required=True,
             immutable=_INSTEAD,
             description=(
-                "The user's name in lldap, that is spec.username of an LldapUser in this "
-                "namespace, not its metadata.name. It cannot be changed."
+                "The username in lldap: spec.username (not metadata.name) of an LldapUser in "
+                "this namespace. It cannot be changed."
             ),
         ),
         Field(
@@ -188,21 +193,22 @@ _MEMBERSHIP_SPEC: Final = Object(
             required=True,
             immutable=_INSTEAD,
             description=(
-                "The group's name in lldap, that is spec.displayName of an LldapGroup that is in "
-                "this namespace or allows it, not its metadata.name. It cannot be changed."
+                "The group's name in lldap: spec.displayName (not metadata.name) of an "
+                "LldapGroup that is in this namespace or lists it in allowedNamespaces. It "
+                "cannot be changed."
             ),
         ),
         expires_at("When the user leaves the group."),
         deletion_policy(
-            "Whether the user leaves the group when this object is deleted. Left out: Delete, the "
-            "user leaves."
+            "Whether the user leaves the group (Delete) or stays in it (Retain) when this object "
+            "is deleted. If not set, the user leaves."
         ),
     ),
     rules=(EXPIRY_IS_A_TIME,),
 )
 
 _MEMBERSHIP_STATUS: Final = status(
-    Field(name="userId", type=String(), description="The user's id in lldap."),
+    Field(name="userId", type=String(), description="The username as lldap stores it."),
     Field(name="userUuid", type=String(), description="The uuid that lldap gave the user."),
     GROUP_ID,
     Field(name="groupUuid", type=String(), description="The uuid that lldap gave the group."),

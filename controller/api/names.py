@@ -65,26 +65,32 @@ OPERATOR_ATTRIBUTES: Final = (
     *DELETION_ATTRIBUTES,
 )
 
-_OFF_VALUES: Final = "Every value means on, except `false`, `f`, `no`, `n`, `off`, `0` and none."
+_OFF_VALUES: Final = (
+    "Any value switches it on, except `false`, `f`, `no`, `n`, `off`, `0` and an empty one."
+)
 
 # What each label and annotation is for, as the reference says it.
 METADATA: Final = {
     INSTANCE_LABEL: (
         "Label: the instance that the object belongs to, and so its operator and its lldap. "
-        f"Without it that is `{DEFAULT_INSTANCE}`. A DNS label of at most {INSTANCE_MAX_LENGTH} "
-        "characters; it cannot be changed once an operator serves the object."
+        f"Objects without the label belong to `{DEFAULT_INSTANCE}`. The value is a DNS label of "
+        f"at most {INSTANCE_MAX_LENGTH} characters. It cannot be changed once an operator serves "
+        "the object."
     ),
     DRY_RUN_ANNOTATION: (
-        'Annotation, `"true"`: the operator says what it would do, in the Ready condition and an '
-        "event, and does nothing; a deletion that would change lldap waits. " + _OFF_VALUES
+        (
+            'Annotation, `"true"`: the operator says what it would do, in the Ready condition '
+            "and an event, and changes nothing. A deletion that would change lldap waits. "
+        )
+        + _OFF_VALUES
     ),
     PAUSED_ANNOTATION: (
         'Annotation, `"true"`: the operator does nothing for the object; its deletion waits too. '
         + _OFF_VALUES
     ),
     RECONCILE_AT_ANNOTATION: (
-        "Annotation, any text: a new value makes the operator compare everything once more, the "
-        "password included."
+        "Annotation, any text: a new value makes the operator compare the object with lldap now, "
+        "without waiting for the resync. With `Manage` and `Generate` it also tests the password."
     ),
     RESET_PASSWORD_ANNOTATION: (
         "Annotation of an LldapUser, any text: a new value replaces a forgotten password and ends "
@@ -96,8 +102,8 @@ METADATA: Final = {
         "over the account or group when this one is deleted."
     ),
     USER_LABEL: (
-        "Label of an LldapMembership made for `spec.groups`: the name of its LldapUser. A name of "
-        "more than 63 characters is shortened. Written by the operator."
+        "Label of an LldapMembership generated for `spec.groups`: the name of its LldapUser. A "
+        "name of more than 63 characters is shortened. Written by the operator."
     ),
     ACCOUNT_ANNOTATION: (
         "Annotation of a generated Secret, `instance/username`: whose password it holds. Written "
@@ -108,16 +114,16 @@ METADATA: Final = {
         "copy is not mistaken for the original. Written by the operator."
     ),
     PASSWORD_REVOKED_ANNOTATION: (
-        "Annotation of a generated Secret: its password is void, so `Generate` makes a new one. "
-        "Written by the operator."
+        "Annotation of a generated Secret: its password was revoked, so the operator makes a new "
+        "one when the account is enabled. Written by the operator."
     ),
     TEMPLATE_KEYS_ANNOTATION: (
         "Annotation of a generated Secret: the labels and annotations that came from "
         "`spec.secretTemplate`. Written by the operator."
     ),
     BUILT_IN_ANNOTATION: (
-        'Annotation, `"true"`: the LldapGroup shows a built-in group of lldap. Written by the '
-        "operator only."
+        'Annotation, `"true"`: the LldapGroup stands for a built-in group of lldap. Written by '
+        "the operator only."
     ),
 }
 

@@ -1,4 +1,4 @@
-"""The closed table of reasons: whose, what each means, what to do, when it is looked at again.
+"""Lists all reasons, with what each means, what to do, and when the object is retried.
 
 Nothing else decides how a failure is retried. The page docs/reference/reasons.md is generated
 from this table.
@@ -21,7 +21,7 @@ from controller.api import (
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """When an object with a reason is looked at again, beside the moments when something changes.
+    """Says when an object with a reason is reconciled again if nothing changes.
 
     After `seconds`; None is the queue's exponential back-off. What is `terminal` waits for a
     change. `ready` is the status of the Ready condition. No event tells of a failure that is
@@ -53,7 +53,7 @@ class Reason(enum.StrEnum):
     def __new__(
         cls, value: str, rule: Rule, meaning: str, action: str, kinds: tuple[Kind, ...] = KINDS
     ) -> Self:
-        """With its row of the table."""
+        """Create a reason with its row of the table."""
         reason = str.__new__(cls, value)
         reason._value_, reason.rule, reason.kinds = value, rule, kinds
         reason.meaning, reason.action = meaning, action
@@ -62,14 +62,14 @@ class Reason(enum.StrEnum):
     VERIFIED = (
         "Verified",
         SETTLED,
-        "lldap has what the object says. The operator checked it.",
+        "The operator read lldap, and found what the object declares.",
         "Nothing.",
     )
     BUILT_IN = (
         "BuiltIn",
         SETTLED,
-        "The object shows one of lldap's three built-in groups.",
-        "Use it in memberships. Of its spec, set only exactMembers and allowedNamespaces.",
+        "The object stands for one of lldap's three built-in groups.",
+        "Nothing. You may set `exactMembers` and `allowedNamespaces` in its spec.",
         (LLDAP_GROUP,),
     )
     DISABLED = (
@@ -77,24 +77,27 @@ class Reason(enum.StrEnum):
         SETTLED,
         (
             "The account is in no group, and its password and e-mail address were replaced. Its "
-            "memberships give nothing meanwhile. SSH keys, passkeys and open LDAP connections are "
+            "LldapMemberships are suspended. SSH keys, passkeys and open LDAP connections are "
             "not affected."
         ),
-        "Remove spec.disabled from the LldapUser to give the access back.",
+        "To give the access back, remove `spec.disabled` from the LldapUser.",
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
     EXPIRED = (
         "Expired",
         SETTLED,
-        "spec.expiresAt has come: the account is disabled, or the membership has ended.",
+        "`spec.expiresAt` has passed: the account is disabled, or the membership has ended.",
         "Set a later time to give the access back, or delete the object.",
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
     DRY_RUN = (
         "DryRun",
         SETTLED,
-        "The dry-run annotation is set. Nothing was done; the message says what would be.",
-        "Remove the annotation to let it happen.",
+        (
+            "The dry-run annotation is set. The operator changed nothing, and the message says "
+            "what it would do."
+        ),
+        "Remove the annotation to apply the change.",
     )
     PAUSED = (
         "Paused",
@@ -110,30 +113,37 @@ class Reason(enum.StrEnum):
         WAITING,
         "No operator serves the object yet.",
         (
-            "Wait a few seconds. Then see whether an operator runs for its instance label and its"
-            " namespace."
+            "Wait a few seconds. Then check that an operator runs, watches the object's "
+            "namespace, and serves the instance in the object's label."
         ),
     )
     PROGRESSING = (
         "Progressing",
         Rule(PROGRESSING_SECONDS),
         "lldap does not have what the object says yet. The message names the differences.",
-        "Wait a few seconds. If it lasts, look for another program that changes lldap back.",
+        (
+            "Wait a few seconds. If the reason stays, look for another tool that undoes the "
+            "change in lldap."
+        ),
         (LLDAP_USER, LLDAP_GROUP),
     )
     DELETING = (
         "Deleting",
         Rule(5.0),
-        "The deletion in lldap waits; the message says for what.",
-        "Do what the message says. With deletionPolicy Retain nothing is deleted in lldap.",
+        "The object is being deleted. The message says what the deletion waits for.",
+        ("Do what the message says. With `deletionPolicy: Retain`, nothing is deleted in lldap."),
     )
     DEPENDENCY_NOT_READY = (
         "DependencyNotReady",
         Rule(10.0, patience=60.0),
-        "The object needs something that does not exist or is not Ready yet; the message names it.",
         (
-            "Create or correct it, or wait: the object continues as soon as it is Ready. An event"
-            " follows only after a minute."
+            "A user, group or attribute that the object names does not exist, is not Ready, or "
+            "does not allow the object's namespace."
+        ),
+        (
+            "Create or correct what the message names. The object then continues by itself. A "
+            "Warning event is sent only after a minute, because objects that are applied "
+            "together wait for each other."
         ),
         (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP),
     )
@@ -145,8 +155,8 @@ class Reason(enum.StrEnum):
             "attribute. Nothing was changed."
         ),
         (
-            "Delete one of the two, or choose another name; the message names the owner. When the"
-            " owner is deleted, this object continues at once."
+            "The message names the owner. Delete one of the two objects, or choose another name. "
+            "When the owner is deleted, this object continues at once."
         ),
     )
     EMAIL_CONFLICT = (
@@ -160,12 +170,12 @@ class Reason(enum.StrEnum):
         "NotAdopted",
         TERMINAL,
         (
-            "The account or group exists in lldap without an owner, and LLDAP_ADOPTION does not "
-            "let this object take it over."
+            "The account or group exists in lldap without an owner, and `LLDAP_ADOPTION` does "
+            "not allow this object to adopt it."
         ),
         (
-            "Run lldap-operator export --invite, or ask an lldap admin to set the invitation from "
-            "the message."
+            "Run `lldap-operator export --invite`, or ask an lldap admin to set the invitation "
+            "from the message."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )
@@ -173,12 +183,13 @@ class Reason(enum.StrEnum):
         "ProtectedAccount",
         TERMINAL,
         (
-            "The account is the operator's own or in a built-in group, or a membership names a "
-            "built-in group."
+            "The object would change a privileged account, or add a member to a built-in group, "
+            "from a namespace that the group does not allow. Or it names the operator's own "
+            "account."
         ),
         (
-            "Add the namespace to allowedNamespaces of the built-in group's object. No object can "
-            "manage the operator's own account."
+            "Add the namespace to `spec.allowedNamespaces` of the built-in group's LldapGroup. "
+            "No object can manage the operator's own account."
         ),
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
@@ -187,23 +198,26 @@ class Reason(enum.StrEnum):
         TERMINAL,
         "lldap has a built-in group of this name.",
         (
-            "Choose another name. For members of the built-in group, create memberships in its "
-            "namespace."
+            "Choose another name. To join the built-in group, add your namespace to "
+            "`spec.allowedNamespaces` of its LldapGroup in the operator's namespace."
         ),
         (LLDAP_GROUP,),
     )
     INCLUDE_CYCLE = (
         "IncludeCycle",
         TERMINAL,
-        "The group includes itself through others. Members still join and leave.",
-        "Remove one of the groups that the message names from spec.includeGroups.",
+        "The group includes itself through other groups. Members still join and leave.",
+        "Remove one of the groups that the message names from `spec.includeGroups`.",
         (LLDAP_GROUP,),
     )
     INCLUDE_TOO_DEEP = (
         "IncludeTooDeep",
         TERMINAL,
-        "Groups are included through too many levels. Members of the lowest do not count.",
-        "Name the groups from the message in spec.includeGroups of this one.",
+        (
+            "Groups are included through too many levels. Members of the deepest groups are not "
+            "added."
+        ),
+        "List the groups from the message directly in `spec.includeGroups` of this group.",
         (LLDAP_GROUP,),
     )
     HELD_BY_OTHER_INSTANCE = (
@@ -224,7 +238,10 @@ class Reason(enum.StrEnum):
     INVALID_VALUE = (
         "InvalidValue",
         TERMINAL,
-        "A value does not fit the attribute's type, is one of too many, or was refused by lldap.",
+        (
+            "A value does not fit the attribute's type, an attribute that is no list has several "
+            "values, or lldap refused the value."
+        ),
         "Correct the attribute that the message names.",
         (LLDAP_USER, LLDAP_GROUP),
     )
@@ -238,55 +255,64 @@ class Reason(enum.StrEnum):
     ATTRIBUTE_IN_USE = (
         "AttributeInUse",
         Rule(10.0),
-        "The attribute is not deleted while somebody has a value or an object names it.",
-        "Remove the values that the message names, or set deletionPolicy Retain.",
+        (
+            "The attribute cannot be deleted yet: a user or group has a value for it, or an "
+            "object names it."
+        ),
+        "Remove the values that the message names, or set `deletionPolicy: Retain`.",
         (LLDAP_ATTRIBUTE_SCHEMA,),
     )
     SECRET_NOT_FOUND = (
         "SecretNotFound",
         Rule(30.0),
-        "The Secret of passwordSecretRef does not exist in the object's namespace.",
+        "The Secret that `passwordSecretRef` names does not exist in the object's namespace.",
         "Create the Secret. The object continues as soon as it exists.",
         (LLDAP_USER,),
     )
     SECRET_KEY_NOT_FOUND = (
         "SecretKeyNotFound",
         Rule(30.0),
-        "The Secret has no such key.",
-        "Add the key, or correct passwordSecretRef.key.",
+        "The Secret does not have the key that `passwordSecretRef.key` names.",
+        "Add the key, or correct `passwordSecretRef.key`.",
         (LLDAP_USER,),
     )
     SECRET_NOT_OWNED = (
         "SecretNotOwned",
         TERMINAL,
         (
-            "With passwordPolicy Generate: the Secret exists and is not the object's own. It stays "
-            "as it is, and its password is not used."
+            "`Generate` or `GenerateOnce` names a Secret that the operator did not generate for "
+            "this account. The operator neither changes that Secret nor uses its password."
         ),
         (
             "Name another Secret, or delete this one. To keep the password that is in it, set "
-            "passwordPolicy Manage."
+            "`passwordPolicy: Manage`."
         ),
         (LLDAP_USER,),
     )
     PASSWORD_REJECTED = (
         "PasswordRejected",
         TERMINAL,
-        "The password is empty, longer than 4,096 bytes or not UTF-8. None was set.",
+        "The password is empty, longer than 4,096 bytes or not UTF-8. It was not set.",
         "Put another password into the Secret.",
         (LLDAP_USER,),
     )
     LLDAP_UNAVAILABLE = (
         "LldapUnavailable",
         BACKOFF,
-        "lldap does not answer, or its answer makes no sense.",
-        "Check lldap and LLDAP_URL. The object continues as soon as lldap answers.",
+        "lldap does not answer, or the operator does not understand the answer.",
+        "Check lldap and `LLDAP_URL`. The object continues as soon as lldap answers.",
     )
     FORBIDDEN = (
         "Forbidden",
         BACKOFF,
-        "lldap refuses the operator's login or rights, or the API server refuses a request.",
-        "Check the operator's password, its membership in lldap_admin, and its Roles.",
+        (
+            "lldap refuses the operator's login, the operator is no admin in lldap, or the API "
+            "server denies one of its requests."
+        ),
+        (
+            "Check the operator's password, its membership in `lldap_admin`, its RBAC "
+            "permissions and your admission policies."
+        ),
     )
     UNSUPPORTED_SERVER = (
         "UnsupportedServer",
@@ -300,7 +326,7 @@ class Reason(enum.StrEnum):
     REFUSED = (
         "Refused",
         BACKOFF,
-        "lldap refused the change; the message has its words.",
+        "lldap refused the change; the message quotes lldap's answer.",
         "Do what the message says. The operator tries again by itself.",
     )
     KUBERNETES_UNAVAILABLE = (
@@ -312,7 +338,7 @@ class Reason(enum.StrEnum):
     INTERNAL_ERROR = (
         "InternalError",
         BACKOFF,
-        "An unexpected error: a bug.",
+        "The operator met an unexpected error. This is a bug.",
         "Please report it with the traceback from the log.",
     )
 

@@ -13,16 +13,14 @@ def kind_page(kind: Kind) -> str:
         kind.description,
         _names(kind),
         "## spec",
-        table(
-            ("field", "type", "required", "default", "limits", "meaning"),
-            [_spec_row(path, field) for path, field in _walk(kind.spec)],
-        ),
+        table(("field", "description"), [_spec_row(*each) for each in _walk(kind.spec)]),
         *_rules(kind.spec),
         "## status",
+        "The operator writes the status. Scripts should rely on the [conditions](reasons.md).",
         table(
-            ("field", "type", "meaning"),
+            ("field", "description"),
             [
-                (f"`{path}`", _type(field.type), field.description)
+                (f"`{path}`<br>{_type(field.type)}", field.description)
                 for path, field in _walk(kind.status)
             ],
         ),
@@ -73,7 +71,7 @@ def _names(kind: Kind) -> str:
         ("kind", f"`{kind.kind}`"),
         ("names for kubectl", f"`{kind.plural}`, `{kind.singular}`, `{kind.short}`, `{CATEGORY}`"),
         ("finalizer", f"`{kind.finalizer}`"),
-        ("labels and annotations", "[metadata](metadata.md)"),
+        ("labels and annotations", "[Labels and annotations](metadata.md)"),
     ]
     return table(("", ""), rows)
 
@@ -89,10 +87,16 @@ def _walk(kind: Type, path: str = "") -> Iterator[tuple[str, Field]]:
             yield from _walk(field.type, inner)
 
 
-def _spec_row(path: str, field: Field) -> tuple[str, ...]:
-    default = f"`{field.default_word}`" if field.default_word else ""
-    required = "required" if field.required else ""
-    return f"`{path}`", _type(field.type), required, default, _limits(field), field.description
+def _spec_row(path: str, field: Field) -> tuple[str, str]:
+    """Return a field's row. It has only two cells, so that the description has room."""
+    facts = [_type(field.type)]
+    if field.required:
+        facts.append("required")
+    if field.default_word:
+        facts.append(f"default `{field.default_word}`")
+    limits = "; ".join(_type_limits(field.type))
+    description = f"{field.description}<br>Allowed: {limits}." if limits else field.description
+    return f"`{path}`<br>{', '.join(facts)}", description
 
 
 def _type(kind: Type) -> str:
@@ -111,26 +115,20 @@ def _type(kind: Type) -> str:
             return "object"
 
 
-def _limits(field: Field) -> str:
-    limits = list(_type_limits(field.type))
-    if field.immutable:
-        limits.append("cannot be changed")
-    return "; ".join(limits)
-
-
 def _type_limits(kind: Type) -> Iterator[str]:
     if isinstance(kind, String):
         if kind.enum:
             yield ", ".join(f"`{word}`" for word in kind.enum)
         if kind.max_length is not None:
-            yield f"{kind.min_length} to {kind.max_length} characters"
+            least = f"{kind.min_length} to" if kind.min_length else "up to"
+            yield f"{least} {kind.max_length} characters"
         if kind.pattern:
             yield f"`{kind.pattern}`"
     if isinstance(kind, Map):
         yield f"at most {kind.max_items} entries"
         yield from _type_limits(kind.values)
     if isinstance(kind, Array) and kind.max_items is not None:
-        one_each = f"each with its own `{kind.key}`" if kind.key else "none twice"
+        one_each = f"each with its own `{kind.key}`" if kind.key else "no duplicates"
         yield f"at most {kind.max_items} entries, {one_each}"
         if isinstance(kind.items, String):
             yield from _type_limits(kind.items)
@@ -144,7 +142,14 @@ def _rules(kind: Object) -> list[str]:
         if isinstance(inner, Object)
         for rule in inner.rules
     ]
-    return ["Refused, with what the answer says:", "\n".join(lines)] if lines else []
+    return (
+        [
+            "The API server also checks these rules, with these messages:",
+            "\n".join(lines),
+        ]
+        if lines
+        else []
+    )
 
 
 def _column_name(name: str, priority: int) -> str:

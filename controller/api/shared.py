@@ -31,15 +31,15 @@ CONDITION: Final = Object(
             ),
             required=True,
             description=(
-                f"What it is about: {', '.join(CONDITION_TYPES)} are the operator's; "
-                "others may add types of their own."
+                f"The type of the condition. The operator sets {', '.join(CONDITION_TYPES)}. "
+                "Other controllers may add their own."
             ),
         ),
         Field(
             name="status",
             type=String(enum=("True", "False", "Unknown")),
             required=True,
-            description="Whether it holds.",
+            description="Whether the condition is met.",
         ),
         Field(
             name="reason",
@@ -47,13 +47,13 @@ CONDITION: Final = Object(
                 min_length=1, max_length=1024, pattern="^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$"
             ),
             required=True,
-            description="Why, in one word for programs.",
+            description="The cause of the status, as one word for scripts.",
         ),
         Field(
             name="message",
             type=String(max_length=32768),
             required=True,
-            description="Why, in a sentence for people, with what to do next.",
+            description="The cause of the status, explained for people, with what to do next.",
         ),
         Field(
             name="lastTransitionTime",
@@ -64,7 +64,7 @@ CONDITION: Final = Object(
         Field(
             name="observedGeneration",
             type=Integer(format="int64", minimum=0),
-            description="The metadata.generation that it is about.",
+            description="The metadata.generation that the condition describes.",
         ),
     )
 )
@@ -79,20 +79,20 @@ _INSTANCE: Final = Field(
 _SERVER: Final = Field(
     name="server",
     type=String(),
-    description="Which lldap it is: the uuid of its group lldap_admin.",
+    description="Identifies the lldap server, by the uuid of its group lldap_admin.",
 )
 GROUP_ID: Final = Field(
     name="groupId",
     type=Integer(format="int32"),
-    description="The number of the group in lldap.",
+    description="The group's id in lldap.",
 )
-UUID: Final = Field(name="uuid", type=String(), description="The uuid that lldap gave it.")
+UUID: Final = Field(name="uuid", type=String(), description="The uuid in lldap.")
 ORIGIN: Final = Field(
     name="origin",
     type=String(enum=tuple(Origin)),
     description=(
-        "Created by the operator, or Adopted because it existed before. Without "
-        "spec.deletionPolicy, only what was created is deleted."
+        "Created if the operator created the account or group, Adopted if it existed before. "
+        "Without spec.deletionPolicy, only what was created is deleted."
     ),
 )
 MANAGED: Final = Field(
@@ -106,13 +106,14 @@ MANAGED: Final = Field(
 _RECONCILE_AT: Final = Field(
     name="reconcileAt",
     type=String(),
-    description="The last value of the reconcile-at annotation that is done.",
+    description="The last value of the reconcile-at annotation that the operator has handled.",
 )
 _SEAL: Final = Field(
     name="seal",
     type=String(),
     description=(
-        "Signature of the uuids in this status. Without it the operator does not trust them."
+        "The operator's signature of the uuids in this status. It does not trust them without a "
+        "valid signature."
     ),
 )
 _OBSERVED_GENERATION: Final = Field(
@@ -123,7 +124,9 @@ _OBSERVED_GENERATION: Final = Field(
 _CONDITIONS: Final = Field(
     name="conditions",
     type=Array(items=CONDITION, key="type"),
-    description=f"{READY} is the one to wait for: its reason and message say what is going on.",
+    description=(
+        f"The object's conditions. Wait for {READY}: its reason and message say what is going on."
+    ),
 )
 
 
@@ -142,8 +145,8 @@ UNTOUCHED: Final = {
             "status": "Unknown",
             "reason": "Pending",
             "message": (
-                "No operator serves this object yet: see whether one runs for its instance and "
-                "namespace"
+                "No operator serves this object yet: check that an operator runs for its "
+                "instance and namespace"
             ),
             "lastTransitionTime": "1970-01-01T00:00:00Z",
         }
@@ -247,10 +250,7 @@ NAMES_DIFFER: Final = Rule(
         "self.attributes.exists_one(b, b.name.lowerAscii() == a.name.lowerAscii()))"
     ),
     holds=_names_differ,
-    message=(
-        "lldap's attribute names do not differ by letter case alone: "
-        "keep one entry for each attribute"
-    ),
+    message=("lldap ignores the letter case of attribute names: keep one entry for each attribute"),
 )
 
 
@@ -261,7 +261,7 @@ def attributes(
     rules = (
         _not_in(fields, f"set {instead} instead of an attribute named {' or '.join(fields)}"),
         _not_in(read_only, f"lldap itself sets {', '.join(read_only)}: remove the entry"),
-        _not_in((MARK_ATTRIBUTE,), f"{MARK_ATTRIBUTE} is the operator's mark: remove the entry"),
+        _not_in((MARK_ATTRIBUTE,), f"the operator sets {MARK_ATTRIBUTE}: remove the entry"),
         _not_in((GRANTS_ATTRIBUTE,), f"the operator sets {GRANTS_ATTRIBUTE}: remove the entry"),
         _not_in((PASSWORD_ATTRIBUTE,), f"the operator sets {PASSWORD_ATTRIBUTE}: remove the entry"),
         _not_in(DELETION_ATTRIBUTES, "the operator sets this attribute: remove the entry"),
@@ -286,7 +286,7 @@ _ENTRY_VALUE = Field(
     type=Array(items=String()),
     required=True,
     description=(
-        "Its values as text: exactly one unless the attribute is a list. Integers in decimal, "
-        "DateTime as RFC 3339, JpegPhoto as base64 of a JPEG."
+        "The values as strings: exactly one, unless the attribute is a list. Write an Integer in "
+        "decimal, a DateTime as RFC 3339, and a JpegPhoto as base64 of a JPEG."
     ),
 )

@@ -63,8 +63,8 @@ _SECRET_REF: Final = Object(
             type=String(min_length=1, max_length=253, pattern="^[a-zA-Z0-9._-]+$"),
             default="password",
             description=(
-                "Key in the Secret. Its exact bytes are the password: UTF-8, not empty, at most "
-                "4,096 bytes; a trailing newline counts."
+                "The key in the Secret. The exact bytes of its value are the password, including "
+                "a trailing newline: UTF-8, 1 to 4,096 bytes."
             ),
         ),
     )
@@ -97,9 +97,9 @@ _SPEC: Final = Object(
             required=True,
             immutable="create a new LldapUser instead",
             description=(
-                "The user id in lldap, with which people log in; an e-mail address can be one. "
-                "lldap keeps it in lower case. It cannot be changed. "
-                "LldapMemberships call it userName."
+                "The username in lldap, with which the user logs in. It may be an e-mail "
+                "address. lldap stores it in lower case. It cannot be changed. An "
+                "LldapMembership refers to it as userName."
             ),
         ),
         Field(
@@ -107,27 +107,29 @@ _SPEC: Final = Object(
             type=String(max_length=255),
             required=True,
             description=(
-                "E-mail address, or any other text without spaces, as lldap takes it. No two users "
-                'of one lldap have the same in any letter case, so only one can have none: "".'
+                "The e-mail address. lldap accepts any text without spaces. It must be unique in "
+                "lldap, ignoring case, so only one user can have an empty address."
             ),
         ),
         Field(
             name="displayName",
             type=_NAME,
             nullable=True,
-            description="Name to show; left out, lldap's own is left alone.",
+            description=(
+                "The name that applications show. If never set, the value in lldap is left alone."
+            ),
         ),
         Field(
             name="firstName",
             type=_NAME,
             nullable=True,
-            description="First name; left out, lldap's own is left alone.",
+            description="The first name. If never set, the value in lldap is left alone.",
         ),
         Field(
             name="lastName",
             type=_NAME,
             nullable=True,
-            description="Last name; left out, lldap's own is left alone.",
+            description="The last name. If never set, the value in lldap is left alone.",
         ),
         attributes(
             fields=USER_FIELDS,
@@ -144,9 +146,10 @@ _SPEC: Final = Object(
             type=Array(items=LLDAP_NAME, is_set=True, max_items=MAX_GROUPS),
             nullable=True,
             description=(
-                "Names in lldap of the groups that the user is in: spec.displayName of LldapGroups "
-                "that are in this namespace or allow it. The user leaves a group when you remove "
-                "its name. The condition GroupsReady says whether it is in all of them."
+                "The user's groups, by their names in lldap (spec.displayName of an LldapGroup). "
+                "Each group must be in this namespace, or list it in allowedNamespaces. When you "
+                "remove a name, the user leaves that group. The condition GroupsReady says "
+                "whether the user is in all of them."
             ),
         ),
         Field(
@@ -155,11 +158,11 @@ _SPEC: Final = Object(
             default=PasswordPolicy.MANAGE.value,
             description=(
                 "Who sets the password. Manage: the operator keeps it equal to the Secret. "
-                "Generate: the same, and the operator makes the password and writes the Secret. "
-                "GenerateOnce: the operator makes a first password and writes the Secret, which it "
-                "deletes when the person has changed the password. InitialOnly: the Secret is the "
-                "first password of a new account, and the person changes it. Ignore: the operator "
-                "sets no password."
+                "Generate: like Manage, but the operator makes the password and writes the "
+                "Secret. GenerateOnce: the operator makes a first password and writes the "
+                "Secret, which it deletes when the person has changed the password. InitialOnly: "
+                "your Secret holds the first password of an account that has none yet, and the "
+                "person changes it. Ignore: the operator sets no password."
             ),
         ),
         Field(
@@ -185,14 +188,16 @@ _SPEC: Final = Object(
             type=Boolean(),
             nullable=True,
             description=(
-                "true: the account stays with its uuid and attributes, but loses its groups, its "
-                "password, its e-mail address and its sessions."
+                "If true, the account keeps its uuid and attributes, but loses its groups, its "
+                "password, its e-mail address and its sessions in lldap. SSH keys and passkeys "
+                "are not affected."
             ),
         ),
         expires_at("When the account is disabled."),
         deletion_policy(
-            "What becomes of the user in lldap when this object is deleted. Left out: Delete if "
-            "the operator created it, Retain if it adopted it."
+            "Whether the account is deleted in lldap (Delete) or stays (Retain) when this object "
+            "is deleted. If not set, an account that the operator created is deleted. An adopted "
+            "account stays, but unlike with Retain it leaves the groups that spec.groups gave it."
         ),
     ),
     rules=(
@@ -257,14 +262,14 @@ _SPEC: Final = Object(
 )
 
 _STATUS: Final = status(
-    Field(name="userId", type=String(), description="The user id in lldap."),
+    Field(name="userId", type=String(), description="The username as lldap stores it."),
     UUID,
     ORIGIN,
     Field(
         name="passwordState",
         type=String(),
         description=(
-            f"What is known of the password. {PasswordState.NOT_SET}: nobody can log in with one "
+            f"What is known of the password. {PasswordState.NOT_SET}: the account has no password "
             f"yet. {PasswordState.INITIAL}: the first password is still in use. "
             f"{PasswordState.CHANGED}: somebody has set another one in lldap. "
             f"{PasswordState.MANAGED}: the operator keeps it equal to the Secret. "
@@ -284,19 +289,19 @@ _STATUS: Final = status(
         name="passwordHash",
         type=String(),
         description=(
-            "Fingerprint of the password that lldap was given last: with a hash key "
-            "HMAC-SHA-256, without one plain SHA-256."
+            "A fingerprint of the password that the operator set last: HMAC-SHA-256 with the "
+            "hash key, or plain SHA-256 if there is no hash key."
         ),
     ),
     Field(
         name="passwordSecret",
         type=Object(
             fields=(
-                Field(name="uid", type=String(), description="Its metadata.uid."),
+                Field(name="uid", type=String(), description="The Secret's metadata.uid."),
                 Field(
                     name="resourceVersion",
                     type=String(),
-                    description="Its metadata.resourceVersion.",
+                    description="The Secret's metadata.resourceVersion.",
                 ),
             )
         ),
@@ -305,12 +310,15 @@ _STATUS: Final = status(
     Field(
         name="passwordModifiedDate",
         type=String(format="date-time"),
-        description="When lldap says the password was changed last, as the operator knows it.",
+        description="When the password was last changed, as lldap reported it to the operator.",
     ),
     Field(
         name="passwordRevokedDate",
         type=String(format="date-time"),
-        description="lldap's date of the password that nobody knows, set to disable the account.",
+        description=(
+            "When the operator replaced the password with a random one to disable the account, "
+            "as lldap reported it."
+        ),
     ),
     Field(
         name="passwordServerKey",
@@ -320,36 +328,44 @@ _STATUS: Final = status(
     Field(
         name="passwordInvalidDate",
         type=String(format="date-time"),
-        description="lldap's date of a password that stopped working when lldap's key changed.",
+        description="When the password was set that stopped working because lldap's key changed.",
     ),
     Field(
         name="passwordResetAt",
         type=String(),
-        description="The last value of the annotation reset-password-at that the operator took up.",
+        description=(
+            "The last value of the annotation reset-password-at that the operator has handled."
+        ),
     ),
     Field(
         name="lostGroups",
         type=Array(items=String()),
         description=(
             "Groups that the account left when it was disabled, and that no manifest brings back "
-            "(at most 1,000). A name goes when the account is in the group again, or with a new "
-            "value of the annotation reconcile-at after the account was enabled."
+            "(at most 1,000). A name is removed when the account is in that group again. A new "
+            "value of the annotation reconcile-at clears the list of an enabled account."
         ),
     ),
     Field(
         name="binding",
-        type=Object(fields=(Field(name="name", type=_SECRET_NAME, description="Its name."),)),
-        description="The generated Secret, as the Service Binding specification asks for it.",
+        type=Object(
+            fields=(Field(name="name", type=_SECRET_NAME, description="The Secret's name."),)
+        ),
+        description=(
+            "The generated Secret, for tools that follow the Service Binding specification."
+        ),
     ),
     Field(
         name="grants",
         type=Array(items=String()),
         description=(
-            "A copy of entries of the attribute kubernetes-grants. It counts if somebody removes "
-            "that attribute from the account."
+            "A copy of entries of the attribute kubernetes-grants. The operator restores the "
+            "attribute from it if somebody removes the attribute in lldap."
         ),
     ),
-    Field(name="grantsSeal", type=String(), description="Signature of grants."),
+    Field(
+        name="grantsSeal", type=String(), description="The operator's signature of status.grants."
+    ),
     MANAGED,
 )
 
@@ -358,7 +374,7 @@ LLDAP_USER: Final = Kind(
     plural="lldapusers",
     short="llu",
     finalizer=f"{GROUP}/user-cleanup",
-    description="A user of lldap: a person or another account that can log in.",
+    description="An account in lldap, for a person or as the service account of an application.",
     spec=_SPEC,
     status=_STATUS,
     columns=columns(

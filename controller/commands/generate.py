@@ -21,85 +21,117 @@ from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.telemetry.events import EventReason
 from controller.telemetry.metrics import Metrics
 
-REASONS_HEAD = """# Reasons of the Ready condition
+REASONS_HEAD = """# Conditions and reasons
 
-`kubectl get` shows the reason, with `-o wide` also a message that says more. Wait for the condition
-Ready. `Reconciling` (in progress) and `Stalled` (waits for you) are for tools that use kstatus."""
+Every object has the condition `Ready`. `kubectl get` shows its reason, and with `-o wide` also a
+message that says what to do. [Troubleshooting](../run/troubleshooting.md) goes through an example.
+
+## Reasons of Ready
+
+The operator reconciles an object as soon as you change it, and at every resync. An object that is
+not Ready is also retried after the time in the table."""
+
+OTHER_CONDITIONS = """## GroupsReady
+
+Only an LldapUser with `spec.groups` has this condition. A user that cannot join a group stays
+Ready, because the account itself works. So wait for `GroupsReady` too if a script needs the groups.
+
+| status and reason | meaning |
+| --- | --- |
+| True, `Verified` | The account is in all groups of `spec.groups`. |
+| False, `GroupsMissing` | The account was not added to a group. The message names the group and \
+the cause: usually the group has no LldapGroup, or does not allow the user's namespace. |
+| True, `Disabled` or `Expired` | The account is disabled, and is in no group. |
+| False, `Progressing` | The account is disabled, but is still in a group. See `Ready`. |
+
+## Conditions for other tools
+
+`Reconciling` (work is in progress) and `Stalled` (the object waits for you) are for tools that use
+kstatus, such as Flux. They repeat the reason of `Ready`."""
 
 CONFIGURATION_HEAD = """# Configuration
 
 Set these as environment variables, or as flags of `lldap-operator run`. A flag overrides its
-variable, and an empty value counts as none. If something is wrong, the operator ends at the start
-with exit code 2, and reports all mistakes.
+variable, and an empty variable counts as not set. If a setting is wrong, the operator reports all
+mistakes and exits with code 2.
 
-Words count in any letter case. `yes`, `on` and `1` are true; `no`, `off` and `0` are false. A time
-is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `1d`. Blanks and quotes around
-a value are dropped, except around the password. That is tried without line ends at its end first,
-and with them if lldap refuses it."""
+- Booleans are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`. Letter case is ignored,
+  also in choices such as `Always`.
+- A duration is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `1d`.
+- Spaces and quotes around a value are dropped, except around the password. If the password ends
+  with a newline, the operator tries it without the newline first, and then with it."""
 
 METRICS_HEAD = """# Metrics
 
-Served at `/metrics` on METRICS_ADDRESS, for Prometheus and OpenMetrics. Where client-go and
-controller-runtime have the same metric, it has the same name. There are also the usual `process_…`
-metrics. A histogram `x` is exported as `x_bucket`, `x_sum` and `x_count`."""
+The operator serves these at `/metrics` on `METRICS_ADDRESS`, for Prometheus and OpenMetrics. Where
+client-go and controller-runtime have the same metric, it has the same name. There are also the
+usual `process_…` metrics. A histogram `x` is exported as `x_bucket`, `x_sum` and `x_count`.
+[Monitoring](../run/monitoring.md) has alerts and a dashboard."""
 
 EVENTS_HEAD = f"""# Events
 
-`kubectl describe` and `kubectl get events` show them. An event that repeats within half an hour is
-counted up; the count follows within ten minutes. If the operator's Role lacks `patch` on events, it
-appears anew instead, a warning every ten minutes.
+`kubectl describe` and `kubectl get events` show what the operator did. If an event repeats within
+half an hour, the operator raises its count, up to ten minutes later. If the operator's Role lacks
+`patch` on events, each repeat is a new event instead, and warnings repeat every ten minutes.
 
-The operator sends {EVENTS_A_SECOND} events a second. Up to {MAX_UNSENT:,} wait; beyond
+The operator sends {EVENTS_A_SECOND} events per second, and queues up to {MAX_UNSENT:,}. Beyond
 that the oldest are lost, and `lldap_operator_events_total` counts them as `dropped`.
 
-A failure is a Warning with the [reason](reasons.md) of the object. There are also:"""
+A failure is a Warning with the [reason](reasons.md) of the object. These are the other events:"""
 
 
 def reasons_page() -> str:
-    """All reasons, with what to do and when they are looked at again."""
+    """Return the page of all reasons, with what to do and when the object is retried."""
     rows = [
-        (f"`{r}`", r.rule.ready, _whose(r), r.meaning, r.action, _looked_at_again(r.rule))
+        (
+            f"`{r}`",
+            f"{r.meaning}<br>*Ready is {r.rule.ready}. For {_whose(r)}.*",
+            f"{r.action}{_retried(r.rule)}",
+        )
         for r in Reason
     ]
-    head = ("reason", "Ready", "kinds", "meaning", "what to do", "tried again")
-    return _page(REASONS_HEAD, table(head, rows))
+    return _page(REASONS_HEAD, table(("reason", "meaning", "what to do"), rows), OTHER_CONDITIONS)
 
 
 def configuration_page() -> str:
-    """All variables."""
-    head = ("variable", "flag", "default", "meaning")
-    return _page(CONFIGURATION_HEAD, table(head, [_variable(*each) for each in VARIABLES.items()]))
+    """Return the page of all settings."""
+    rows = [_variable(*each) for each in VARIABLES.items()]
+    return _page(CONFIGURATION_HEAD, table(("variable and flag", "meaning"), rows))
 
 
 def metrics_page() -> str:
-    """All metrics."""
-    metrics = Metrics(kinds=()).table
-    rows = [(f"`{m.name}`", m.type, ", ".join(m.labels), m.meaning) for m in metrics]
-    return _page(METRICS_HEAD, table(("name", "type", "labels", "meaning"), rows))
+    """Return the page of all metrics."""
+    rows = [
+        (f"`{m.name}`<br>{m.type}" + (f" by {', '.join(m.labels)}" if m.labels else ""), m.meaning)
+        for m in Metrics(kinds=()).table
+    ]
+    return _page(METRICS_HEAD, table(("name, type and labels", "meaning"), rows))
 
 
 def events_page() -> str:
-    """All reasons of events that are no failures."""
+    """Return the page of the events that are no failures."""
     rows = [(f"`{reason}`", reason.type, reason.meaning) for reason in EventReason]
     return _page(EVENTS_HEAD, table(("reason", "type", "meaning"), rows))
 
 
-def _variable(name: str, variable: Variable) -> tuple[str, ...]:
-    flag = "none" if variable.secret else f"`{flag_of(name)}`"
-    return f"`{name.upper()}`", flag, variable.shown_default, variable.meaning
+def _variable(name: str, variable: Variable) -> tuple[str, str]:
+    flag = "" if variable.secret else f"<br>`{flag_of(name)}`"
+    default = variable.shown_default
+    note = f"R{default[1:]}" if default.startswith("required") else f"Default: {default}"
+    return f"`{name.upper()}`{flag}", f"{variable.meaning}<br>{note}."
 
 
 def _whose(reason: Reason) -> str:
-    return "all" if reason.kinds == KINDS else ", ".join(kind.kind for kind in reason.kinds)
+    return "all kinds" if reason.kinds == KINDS else ", ".join(kind.kind for kind in reason.kinds)
 
 
-def _looked_at_again(rule: Rule) -> str:
-    """When, beside the moments at which something of it changes."""
+def _retried(rule: Rule) -> str:
+    """Say when an object that is not Ready is reconciled again if nothing changes."""
     if rule.ready != "False":
-        return "by the resync"
+        return ""
     if rule.seconds is None:
-        return "after a growing pause, at most 5 min"  # the queue's own rule
-    return f"after {_time(rule.seconds)}"
+        return "<br>*Retried with a back-off of at most 5 min.*"  # This is the queue's own limit.
+    return f"<br>*Retried after {_time(rule.seconds)}.*"
 
 
 def _time(seconds: float) -> str:

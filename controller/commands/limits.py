@@ -33,7 +33,7 @@ def _size(count: int) -> str:
 # By heading: what happens beyond the limits, and the limits.
 _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
     "Objects": (
-        "The API server refuses more, and `validate` reports it.",
+        "The API server refuses an object that exceeds a limit, and `validate` reports it.",
         {
             "an object, with etcd's default": _size(MAX_STORED_BYTES),
             "its annotations": _size(MAX_ANNOTATION_BYTES),
@@ -41,14 +41,17 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         },
     ),
     "Passwords and groups": (
-        "Beyond these the object is not Ready, and says why.",
+        "An object that exceeds a limit is not Ready, and its message says why.",
         {
             "a user's password": _size(passwords.MAX_BYTES),
             "`includeGroups`": f"{MAX_INCLUDE_DEPTH} levels",
         },
     ),
     "Settings": (
-        "Beyond these a command does not start. [Configuration](configuration.md) has the rest.",
+        (
+            "A command does not start if a setting exceeds its limit. See also "
+            "[Configuration](configuration.md)."
+        ),
         {
             "a file with a password, key or certificates": _size(values.MAX_FILE_BYTES),
             "a kubeconfig": _size(values.MAX_FILE_BYTES),
@@ -59,11 +62,11 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "`LLDAP_MAX_DELETIONS_PER_MINUTE`": f"{values.MAX_DELETIONS:,}",
             "`WORKERS`": f"{values.MAX_WORKERS:,}",
             "`LEASE_SECONDS`": f"{values.MAX_LEASE_SECONDS:,} s",
-            "any other time": f"{values.MAX_SECONDS:,} s",
+            "any other duration": f"{values.MAX_SECONDS:,} s",
         },
     ),
     "Files of commands": (
-        "The report names what is beyond these, and the exit code is not 0.",
+        "A command reports input that exceeds a limit, and its exit code is not 0.",
         {
             "a file of manifests, or standard input": _size(MAX_MANIFEST_BYTES),
             "keys and values in it": f"{MAX_VALUES:,}",
@@ -77,7 +80,10 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         },
     ),
     "Metrics and health ports": (
-        "Beyond these the connection is closed; of too many, the oldest.",
+        (
+            "A connection that exceeds a limit is closed. If there are too many, the oldest is "
+            "closed."
+        ),
         {
             "connections to a port": f"{httpserver.MAX_CONNECTIONS}",
             "a connection": f"{httpserver.CONNECTION_SECONDS:g} s",
@@ -86,23 +92,23 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         },
     ),
     "Answers of servers": (
-        "Beyond these the call fails, and the operator tries again later.",
+        "A call that exceeds a limit fails, and the operator tries again later.",
         {
             "an answer of the API server": _size(apiclient.MAX_BYTES),
             "an event of a watch": _size(listwatch.MAX_LINE_BYTES),
             "an answer of lldap": _size(documents.MAX_BYTES),
-            "one to a login or about a password": _size(session.MAX_AUTH_BYTES),
-            "one account, or all groups, in a read of all": _size(documents.DIRECTORY_MAX_BYTES),
-            "a call in a read of all of lldap": f"{documents.DIRECTORY_SECONDS:g} s",
-            "reading a group, if lldap has many photos": "the same",
+            "an answer of lldap to a login or a password change": _size(session.MAX_AUTH_BYTES),
+            "one account, or all groups, during a resync": _size(documents.DIRECTORY_MAX_BYTES),
+            "one call during a resync": f"{documents.DIRECTORY_SECONDS:g} s",
+            "reading a group, if lldap has many photos": f"{documents.DIRECTORY_SECONDS:g} s",
             "any other call": "`CALL_SECONDS`",
         },
     ),
     "Messages": (
-        "What is beyond these is left out.",
+        "Whatever exceeds a limit is left out.",
         {
             "the message of a condition": _size(MAX_CONDITION_MESSAGE_BYTES),
-            f"events that wait, of which {EVENTS_A_SECOND} are sent a second": f"{MAX_UNSENT:,}",
+            f"events that wait to be sent, at {EVENTS_A_SECOND} per second": f"{MAX_UNSENT:,}",
             "`plan --output markdown`": f"{MAX_COMMENT_CHARACTERS:,} characters",
             "unknown names for which `validate` suggests a known one": f"{MAX_SUGGESTIONS}",
         },

@@ -12,13 +12,13 @@ MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
 SUMMARIES = {
     "run": "run the operator",
     "doctor": "check lldap, the cluster and the configuration",
-    "release": "free objects and accounts from the operator; both stay",
+    "release": "end the operator's ownership, and delete nothing",
     "purge": "delete a user or group in the recycle bin at once",
     "validate": "find the mistakes in manifests",
     "plan": "say what applying manifests would do",
     "access": "list who is in which group, and why",
-    "export": "write manifests of what a live lldap holds",
-    "import-bootstrap": "write manifests of what a folder of lldap's bootstrap.sh asks for",
+    "export": "write manifests for the users and groups of a running lldap",
+    "import-bootstrap": "convert the configuration of lldap's bootstrap.sh into manifests",
 }
 """The line of each command in `--help`, in the order in which they are shown."""
 

@@ -33,12 +33,16 @@ def add_tools(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     release = commands.add_parser(
         "release",
         help=SUMMARIES["release"],
-        description="Removes the operator's finalizers and status from the objects of its "
-        "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap answers. "
-        "Entries in the recycle bin leave it and stay as they are. Nothing is deleted. An "
-        "operator that still serves the objects takes them again.",
-        epilog="Exit codes: 0 when all was released or nothing was to be, 1 when something was "
-        "not, 2 when the configuration cannot be used or there is no such namespace.",
+        description=(
+            "Removes the operator's finalizers and status from the objects of its "
+            "instance, and its owner attributes from lldap if LLDAP_URL is set and lldap "
+            "answers. Accounts and groups in the recycle bin are taken out of it, and "
+            "stay disabled or renamed. Nothing is deleted. Stop the operator first, or "
+            "it adopts the accounts again."
+        ),
+        epilog="Exit codes: 0 when everything was released, 1 when something could not be "
+        "released, 2 when the configuration cannot be used or there is no such "
+        "namespace.",
         allow_abbrev=False,
     )
     add_release(release)

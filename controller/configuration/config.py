@@ -73,15 +73,16 @@ class Config:
     )
     lldap_admin_password: str | None = setting(
         values.password,
-        "Its password. By environment only: everybody on the host can read a command line.",
-        shown="this or the next is required",
+        "The password of that account. There is no flag, because everybody on the host can read "
+        "a command line.",
+        shown="required, unless LLDAP_ADMIN_PASSWORD_FILE is set",
         secret=True,
     )
     lldap_admin_password_file: Path | None = setting(
         values.file_with(values.read_password),
-        "A file with its password, read again at each login. A line end at the end of the "
-        "file is not part of it.",
-        shown="this or the one before is required",
+        "A file with that password. It is read again at each login. A trailing newline is not "
+        "part of the password.",
+        shown="required, unless LLDAP_ADMIN_PASSWORD is set",
     )
     lldap_ca_file: Path | None = setting(
         values.file_with(values.read_certificates),
@@ -91,13 +92,13 @@ class Config:
     lldap_instance: str = setting(
         values.instance,
         "The instance that this operator serves: the objects with that value in the instance "
-        f"label, for {DEFAULT_INSTANCE} also those without the label.",
+        f"label. Objects without the label belong to `{DEFAULT_INSTANCE}`.",
         default=DEFAULT_INSTANCE,
         selects=True,
     )
     watch_namespaces: tuple[str, ...] = setting(
         values.namespaces,
-        "Namespaces to serve, separated by commas. `all` or `*` is every namespace; write `all,` "
+        "Namespaces to watch, separated by commas. `all` or `*` is every namespace; write `all,` "
         "for one that is called all.",
         default="",
         shown="all",
@@ -115,7 +116,7 @@ class Config:
     )
     lldap_virtual_group_namespace: str = setting(
         values.namespace,
-        "Where the objects of lldap's built-in groups live.",
+        "The namespace in which the operator creates the LldapGroups of lldap's built-in groups.",
         default="{pod_namespace}",
         shown="POD_NAMESPACE",
     )
@@ -127,13 +128,14 @@ class Config:
     )
     lldap_dead_clusters: tuple[str, ...] = setting(
         values.several(values.cluster),
-        "Clusters that no longer exist, separated by commas: others may take over their accounts.",
+        "Ids of clusters that no longer exist, separated by commas. Objects in this cluster may "
+        "adopt their accounts.",
         default="",
         shown="none",
     )
     lldap_adoption: Adoption = setting(
         values.choice(Adoption),
-        "Whether objects may take over existing accounts without an owner: `Always`, "
+        "Whether objects may adopt existing accounts and groups that have no owner: `Always`, "
         "`IfUnprivileged`, `Never`.",
         default=Adoption.IF_UNPRIVILEGED.value,
     )
@@ -147,25 +149,28 @@ class Config:
     )
     lldap_ldap_url: str | None = setting(
         values.ldap_url,
-        "Where programs reach lldap by LDAP; it goes into the Secrets of passwordPolicy Generate.",
+        "The LDAP URL at which applications reach lldap. The operator writes it into generated "
+        "Secrets.",
         refuses_near_names=False,
     )
     lldap_base_dn: str | None = setting(
         values.base_dn,
-        "lldap's base DN, for the same Secrets: `dc=example,dc=com`.",
+        "lldap's base DN, such as `dc=example,dc=com`. The operator writes it into generated "
+        "Secrets.",
         refuses_near_names=False,
     )
     lldap_user_object_classes: tuple[str, ...] = setting(
         values.several(values.object_class),
-        "LDAP object classes that all users of lldap get, separated by commas. One that you take "
-        "out here stays in lldap.",
+        "LDAP object classes that all users of lldap get, separated by commas. A class that you "
+        "remove from the list stays in lldap.",
         default="",
         shown="lldap's own",
         refuses_near_names=False,
     )
     lldap_group_object_classes: tuple[str, ...] = setting(
         values.several(values.object_class),
-        "The same for groups: Linux and NAS systems look for `posixGroup`.",
+        "LDAP object classes that all groups of lldap get, separated by commas. Linux and NAS "
+        "systems look for `posixGroup`.",
         default="",
         shown="lldap's own",
         refuses_near_names=False,
@@ -177,7 +182,8 @@ class Config:
     )
     lldap_max_deletions_per_minute: int = setting(
         values.whole(0, values.MAX_DELETIONS),
-        "More deletions of users, groups and attributes in a namespace wait; 0 is no limit.",
+        "How many users, groups and attributes each namespace may delete per minute. Further "
+        "deletions wait. 0 is no limit.",
         default="60",
     )
     lldap_deletion_delay_seconds: float = setting(
@@ -201,7 +207,7 @@ class Config:
         default="600",
     )
     workers: int = setting(
-        values.whole(1, values.MAX_WORKERS), "Worker threads in all.", default="16"
+        values.whole(1, values.MAX_WORKERS), "The total number of worker threads.", default="16"
     )
     leader_elect: bool = setting(
         values.boolean,
@@ -227,27 +233,28 @@ class Config:
     )
     renew_seconds: float = setting(
         values.positive_seconds,
-        "A leader that cannot renew the Lease for so long gives up; below LEASE_SECONDS.",
+        "A leader that cannot renew the Lease for this long exits. Must be below LEASE_SECONDS.",
         default="10",
     )
     retry_seconds: float = setting(
         values.positive_seconds,
-        "Pause between two tries for the Lease. 1.2 times this must be below RENEW_SECONDS.",
+        "Pause between two attempts to get or renew the Lease. 1.2 times this must be below "
+        "RENEW_SECONDS.",
         default="2",
     )
     call_seconds: float = setting(
         values.positive_seconds,
-        "Deadline of one call to lldap or the API server; at most LEASE_SECONDS - "
-        "RETRY_SECONDS - LEASE_SECONDS/15.",
+        "Timeout of one call to lldap or the API server; at most LEASE_SECONDS - RETRY_SECONDS - "
+        "LEASE_SECONDS/15.",
         default="8",
     )
     metrics_address: Address | None = setting(
-        values.address, "Where `/metrics` is served; 0 is nowhere.", default=":8080"
+        values.address, "The listen address of `/metrics`. 0 switches it off.", default=":8080"
     )
     metrics_tls_cert_file: Path | None = setting(
         values.file_with(values.read_certificates),
-        "A certificate chain in PEM: `/metrics` is served over TLS with it, a new one as soon "
-        "as the file changes.",
+        "A certificate chain in PEM, to serve `/metrics` over TLS. It is read again when the "
+        "file changes.",
         shown="plain HTTP",
     )
     metrics_tls_key_file: Path | None = setting(
@@ -255,11 +262,14 @@ class Config:
     )
     metrics_auth: bool = setting(
         values.boolean,
-        "Whether `/metrics` is only for tokens of accounts that may `get` that path; needs TLS.",
+        "Whether `/metrics` requires a bearer token with the RBAC permission to `get` that path. "
+        "Needs TLS.",
         default="false",
     )
     health_address: Address | None = setting(
-        values.address, "Where `/healthz` and `/readyz` are served; 0 is nowhere.", default=":8081"
+        values.address,
+        "The listen address of `/healthz` and `/readyz`. 0 switches them off.",
+        default=":8081",
     )
     log_level: LogLevel = setting(
         values.choice(LogLevel, warn=LogLevel.WARNING),
@@ -271,7 +281,7 @@ class Config:
     )
     kubeconfig: str | None = setting(
         values.text_value,
-        "How to reach the API server from outside of the cluster.",
+        "The kubeconfig with which to reach the API server from outside the cluster.",
         shown="in the cluster its service account, else the user's file",
     )
 

@@ -46,15 +46,15 @@ class Row:
 
 def _unusable(error: BaseException) -> str:
     return (
-        f"lldap gave no usable answer ({type(error).__name__}): check that it runs "
-        "and that LLDAP_URL is right; `lldap-operator doctor` says what it meets there"
+        f"lldap gave no usable answer ({type(error).__name__}): check that it runs and that "
+        "LLDAP_URL is right; `lldap-operator doctor` shows the details"
     )
 
 
 def _unreachable(error: BaseException) -> str:
     return (
         f"{error}. Check that lldap runs and that LLDAP_URL and LLDAP_CA_FILE are right; "
-        "`lldap-operator doctor` says what it meets there"
+        "`lldap-operator doctor` shows the details"
     )
 
 
@@ -105,8 +105,8 @@ TABLE = (
         InvalidMessage,
         Reason.UNSUPPORTED_SERVER,
         lambda _: (
-            "lldap answered the password protocol with something that is none of its "
-            "messages: passwords need a release of lldap that this operator knows"
+            "lldap answered the password protocol with an unknown message: passwords need a "
+            "release of lldap that this operator knows"
         ),
     ),
     Row(UnsupportedServer, Reason.UNSUPPORTED_SERVER, str),
@@ -151,19 +151,21 @@ TABLE = (
     Row(
         LldapError,
         Reason.REFUSED,
-        lambda error: f"lldap did not do it ({type(error).__name__}); it is tried again",
+        lambda error: f"the request to lldap failed ({type(error).__name__}); it is tried again",
     ),
     Row(
         ApiFailure,
         Reason.KUBERNETES_UNAVAILABLE,
-        lambda error: f"the API server did not do it: {quoted(str(error))}; it is tried again",
+        lambda error: (
+            f"the request to the API server failed: {quoted(str(error))}; it is tried again"
+        ),
         quiet=9,  # some 2.5 seconds: an election among etcd's members
     ),
 )
 
 _DENIED = (
     Reason.FORBIDDEN,
-    "the API server refuses it to the operator: {}. Check the operator's Roles",
+    "the API server denies the operator's request: {}. Check the operator's Roles",
 )
 
 # What the API server said for good: the same request gets the same answer.
@@ -177,7 +179,7 @@ REFUSALS = {
     ),
     StatusKind.INVALID: (
         Reason.INVALID_SPEC,
-        "the API server takes no change of this object: {}. Correct it, or apply the CRDs",
+        "the API server refuses changes to this object: {}. Correct it, or apply the CRDs",
     ),
     StatusKind.SCHEMA_MISMATCH: (
         Reason.UNSUPPORTED_SERVER,

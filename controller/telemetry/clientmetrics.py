@@ -98,7 +98,7 @@ class ReconcileMetrics:
         )
         self._terminal = families.counter(
             "controller_runtime_terminal_reconcile_errors_total",
-            "Reconciles that failed and are not tried again soon.",
+            "Reconciles that failed in a way that only a change can fix.",
             ("controller",),
         )
         self._panics = families.counter(
@@ -122,7 +122,7 @@ class ReconcileMetrics:
         )
         self._active = families.gauge(
             "controller_runtime_active_workers",
-            "Worker threads that have a key now.",
+            "Worker threads that are reconciling an object now.",
             ("controller",),
         )
         self._total_of = cache(self._total.labels)  # finding a series costs more than counting
@@ -164,52 +164,57 @@ class ReconcileMetrics:
 
 
 class QueueDurations(NamedTuple):
-    """The two histograms of one queue. Any thread."""
+    """Holds the two histograms of one queue. Any thread may call them."""
 
     queue_duration: Callable[[float], None]
     work_duration: Callable[[float], None]
 
 
 class WorkqueueMetrics(Collector):
-    """The MetricsProvider of the queues: asks each of them when it is scraped. Any thread."""
+    """Reads the figures of each queue when it is scraped. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         labels = ("name", "controller")
         self._queues: dict[str, Callable[[], QueueStats]] = {}
         self._priorities = {0}  # one that was seen stays, at 0
         self._depth = families.note(
-            "workqueue_depth", "gauge", "Keys that wait for a worker.", (*labels, "priority")
+            "workqueue_depth", "gauge", "Objects that wait for a worker.", (*labels, "priority")
         )
         self._adds = families.note(
             "workqueue_adds_total",
             "counter",
-            "Adds that were not merged with an earlier one.",
+            "Objects added to the queue, not counting those that were already waiting.",
             labels,
         )
         self._queued = families.histogram(
             "workqueue_queue_duration_seconds",
-            "How long keys waited for a worker.",
+            "How long objects waited for a worker.",
             QUEUE_SECONDS,
             labels,
         )
         self._worked = families.histogram(
-            "workqueue_work_duration_seconds", "How long workers had keys.", QUEUE_SECONDS, labels
+            "workqueue_work_duration_seconds",
+            "How long a worker spent on an object.",
+            QUEUE_SECONDS,
+            labels,
         )
         self._unfinished = families.note(
             "workqueue_unfinished_work_seconds",
             "gauge",
-            "How long workers have had the keys that they have now, summed; grows if a worker is "
-            "stuck.",
+            "The time spent so far on all running reconciles. It grows if a worker is stuck.",
             labels,
         )
         self._longest = families.note(
             "workqueue_longest_running_processor_seconds",
             "gauge",
-            "How long the slowest worker has had its key.",
+            "The time spent so far on the longest running reconcile.",
             labels,
         )
         self._retries = families.note(
-            "workqueue_retries_total", "counter", "Adds with a delay or a back-off.", labels
+            "workqueue_retries_total",
+            "counter",
+            "Objects added to the queue with a delay or a back-off.",
+            labels,
         )
         families.registry.register(self)
 
@@ -236,7 +241,7 @@ class WorkqueueMetrics(Collector):
 
 
 class RestMetrics:
-    """The RestMetrics of the informers. Any thread.
+    """Counts and times the requests to the API server. It is thread-safe.
 
     client-go has three more: rate limiter (there is none here), DNS (not told apart from
     connecting) and retries (nothing is retried below the work queue).
@@ -245,12 +250,12 @@ class RestMetrics:
     def __init__(self, families: Families) -> None:
         self._requests = families.counter(
             "rest_client_requests_total",
-            "Requests to the API server; code `<error>`: no answer came.",
+            "Requests to the API server; the code is `<error>` if no response came.",
             ("code", "method", "host"),
         )
         self._duration = families.histogram(
             "rest_client_request_duration_seconds",
-            "How long a request to the API server takes; of a watch, until it begins.",
+            "How long a request to the API server takes. A watch is timed until it begins.",
             REQUEST_SECONDS,
             ("verb", "host"),
         )
@@ -262,7 +267,7 @@ class RestMetrics:
         )
         self._received = families.histogram(
             "rest_client_response_size_bytes",
-            "Size of the body of an answer of the API server.",
+            "Size of the body of a response from the API server.",
             REQUEST_BYTES,
             ("verb", "host"),
         )
@@ -297,7 +302,7 @@ class RestMetrics:
 
 
 class InformerMetrics:
-    """The InformerMetrics of the informers. Any thread."""
+    """Counts the lists, events and failures of the informers. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         self._lists = families.histogram(
@@ -312,7 +317,7 @@ class InformerMetrics:
             ("informer",),
         )
         events = families.counter(
-            "lldap_operator_informer_events_total", "Events of watches.", ("informer", "type")
+            "lldap_operator_informer_events_total", "Watch events received.", ("informer", "type")
         )
         self._events_of = cache(events.labels)
         self._failures = families.counter(
@@ -322,7 +327,7 @@ class InformerMetrics:
         )
         self._handler_failures = families.counter(
             "lldap_operator_informer_handler_failures_total",
-            "Event handlers that raised: a bug.",
+            "Event handlers that raised an exception, which is a bug.",
             ("informer",),
         )
 
@@ -346,12 +351,12 @@ class InformerMetrics:
 
 
 class ElectionMetrics:
-    """What the election tells. Any thread."""
+    """Exports the state of the leader election. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         self._master = families.gauge(
             "leader_election_master_status",
-            "1 while this replica believes to hold the Lease, else 0.",
+            "1 while this replica believes that it holds the Lease, otherwise 0.",
             ("name",),
         )
         self._slow_path = families.counter(

@@ -23,36 +23,57 @@ class EventReason(enum.StrEnum):
         return reason
 
     CREATED = "Created", "A user, a group or an attribute was created in lldap."
-    UPDATED = "Updated", "It was changed; the text names the fields."
-    DRIFT = "DriftRepaired", "Somebody had changed it in lldap, and it was changed back."
-    DELETED = "Deleted", "It was deleted in lldap."
+    UPDATED = "Updated", "A user or group was changed in lldap. The message names the fields."
+    DRIFT = (
+        "DriftRepaired",
+        "Somebody changed a declared value in lldap, and the operator changed it back.",
+    )
+    DELETED = "Deleted", "A user, a group or an attribute was deleted in lldap."
     RECYCLED = "Recycled", "An account or group was moved to the recycle bin."
     RESTORED = (
         "Restored",
-        "An object got the old account or group of its name back from the recycle bin.",
+        (
+            "An account or group was restored from the recycle bin, because an object names it "
+            "again."
+        ),
         "Warning",
     )
     RETAINED = (
         "Retained",
-        "The object was deleted; its account or group stays. A Warning if access stays too.",
+        (
+            "The object was deleted, and its account or group stays. This is a Warning if "
+            "somebody keeps access that you may not expect."
+        ),
     )
-    DISABLED = "Disabled", "An account lost its password, its address and its sessions."
+    DISABLED = (
+        "Disabled",
+        "An account lost its password, its e-mail address and its sessions in lldap.",
+    )
     ENABLED = "Enabled", "A disabled or expired account was enabled again.", "Warning"
     GROUPS_LOST = (
         "GroupsLost",
-        "A disabled account leaves groups that no manifest will bring back; the text names them.",
+        (
+            "A disabled account left groups that were added by hand. They do not come back if "
+            "you enable the account again."
+        ),
         "Warning",
     )
-    SESSIONS_ENDED = "SessionsEnded", "An account lost rights in lldap, and was logged out."
+    SESSIONS_ENDED = "SessionsEnded", "An account lost its privileges in lldap, and was logged out."
     SESSIONS_REMAIN = (
         "SessionsRemain",
-        "An account left a built-in group, but its open sessions keep the rights for up to a day.",
+        (
+            "An account left a built-in group, but its open sessions keep the privileges for up "
+            "to a day."
+        ),
         "Warning",
     )
     SECRET_DELETED = "SecretDeleted", "A generated Secret was deleted: it is no longer in use."
     SECRET_LEFT = (
         "SecretLeft",
-        "The operator may not delete a generated Secret, or not take its owner reference off.",
+        (
+            "The operator lacks the permission to delete a generated Secret, or to remove its "
+            "owner reference."
+        ),
         "Warning",
     )
     LEFT_ALONE = (
@@ -61,14 +82,14 @@ class EventReason(enum.StrEnum):
         "Warning",
     )
     ADDED = "Added", "A user was added to a group."
-    REMOVED = "Removed", "A user was taken out of a group."
+    REMOVED = "Removed", "A user was removed from a group."
     SECRET_WRITTEN = (
         "SecretWritten",
-        "A generated Secret was written; the text says if its password is new.",
+        "A generated Secret was written. The message says whether its password is new.",
     )
     TAKEN_OUT = (
         "TakenOut",
-        "A user was in a group with `exactMembers` without an LldapMembership, and was taken out.",
+        "A member that no object declares was removed from a group with `exactMembers`.",
         "Warning",
     )
     MEMBERS_KEPT = (
@@ -88,7 +109,10 @@ class EventReason(enum.StrEnum):
     )
     RESET_IGNORED = (
         "ResetIgnored",
-        "The annotation `reset-password-at` does nothing with this policy, or while disabled.",
+        (
+            "The annotation `reset-password-at` has no effect with this password policy, or on a "
+            "disabled account."
+        ),
         "Warning",
     )
     KEY_CHANGED = (
@@ -98,32 +122,38 @@ class EventReason(enum.StrEnum):
     )
     PASSWORD_ODD = (
         "PasswordOdd",
-        "A password is short, or has characters that nobody sees. It was set all the same.",
+        (
+            "A password is short, or has invisible characters such as a trailing newline. It was "
+            "set anyway."
+        ),
         "Warning",
     )
     NAME_NOT_SEARCHABLE = (
         "NameNotSearchable",
-        "A group's name has a comma, `=`, or a blank at an end: `memberOf` filters find nobody.",
+        (
+            "A group's name has a comma, `=`, or a space at either end, so `memberOf` filters "
+            "find nobody."
+        ),
         "Warning",
     )
     FIELD_IGNORED = (
         "FieldIgnored",
-        "A field of the spec has no effect. The text says which field, and why.",
+        "A field of the spec has no effect. The message says which field, and why.",
         "Warning",
     )
     EXPIRY_BLOCKED = (
         "ExpiryBlocked",
-        "`expiresAt` will not end the access, or has not ended it. The text says why.",
+        "`expiresAt` will not end the access, or has not ended it. The message says why.",
         "Warning",
     )
-    ADOPTED = "Adopted", "An existing account or group without an owner was taken over."
+    ADOPTED = "Adopted", "An existing account or group without an owner was adopted."
     TAKEN_BACK = (
         "TakenBack",
         "An object was created again and has its former account or group back.",
     )
     HANDED_OVER = (
         "HandedOver",
-        "The owner was deleted, and this object has taken its place.",
+        "The object that owned the account or group was deleted, and this object owns it now.",
     )
     MARK_RESTORED = (
         "MarkRestored",
@@ -132,7 +162,10 @@ class EventReason(enum.StrEnum):
     )
     RECORD_LOST = (
         "RecordLost",
-        "The status is not trusted: somebody changed it, or the hash key is another one.",
+        (
+            "The signature in the status is not valid: somebody edited the status, or the hash "
+            "key has changed. The operator goes by what it reads in lldap instead."
+        ),
         "Warning",
     )
     RELEASED = "Released", "The object belongs to another instance now."

@@ -34,7 +34,7 @@ class ObjectStates(Collector):
 
     def __init__(self, families: Families, kinds: Sequence[str]) -> None:
         self.count: Callable[[], States] = dict
-        """Any thread, quick, and without raising."""
+        """Returns the counts. It must be thread-safe and quick, and must not raise."""
         self._kinds = kinds
         self._objects = families.note(
             "lldap_operator_objects",
@@ -45,7 +45,8 @@ class ObjectStates(Collector):
         self._conflicts = families.note(
             "lldap_operator_conflicts",
             "gauge",
-            "Objects that want what another object, instance or cluster owns.",
+            "Objects with the reason `Conflict`: another object, instance or cluster owns what "
+            "they name.",
             ("kind",),
         )
         families.registry.register(self)
@@ -66,7 +67,7 @@ class ObjectStates(Collector):
 
 
 class LldapMetrics:
-    """The Metrics of the lldap package. Any thread."""
+    """Counts and times the calls of the lldap package. It is thread-safe."""
 
     def __init__(self, families: Families) -> None:
         calls = families.counter(
@@ -100,7 +101,7 @@ class LldapMetrics:
 
 
 class Metrics:
-    """The metrics of one process. Any thread.
+    """Holds the metrics of one process. It is thread-safe.
 
     The libraries tell theirs by their own protocols. The operator's are prometheus-client's, for
     whoever knows of an event; gauges are given a function that is quick and does not raise.
@@ -113,12 +114,12 @@ class Metrics:
         self.objects = ObjectStates(families, kinds)
         self.drift_found = families.counter(
             "lldap_operator_drift_found_total",
-            "Changes by others in lldap that contradict an object.",
+            "Drift: changes made in lldap that contradict an object.",
             ("kind",),
         )
         self.drift_repaired = families.counter(
             "lldap_operator_drift_repaired_total",
-            "Such changes that were undone.",
+            "Changes made in lldap that the operator undid.",
             ("kind",),
         )
         self.deletions_waiting = families.gauge(
@@ -137,7 +138,9 @@ class Metrics:
         )
         outcomes = ", ".join(f"`{outcome}`" for outcome in EVENT_OUTCOMES)
         self.events = families.counter(
-            "lldap_operator_events_total", f"Events of Kubernetes: {outcomes}.", ("outcome",)
+            "lldap_operator_events_total",
+            f"Kubernetes events, by outcome: {outcomes}.",
+            ("outcome",),
         )
         self.lldap = LldapMetrics(families)
         self.password_registrations = families.counter(
@@ -147,15 +150,17 @@ class Metrics:
         )
         self.password_proofs = families.counter(
             "lldap_operator_password_proofs_total",
-            "Test logins: the password `holds`, it `fails`, or there was an `error`.",
+            "Test logins, by result: `holds` (the password works), `fails` or `error`.",
             ("result",),
         )
         self.gate_open = families.gauge(
             "lldap_operator_gate_open",
-            "1 while lldap answers and work goes on, 0 while all work for lldap waits.",
+            "1 while the operator can use lldap. 0 while it holds all work back, because lldap "
+            "does not answer or refuses its login.",
         )
         self.mirror_age = families.gauge(
-            "lldap_operator_mirror_age_seconds", "Seconds since all of lldap was last read."
+            "lldap_operator_mirror_age_seconds",
+            "Age of the operator's cache of lldap: seconds since it last read all of lldap.",
         )
         self.dead_marks = families.gauge(
             "lldap_operator_dead_marks",

@@ -81,7 +81,7 @@ spec:
                 maxLength: 64
                 pattern: ^[a-zA-Z0-9-]+$
               attributeType:
-                description: Type of its values. It cannot be changed.
+                description: The type of the attribute's values. It cannot be changed.
                 type: string
                 enum:
                 - String
@@ -89,19 +89,19 @@ spec:
                 - JpegPhoto
                 - DateTime
               target:
-                description: Whether users or groups have it. It cannot be changed.
+                description: Whether the attribute is for users or for groups. It cannot be changed.
                 type: string
                 enum:
                 - User
                 - Group
               isList:
-                description: 'Whether it holds any number of values instead of one. It cannot be changed.
-                  Default: false.'
+                description: 'Whether the attribute holds a list of values instead of a single value.
+                  It cannot be changed. Default: false.'
                 type: boolean
                 default: false
               isVisible:
-                description: 'Whether people see it on their own page in lldap. It cannot be changed.
-                  Default: false.'
+                description: 'Whether people see the attribute on their own page in lldap''s web UI. It
+                  cannot be changed. Default: false.'
                 type: boolean
                 default: false
               isEditable:
@@ -110,9 +110,9 @@ spec:
                 type: boolean
                 default: false
               deletionPolicy:
-                description: 'Whether the attribute, and with it everybody''s values, is removed from
-                  lldap when this object is deleted. Left out: Retain. Delete waits while somebody has
-                  a value.'
+                description: Whether the attribute is deleted in lldap (Delete) or stays (Retain) when
+                  this object is deleted. If not set, it stays. Delete waits as long as a user or group
+                  has a value for it.
                 type: string
                 enum:
                 - Delete
@@ -158,7 +158,7 @@ spec:
             - rule: self.attributeName.lowerAscii() != 'kubernetes-owner'
               fieldPath: .attributeName
               reason: FieldValueInvalid
-              message: 'the operator keeps its mark in the attribute of this name: choose another'
+              message: 'the operator records owners in the attribute of this name: choose another'
             - rule: self.attributeName.lowerAscii() != 'kubernetes-grants'
               fieldPath: .attributeName
               reason: FieldValueInvalid
@@ -178,8 +178,8 @@ spec:
               - type: Ready
                 status: Unknown
                 reason: Pending
-                message: 'No operator serves this object yet: see whether one runs for its instance and
-                  namespace'
+                message: 'No operator serves this object yet: check that an operator runs for its instance
+                  and namespace'
                 lastTransitionTime: '1970-01-01T00:00:00Z'
             type: object
             properties:
@@ -187,10 +187,10 @@ spec:
                 description: The instance whose operator serves the object.
                 type: string
               server:
-                description: 'Which lldap it is: the uuid of its group lldap_admin.'
+                description: Identifies the lldap server, by the uuid of its group lldap_admin.
                 type: string
               reconcileAt:
-                description: The last value of the reconcile-at annotation that is done.
+                description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string
               observedGeneration:
                 description: The metadata.generation that the operator has processed.
@@ -198,7 +198,8 @@ spec:
                 format: int64
                 minimum: 0
               conditions:
-                description: 'Ready is the one to wait for: its reason and message say what is going on.'
+                description: 'The object''s conditions. Wait for Ready: its reason and message say what
+                  is going on.'
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
@@ -213,26 +214,26 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
-                        are the operator''s; others may add types of their own.'
+                      description: The type of the condition. The operator sets Ready, Reconciling, Stalled,
+                        GroupsReady, Pending. Other controllers may add their own.
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
-                      description: Whether it holds.
+                      description: Whether the condition is met.
                       type: string
                       enum:
                       - 'True'
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word for programs.
+                      description: The cause of the status, as one word for scripts.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
-                      description: Why, in a sentence for people, with what to do next.
+                      description: The cause of the status, explained for people, with what to do next.
                       type: string
                       maxLength: 32768
                     lastTransitionTime:
@@ -240,7 +241,7 @@ spec:
                       type: string
                       format: date-time
                     observedGeneration:
-                      description: The metadata.generation that it is about.
+                      description: The metadata.generation that the condition describes.
                       type: integer
                       format: int64
                       minimum: 0

@@ -55,7 +55,7 @@ spec:
       priority: 1
     schema:
       openAPIV3Schema:
-        description: A group of lldap. LldapMembership objects add its members.
+        description: A group in lldap. Users join it by their spec.groups, or by an LldapMembership.
         type: object
         required:
         - spec
@@ -73,9 +73,8 @@ spec:
             - displayName
             properties:
               displayName:
-                description: The group's name in lldap; no two groups of one lldap have the same in any
-                  letter case. A change renames the group in place, its members stay. LldapMemberships
-                  call it groupName.
+                description: The group's name in lldap. It must be unique, ignoring case. If you change
+                  it, the group is renamed and keeps its members. An LldapMembership refers to it as groupName.
                 type: string
                 minLength: 1
                 maxLength: 255
@@ -101,8 +100,9 @@ spec:
                       maxLength: 64
                       pattern: ^[a-zA-Z0-9-]+$
                     value:
-                      description: 'Its values as text: exactly one unless the attribute is a list. Integers
-                        in decimal, DateTime as RFC 3339, JpegPhoto as base64 of a JPEG.'
+                      description: 'The values as strings: exactly one, unless the attribute is a list.
+                        Write an Integer in decimal, a DateTime as RFC 3339, and a JpegPhoto as base64
+                        of a JPEG.'
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -121,7 +121,7 @@ spec:
                   - rule: '!(self.name.lowerAscii() in [''kubernetes-owner''])'
                     fieldPath: .name
                     reason: FieldValueInvalid
-                    message: 'kubernetes-owner is the operator''s mark: remove the entry'
+                    message: 'the operator sets kubernetes-owner: remove the entry'
                   - rule: '!(self.name.lowerAscii() in [''kubernetes-grants''])'
                     fieldPath: .name
                     reason: FieldValueInvalid
@@ -136,14 +136,14 @@ spec:
                     message: 'the operator sets this attribute: remove the entry'
                 nullable: true
               exactMembers:
-                description: 'true: only LldapMemberships and includeGroups decide who is in the group.
-                  Anybody else is taken out, a minute after the operator finds them; its own account stays.
-                  Left out: members that were added in lldap stay.'
+                description: If true, only spec.groups of users, LldapMemberships and includeGroups decide
+                  who is in the group. The operator removes any other member a minute after it finds that
+                  member, except for its own account. If not set, members that were added in lldap stay.
                 type: boolean
                 nullable: true
               allowedNamespaces:
-                description: Other namespaces whose users may join the group; ["*"] is all. Taking a namespace
-                  off the list takes its users out of the group.
+                description: Other namespaces whose users may join the group; ["*"] allows all. When you
+                  remove a namespace from the list, its users leave the group.
                 type: array
                 maxItems: 1024
                 x-kubernetes-list-type: set
@@ -154,8 +154,9 @@ spec:
                   pattern: ^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
                 nullable: true
               includeGroups:
-                description: Names in lldap of groups whose members are members of this one too, up to
-                  8 levels deep. Their LldapGroups are in this namespace, or in one of this group's allowedNamespaces.
+                description: Groups whose members are also members of this group, by their names in lldap,
+                  up to 8 levels deep. Their LldapGroups must be in this namespace, or in one of this
+                  group's allowedNamespaces.
                 type: array
                 maxItems: 128
                 x-kubernetes-list-type: set
@@ -165,8 +166,9 @@ spec:
                   maxLength: 255
                 nullable: true
               deletionPolicy:
-                description: 'What becomes of the group in lldap when this object is deleted. Left out:
-                  Delete if the operator created it, Retain if it adopted it.'
+                description: Whether the group is deleted in lldap (Delete) or stays (Retain) when this
+                  object is deleted. If not set, a group that the operator created is deleted, and an
+                  adopted group stays.
                 type: string
                 enum:
                 - Delete
@@ -176,8 +178,7 @@ spec:
                 == a.name.lowerAscii()))'
               fieldPath: .attributes
               reason: FieldValueInvalid
-              message: 'lldap''s attribute names do not differ by letter case alone: keep one entry for
-                each attribute'
+              message: 'lldap ignores the letter case of attribute names: keep one entry for each attribute'
             - rule: '!has(self.allowedNamespaces) || !(''*'' in self.allowedNamespaces) || !(self.displayName.lowerAscii()
                 in [''lldap_admin'', ''lldap_password_manager''])'
               fieldPath: .allowedNamespaces
@@ -186,8 +187,8 @@ spec:
             - rule: '!has(self.includeGroups) || size(self.includeGroups) == 0 || !self.displayName.lowerAscii().startsWith(''lldap_'')'
               fieldPath: .includeGroups
               reason: FieldValueInvalid
-              message: 'a group whose name begins with lldap_ gives rights and includes no groups: name
-                it in spec.groups of each user'
+              message: 'a group whose name begins with lldap_ is privileged and cannot have includeGroups:
+                name it in spec.groups of each user'
           status:
             description: What the operator found and did; written by the operator alone.
             default:
@@ -195,8 +196,8 @@ spec:
               - type: Ready
                 status: Unknown
                 reason: Pending
-                message: 'No operator serves this object yet: see whether one runs for its instance and
-                  namespace'
+                message: 'No operator serves this object yet: check that an operator runs for its instance
+                  and namespace'
                 lastTransitionTime: '1970-01-01T00:00:00Z'
             type: object
             properties:
@@ -204,18 +205,18 @@ spec:
                 description: The instance whose operator serves the object.
                 type: string
               server:
-                description: 'Which lldap it is: the uuid of its group lldap_admin.'
+                description: Identifies the lldap server, by the uuid of its group lldap_admin.
                 type: string
               groupId:
-                description: The number of the group in lldap.
+                description: The group's id in lldap.
                 type: integer
                 format: int32
               uuid:
-                description: The uuid that lldap gave it.
+                description: The uuid in lldap.
                 type: string
               origin:
-                description: Created by the operator, or Adopted because it existed before. Without spec.deletionPolicy,
-                  only what was created is deleted.
+                description: Created if the operator created the account or group, Adopted if it existed
+                  before. Without spec.deletionPolicy, only what was created is deleted.
                 type: string
                 enum:
                 - Created
@@ -228,7 +229,8 @@ spec:
                 items:
                   type: string
               grantsAccess:
-                description: Whether allowedNamespaces or includeGroups may have put somebody into it.
+                description: Whether allowedNamespaces or includeGroups may have added members. If so,
+                  deleting this object waits until lldap answers.
                 type: boolean
               memberCount:
                 description: The number of members in lldap. It follows the operator's changes after some
@@ -241,11 +243,11 @@ spec:
                 type: integer
                 format: int64
               reconcileAt:
-                description: The last value of the reconcile-at annotation that is done.
+                description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string
               seal:
-                description: Signature of the uuids in this status. Without it the operator does not trust
-                  them.
+                description: The operator's signature of the uuids in this status. It does not trust them
+                  without a valid signature.
                 type: string
               observedGeneration:
                 description: The metadata.generation that the operator has processed.
@@ -253,7 +255,8 @@ spec:
                 format: int64
                 minimum: 0
               conditions:
-                description: 'Ready is the one to wait for: its reason and message say what is going on.'
+                description: 'The object''s conditions. Wait for Ready: its reason and message say what
+                  is going on.'
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
@@ -268,26 +271,26 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
-                        are the operator''s; others may add types of their own.'
+                      description: The type of the condition. The operator sets Ready, Reconciling, Stalled,
+                        GroupsReady, Pending. Other controllers may add their own.
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
-                      description: Whether it holds.
+                      description: Whether the condition is met.
                       type: string
                       enum:
                       - 'True'
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word for programs.
+                      description: The cause of the status, as one word for scripts.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
-                      description: Why, in a sentence for people, with what to do next.
+                      description: The cause of the status, explained for people, with what to do next.
                       type: string
                       maxLength: 32768
                     lastTransitionTime:
@@ -295,7 +298,7 @@ spec:
                       type: string
                       format: date-time
                     observedGeneration:
-                      description: The metadata.generation that it is about.
+                      description: The metadata.generation that the condition describes.
                       type: integer
                       format: int64
                       minimum: 0

@@ -51,11 +51,11 @@ def reference():
     """Variables, metrics, reasons, events and annotations, from the pages generated from code."""
     for page in ("configuration", "metrics", "reasons", "events", "metadata"):
         text = Path(f"docs/reference/{page}.md").read_text()
-        for name, rest in re.findall(r"(?m)^\| `([^`]+)` \| (.*)", text):
+        for name, rest in re.findall(r"(?m)^\| `([^`]+)`([^|]*)", text):
             yield f"{page} {name}"
             if page == "metrics":
-                kind, labels = rest.split("|")[:2]
-                yield from (f"{page} {name} {word}" for word in re.findall(r"\w+", kind + labels))
+                words = re.findall(r"\w+", rest.removeprefix("<br>").replace(" by ", " "))
+                yield from (f"{page} {name} {word}" for word in words)
 
 
 def manifests():

@@ -31,8 +31,8 @@ from controller.telemetry.events import EventReason
 from lldap import LldapError, UnknownAttribute, User
 
 RECORD_LOST = (
-    "the status is not as the operator left it, or the hash key is another: what was recorded "
-    "there does not count; only what lldap says now does"
+    "the signature in the status is not valid, because the status was edited or the hash key has "
+    "changed: the operator checks lldap and signs the status again"
 )
 
 P = TypeVar("P", bound=EntryPass[Any])

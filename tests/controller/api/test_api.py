@@ -75,13 +75,13 @@ def test_the_check_names_files_that_differ_and_writes_nothing(tmp_path, capsys):
 def test_the_page_of_reasons_says_when_each_is_looked_at_again():
     lines = (ROOT / "docs/reference/reasons.md").read_text().splitlines()
     rows = [line.strip("| ").split(" | ") for line in lines if line.startswith("| `")]
-    found = {row[0].strip("`"): row[5] for row in rows}
+    found = {row[0].strip("`"): row[2].partition("<br>")[2] for row in rows}
     expected = {
-        "Conflict": "after 10 min",
-        "DependencyNotReady": "after 10 s",
-        "Progressing": "after 5 s",
-        "Verified": "by the resync",
-        "Refused": "after a growing pause, at most 5 min",
+        "Conflict": "*Retried after 10 min.*",
+        "DependencyNotReady": "*Retried after 10 s.*",
+        "Progressing": "*Retried after 5 s.*",
+        "Verified": "",
+        "Refused": "*Retried with a back-off of at most 5 min.*",
     }
     assert {reason: found[reason] for reason in expected} == expected
 

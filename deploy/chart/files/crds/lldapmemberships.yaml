@@ -77,14 +77,14 @@ spec:
             - groupName
             properties:
               userName:
-                description: The user's name in lldap, that is spec.username of an LldapUser in this namespace,
-                  not its metadata.name. It cannot be changed.
+                description: 'The username in lldap: spec.username (not metadata.name) of an LldapUser
+                  in this namespace. It cannot be changed.'
                 type: string
                 minLength: 1
                 maxLength: 255
               groupName:
-                description: The group's name in lldap, that is spec.displayName of an LldapGroup that
-                  is in this namespace or allows it, not its metadata.name. It cannot be changed.
+                description: 'The group''s name in lldap: spec.displayName (not metadata.name) of an LldapGroup
+                  that is in this namespace or lists it in allowedNamespaces. It cannot be changed.'
                 type: string
                 minLength: 1
                 maxLength: 255
@@ -95,8 +95,8 @@ spec:
                 maxLength: 64
                 nullable: true
               deletionPolicy:
-                description: 'Whether the user leaves the group when this object is deleted. Left out:
-                  Delete, the user leaves.'
+                description: Whether the user leaves the group (Delete) or stays in it (Retain) when this
+                  object is deleted. If not set, the user leaves.
                 type: string
                 enum:
                 - Delete
@@ -124,8 +124,8 @@ spec:
               - type: Ready
                 status: Unknown
                 reason: Pending
-                message: 'No operator serves this object yet: see whether one runs for its instance and
-                  namespace'
+                message: 'No operator serves this object yet: check that an operator runs for its instance
+                  and namespace'
                 lastTransitionTime: '1970-01-01T00:00:00Z'
             type: object
             properties:
@@ -133,27 +133,27 @@ spec:
                 description: The instance whose operator serves the object.
                 type: string
               server:
-                description: 'Which lldap it is: the uuid of its group lldap_admin.'
+                description: Identifies the lldap server, by the uuid of its group lldap_admin.
                 type: string
               userId:
-                description: The user's id in lldap.
+                description: The username as lldap stores it.
                 type: string
               userUuid:
                 description: The uuid that lldap gave the user.
                 type: string
               groupId:
-                description: The number of the group in lldap.
+                description: The group's id in lldap.
                 type: integer
                 format: int32
               groupUuid:
                 description: The uuid that lldap gave the group.
                 type: string
               reconcileAt:
-                description: The last value of the reconcile-at annotation that is done.
+                description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string
               seal:
-                description: Signature of the uuids in this status. Without it the operator does not trust
-                  them.
+                description: The operator's signature of the uuids in this status. It does not trust them
+                  without a valid signature.
                 type: string
               observedGeneration:
                 description: The metadata.generation that the operator has processed.
@@ -161,7 +161,8 @@ spec:
                 format: int64
                 minimum: 0
               conditions:
-                description: 'Ready is the one to wait for: its reason and message say what is going on.'
+                description: 'The object''s conditions. Wait for Ready: its reason and message say what
+                  is going on.'
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
@@ -176,26 +177,26 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
-                        are the operator''s; others may add types of their own.'
+                      description: The type of the condition. The operator sets Ready, Reconciling, Stalled,
+                        GroupsReady, Pending. Other controllers may add their own.
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
-                      description: Whether it holds.
+                      description: Whether the condition is met.
                       type: string
                       enum:
                       - 'True'
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word for programs.
+                      description: The cause of the status, as one word for scripts.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
-                      description: Why, in a sentence for people, with what to do next.
+                      description: The cause of the status, explained for people, with what to do next.
                       type: string
                       maxLength: 32768
                     lastTransitionTime:
@@ -203,7 +204,7 @@ spec:
                       type: string
                       format: date-time
                     observedGeneration:
-                      description: The metadata.generation that it is about.
+                      description: The metadata.generation that the condition describes.
                       type: integer
                       format: int64
                       minimum: 0

@@ -59,7 +59,7 @@ spec:
       priority: 1
     schema:
       openAPIV3Schema:
-        description: 'A user of lldap: a person or another account that can log in.'
+        description: An account in lldap, for a person or as the service account of an application.
         type: object
         required:
         - spec
@@ -78,29 +78,30 @@ spec:
             - email
             properties:
               username:
-                description: The user id in lldap, with which people log in; an e-mail address can be
-                  one. lldap keeps it in lower case. It cannot be changed. LldapMemberships call it userName.
+                description: The username in lldap, with which the user logs in. It may be an e-mail address.
+                  lldap stores it in lower case. It cannot be changed. An LldapMembership refers to it
+                  as userName.
                 type: string
                 minLength: 1
                 maxLength: 255
               email:
-                description: 'E-mail address, or any other text without spaces, as lldap takes it. No
-                  two users of one lldap have the same in any letter case, so only one can have none:
-                  "".'
+                description: The e-mail address. lldap accepts any text without spaces. It must be unique
+                  in lldap, ignoring case, so only one user can have an empty address.
                 type: string
                 maxLength: 255
               displayName:
-                description: Name to show; left out, lldap's own is left alone.
+                description: The name that applications show. If never set, the value in lldap is left
+                  alone.
                 type: string
                 maxLength: 255
                 nullable: true
               firstName:
-                description: First name; left out, lldap's own is left alone.
+                description: The first name. If never set, the value in lldap is left alone.
                 type: string
                 maxLength: 255
                 nullable: true
               lastName:
-                description: Last name; left out, lldap's own is left alone.
+                description: The last name. If never set, the value in lldap is left alone.
                 type: string
                 maxLength: 255
                 nullable: true
@@ -127,8 +128,9 @@ spec:
                       maxLength: 64
                       pattern: ^[a-zA-Z0-9-]+$
                     value:
-                      description: 'Its values as text: exactly one unless the attribute is a list. Integers
-                        in decimal, DateTime as RFC 3339, JpegPhoto as base64 of a JPEG.'
+                      description: 'The values as strings: exactly one, unless the attribute is a list.
+                        Write an Integer in decimal, a DateTime as RFC 3339, and a JpegPhoto as base64
+                        of a JPEG.'
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
@@ -149,7 +151,7 @@ spec:
                   - rule: '!(self.name.lowerAscii() in [''kubernetes-owner''])'
                     fieldPath: .name
                     reason: FieldValueInvalid
-                    message: 'kubernetes-owner is the operator''s mark: remove the entry'
+                    message: 'the operator sets kubernetes-owner: remove the entry'
                   - rule: '!(self.name.lowerAscii() in [''kubernetes-grants''])'
                     fieldPath: .name
                     reason: FieldValueInvalid
@@ -164,9 +166,10 @@ spec:
                     message: 'the operator sets this attribute: remove the entry'
                 nullable: true
               groups:
-                description: 'Names in lldap of the groups that the user is in: spec.displayName of LldapGroups
-                  that are in this namespace or allow it. The user leaves a group when you remove its
-                  name. The condition GroupsReady says whether it is in all of them.'
+                description: The user's groups, by their names in lldap (spec.displayName of an LldapGroup).
+                  Each group must be in this namespace, or list it in allowedNamespaces. When you remove
+                  a name, the user leaves that group. The condition GroupsReady says whether the user
+                  is in all of them.
                 type: array
                 maxItems: 128
                 x-kubernetes-list-type: set
@@ -177,11 +180,11 @@ spec:
                 nullable: true
               passwordPolicy:
                 description: 'Who sets the password. Manage: the operator keeps it equal to the Secret.
-                  Generate: the same, and the operator makes the password and writes the Secret. GenerateOnce:
+                  Generate: like Manage, but the operator makes the password and writes the Secret. GenerateOnce:
                   the operator makes a first password and writes the Secret, which it deletes when the
-                  person has changed the password. InitialOnly: the Secret is the first password of a
-                  new account, and the person changes it. Ignore: the operator sets no password. Default:
-                  Manage.'
+                  person has changed the password. InitialOnly: your Secret holds the first password of
+                  an account that has none yet, and the person changes it. Ignore: the operator sets no
+                  password. Default: Manage.'
                 type: string
                 enum:
                 - Manage
@@ -204,8 +207,8 @@ spec:
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                   key:
-                    description: 'Key in the Secret. Its exact bytes are the password: UTF-8, not empty,
-                      at most 4,096 bytes; a trailing newline counts. Default: password.'
+                    description: 'The key in the Secret. The exact bytes of its value are the password,
+                      including a trailing newline: UTF-8, 1 to 4,096 bytes. Default: password.'
                     type: string
                     minLength: 1
                     maxLength: 253
@@ -236,8 +239,9 @@ spec:
                     nullable: true
                 nullable: true
               disabled:
-                description: 'true: the account stays with its uuid and attributes, but loses its groups,
-                  its password, its e-mail address and its sessions.'
+                description: If true, the account keeps its uuid and attributes, but loses its groups,
+                  its password, its e-mail address and its sessions in lldap. SSH keys and passkeys are
+                  not affected.
                 type: boolean
                 nullable: true
               expiresAt:
@@ -247,8 +251,9 @@ spec:
                 maxLength: 64
                 nullable: true
               deletionPolicy:
-                description: 'What becomes of the user in lldap when this object is deleted. Left out:
-                  Delete if the operator created it, Retain if it adopted it.'
+                description: Whether the account is deleted in lldap (Delete) or stays (Retain) when this
+                  object is deleted. If not set, an account that the operator created is deleted. An adopted
+                  account stays, but unlike with Retain it leaves the groups that spec.groups gave it.
                 type: string
                 enum:
                 - Delete
@@ -288,8 +293,7 @@ spec:
                 == a.name.lowerAscii()))'
               fieldPath: .attributes
               reason: FieldValueInvalid
-              message: 'lldap''s attribute names do not differ by letter case alone: keep one entry for
-                each attribute'
+              message: 'lldap ignores the letter case of attribute names: keep one entry for each attribute'
             - rule: '!has(self.expiresAt) || self.expiresAt.matches(''^([1-9][0-9]{3}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([1-9][0-9](0[48]|[2468][048]|[13579][26])|([2468][048]|[13579][26])00)-02-29)([Tt
                 ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9]))?$'')'
               fieldPath: .expiresAt
@@ -302,8 +306,8 @@ spec:
               - type: Ready
                 status: Unknown
                 reason: Pending
-                message: 'No operator serves this object yet: see whether one runs for its instance and
-                  namespace'
+                message: 'No operator serves this object yet: check that an operator runs for its instance
+                  and namespace'
                 lastTransitionTime: '1970-01-01T00:00:00Z'
             type: object
             properties:
@@ -311,25 +315,25 @@ spec:
                 description: The instance whose operator serves the object.
                 type: string
               server:
-                description: 'Which lldap it is: the uuid of its group lldap_admin.'
+                description: Identifies the lldap server, by the uuid of its group lldap_admin.
                 type: string
               userId:
-                description: The user id in lldap.
+                description: The username as lldap stores it.
                 type: string
               uuid:
-                description: The uuid that lldap gave it.
+                description: The uuid in lldap.
                 type: string
               origin:
-                description: Created by the operator, or Adopted because it existed before. Without spec.deletionPolicy,
-                  only what was created is deleted.
+                description: Created if the operator created the account or group, Adopted if it existed
+                  before. Without spec.deletionPolicy, only what was created is deleted.
                 type: string
                 enum:
                 - Created
                 - Adopted
               passwordState:
-                description: 'What is known of the password. NotSet: nobody can log in with one yet. Initial:
-                  the first password is still in use. Changed: somebody has set another one in lldap.
-                  Managed: the operator keeps it equal to the Secret. Revoked: the account is disabled.
+                description: 'What is known of the password. NotSet: the account has no password yet.
+                  Initial: the first password is still in use. Changed: somebody has set another one in
+                  lldap. Managed: the operator keeps it equal to the Secret. Revoked: the account is disabled.
                   Unknown: the operator cannot tell, as for an adopted account.'
                 type: string
               takenFrom:
@@ -337,65 +341,66 @@ spec:
                   a hand-over or an invitation. Such an account joins no built-in group.
                 type: string
               passwordHash:
-                description: 'Fingerprint of the password that lldap was given last: with a hash key HMAC-SHA-256,
-                  without one plain SHA-256.'
+                description: 'A fingerprint of the password that the operator set last: HMAC-SHA-256 with
+                  the hash key, or plain SHA-256 if there is no hash key.'
                 type: string
               passwordSecret:
                 description: The version of the Secret that was read last.
                 type: object
                 properties:
                   uid:
-                    description: Its metadata.uid.
+                    description: The Secret's metadata.uid.
                     type: string
                   resourceVersion:
-                    description: Its metadata.resourceVersion.
+                    description: The Secret's metadata.resourceVersion.
                     type: string
               passwordModifiedDate:
-                description: When lldap says the password was changed last, as the operator knows it.
+                description: When the password was last changed, as lldap reported it to the operator.
                 type: string
                 format: date-time
               passwordRevokedDate:
-                description: lldap's date of the password that nobody knows, set to disable the account.
+                description: When the operator replaced the password with a random one to disable the
+                  account, as lldap reported it.
                 type: string
                 format: date-time
               passwordServerKey:
                 description: Fingerprint of lldap's private key. A password works only under that key.
                 type: string
               passwordInvalidDate:
-                description: lldap's date of a password that stopped working when lldap's key changed.
+                description: When the password was set that stopped working because lldap's key changed.
                 type: string
                 format: date-time
               passwordResetAt:
-                description: The last value of the annotation reset-password-at that the operator took
-                  up.
+                description: The last value of the annotation reset-password-at that the operator has
+                  handled.
                 type: string
               lostGroups:
                 description: Groups that the account left when it was disabled, and that no manifest brings
-                  back (at most 1,000). A name goes when the account is in the group again, or with a
-                  new value of the annotation reconcile-at after the account was enabled.
+                  back (at most 1,000). A name is removed when the account is in that group again. A new
+                  value of the annotation reconcile-at clears the list of an enabled account.
                 type: array
                 x-kubernetes-list-type: atomic
                 items:
                   type: string
               binding:
-                description: The generated Secret, as the Service Binding specification asks for it.
+                description: The generated Secret, for tools that follow the Service Binding specification.
                 type: object
                 properties:
                   name:
-                    description: Its name.
+                    description: The Secret's name.
                     type: string
                     minLength: 1
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
               grants:
-                description: A copy of entries of the attribute kubernetes-grants. It counts if somebody
-                  removes that attribute from the account.
+                description: A copy of entries of the attribute kubernetes-grants. The operator restores
+                  the attribute from it if somebody removes the attribute in lldap.
                 type: array
                 x-kubernetes-list-type: atomic
                 items:
                   type: string
               grantsSeal:
-                description: Signature of grants.
+                description: The operator's signature of status.grants.
                 type: string
               managed:
                 description: Fields and attributes that the operator manages. It clears those that you
@@ -405,11 +410,11 @@ spec:
                 items:
                   type: string
               reconcileAt:
-                description: The last value of the reconcile-at annotation that is done.
+                description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string
               seal:
-                description: Signature of the uuids in this status. Without it the operator does not trust
-                  them.
+                description: The operator's signature of the uuids in this status. It does not trust them
+                  without a valid signature.
                 type: string
               observedGeneration:
                 description: The metadata.generation that the operator has processed.
@@ -417,7 +422,8 @@ spec:
                 format: int64
                 minimum: 0
               conditions:
-                description: 'Ready is the one to wait for: its reason and message say what is going on.'
+                description: 'The object''s conditions. Wait for Ready: its reason and message say what
+                  is going on.'
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
@@ -432,26 +438,26 @@ spec:
                   - lastTransitionTime
                   properties:
                     type:
-                      description: 'What it is about: Ready, Reconciling, Stalled, GroupsReady, Pending
-                        are the operator''s; others may add types of their own.'
+                      description: The type of the condition. The operator sets Ready, Reconciling, Stalled,
+                        GroupsReady, Pending. Other controllers may add their own.
                       type: string
                       maxLength: 316
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
-                      description: Whether it holds.
+                      description: Whether the condition is met.
                       type: string
                       enum:
                       - 'True'
                       - 'False'
                       - Unknown
                     reason:
-                      description: Why, in one word for programs.
+                      description: The cause of the status, as one word for scripts.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                     message:
-                      description: Why, in a sentence for people, with what to do next.
+                      description: The cause of the status, explained for people, with what to do next.
                       type: string
                       maxLength: 32768
                     lastTransitionTime:
@@ -459,7 +465,7 @@ spec:
                       type: string
                       format: date-time
                     observedGeneration:
-                      description: The metadata.generation that it is about.
+                      description: The metadata.generation that the condition describes.
                       type: integer
                       format: int64
                       minimum: 0
