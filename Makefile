@@ -132,10 +132,10 @@ $(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
 	@$(BENCH)/bin/python $(INSTALL) --require-hashes $(^:%=-r %)
 	@touch $@
 
-bench: $(BENCH)/.set-up ## how fast it is, every scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/performance.md)
+bench: $(BENCH)/.set-up ## how fast it is, every scenario; COUNT=, ONLY= (needs KUBEBUILDER_ASSETS; see docs/benchmarks.md)
 	$(BENCH)/bin/python -m benchmarks quick $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-targets: $(BENCH)/.set-up ## only the tables of docs/performance.md; COUNT=, ONLY=
+bench-targets: $(BENCH)/.set-up ## only the tables of docs/benchmarks.md and docs/performance.md; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks targets $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute

@@ -26,61 +26,62 @@ nav:
   - Home: index.md
   - Concepts: concepts.md
   - Quick start: quickstart.md
-  - Guides:
+  - Install:
+      - With Helm: run/helm.md
+      - With Kustomize: run/install.md
+      - The image: run/image.md
+      - Move in from a running lldap: move/from-lldap.md
+      - Move in from bootstrap.sh: move/from-bootstrap.md
+      - Move in from Terraform: move/from-terraform.md
+  - Everyday tasks:
+      - Connect an application: guides/applications.md
       - Users: guides/users.md
-      - Joining and leaving: guides/joining-and-leaving.md
       - Groups: guides/groups.md
       - Memberships: guides/memberships.md
-      - Attributes: guides/attributes.md
-      - Linux and NAS accounts: guides/posix.md
       - Passwords: guides/passwords.md
-      - Connect an application: guides/applications.md
+      - Joining and leaving: guides/joining-and-leaving.md
       - Admins: guides/admins.md
-      - Ownership: guides/ownership.md
-      - Recycle bin: guides/recycle-bin.md
+      - GitOps: guides/gitops.md
       - Validate and plan: guides/validate-and-plan.md
       - Preview and pause: guides/dry-run.md
-      - GitOps: guides/gitops.md
+      - Recycle bin: guides/recycle-bin.md
+  - Advanced topics:
+      - Attributes: guides/attributes.md
+      - Linux and NAS accounts: guides/posix.md
+      - Ownership: guides/ownership.md
       - Tenants: guides/tenants.md
-      - Several lldaps: guides/instances.md
       - Kyverno: guides/kyverno.md
-  - Moving in:
-      - From a live lldap: move/from-lldap.md
-      - From bootstrap.sh: move/from-bootstrap.md
-      - From Terraform: move/from-terraform.md
-  - Running it:
-      - Install: run/install.md
-      - Install with Helm: run/helm.md
+      - Several lldaps: guides/instances.md
+  - Operations:
       - Troubleshooting: run/troubleshooting.md
       - Monitoring: run/monitoring.md
       - Runbooks: run/runbooks/README.md
       - Backup and restore: run/backup.md
       - Upgrade: run/upgrade.md
       - Uninstall: run/uninstall.md
-      - The image: run/image.md
-      - Security: security.md
       - Performance: performance.md
+      - Security: security.md
       - Reliability: reliability.md
-      - Late writes: run/late-writes.md
+      - Releases: releases.md
+      - Changelog: changelog.md
   - Reference:
       - LldapUser: reference/lldapuser.md
       - LldapGroup: reference/lldapgroup.md
       - LldapMembership: reference/lldapmembership.md
       - LldapAttributeSchema: reference/lldapattributeschema.md
-      - Who has access: reference/access.md
       - Labels and annotations: reference/metadata.md
-      - Reasons: reference/reasons.md
+      - Conditions and reasons: reference/reasons.md
       - Events: reference/events.md
       - Commands: reference/commands.md
       - Configuration: reference/configuration.md
-      - Limits: reference/limits.md
       - Metrics: reference/metrics.md
+      - Limits: reference/limits.md
+      - Membership rules: reference/access.md
       - What a tenant cannot do: reference/tenant-safety.md
-  - Project:
-      - Comparison: compare.md
-      - Releases: releases.md
-      - Changelog: changelog.md
+      - Comparison with other tools: compare.md
+  - Contributing:
       - Architecture: architecture.md
+      - Benchmarks: benchmarks.md
       - Write your own operator: own-operator.md
       - Dependencies: dependencies.md
       - "Decision 1: leader election": adr/0001-leader-election.md

@@ -53,7 +53,8 @@ def main() -> None:
     if not kept.runs:
         parser.error(f"there are no results in {file}")
     if not (arguments.only or arguments.count):
-        page.write_page(ROOT / "docs/performance.md", kept)
+        page.write_page(ROOT / "docs/benchmarks.md", kept)
+        page.write_summary(ROOT / "docs/performance.md", kept)
 
 
 def _plan(arguments: argparse.Namespace) -> list[Contest]:

@@ -1,4 +1,4 @@
-"""The tables of docs/performance.md."""
+"""Writes the tables of docs/benchmarks.md and docs/performance.md."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -12,14 +12,30 @@ END = "<!-- results: end -->"
 
 
 def write_page(path: Path, kept: Kept) -> None:
-    """Put the tables between the two markers of the page; the words around them stay."""
-    before, rest = path.read_text(encoding="utf-8").split(BEGIN)
-    _, after = rest.split(END)
+    """Write all results into the page for contributors."""
     lines = list(target_table(kept.runs))
     for scenario in dict.fromkeys(run.scenario for run in kept.runs):
         lines += _table(scenario, [run for run in kept.runs if run.scenario == scenario])
     lines += ["\n### Machine and versions\n", "| | |", "|---|---|"]
     lines += [f"| {name} | {value} |" for name, value in kept.about.items()]
+    _replace_tables(path, lines)
+
+
+def write_summary(path: Path, kept: Kept) -> None:
+    """Write the operator's own times and memory into the page for users."""
+    lines = ["| work | users | seconds | peak MiB |", "|---|---:|---:|---:|"]
+    for row in medians(run for run in kept.runs if run.contestant == "operator"):
+        seconds = row.values.get("seconds", row.values.get("seconds to idle"))
+        if seconds is not None and "peak MiB" in row.values:
+            figures = f"{_number(seconds)} | {_number(row.values['peak MiB'])}"
+            lines.append(f"| {row.scenario} | {row.size:,} | {figures} |")
+    _replace_tables(path, lines)
+
+
+def _replace_tables(path: Path, lines: Sequence[str]) -> None:
+    """Put the lines between the two markers of the page; the words around them stay."""
+    before, rest = path.read_text(encoding="utf-8").split(BEGIN)
+    _, after = rest.split(END)
     tables = "\n".join(lines)
     path.write_text(f"{before}{BEGIN}\n\n{tables}\n\n{END}{after}", encoding="utf-8")
 

@@ -44,6 +44,11 @@ the cause: usually the group has no LldapGroup, or does not allow the user's nam
 | True, `Disabled` or `Expired` | The account is disabled, and is in no group. |
 | False, `Progressing` | The account is disabled, but is still in a group. See `Ready`. |
 
+## Pending
+
+An LldapMembership has this condition while it waits for its user or its group. The message says
+which of them is missing.
+
 ## Conditions for other tools
 
 `Reconciling` (work is in progress) and `Stalled` (the object waits for you) are for tools that use

@@ -42,6 +42,22 @@ def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
     ]
 
 
+def test_the_page_for_users_gets_only_the_operators_time_and_memory(tmp_path):
+    file = tmp_path / "page.md"
+    file.write_text(f"{page.BEGIN}{page.END}")
+    runs = [
+        Run("new users", "operator", 1000, {"seconds": 10, "peak MiB": 70}),
+        Run("new users", "kopf", 1000, {"seconds": 11, "peak MiB": 60}),
+        Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
+        Run(growth.RESTART, "operator", 10_000, {"seconds to idle": 5, "peak MiB": 130}),
+    ]
+    page.write_summary(file, Kept({}, runs))
+    assert file.read_text().splitlines()[4:-2] == [
+        "| new users | 1,000 | 10 | 70 |",
+        "| large restart | 10,000 | 5 | 130 |",
+    ]
+
+
 def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
     monkeypatch.setattr(cli, "bed", lambda: nullcontext(SimpleNamespace(versions=dict)))
     monkeypatch.setattr(results, "machine", dict)

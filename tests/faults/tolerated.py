@@ -1,6 +1,6 @@
 """What may differ from the end of the undisturbed run, because it is promised no better.
 
-docs/run/late-writes.md has the writes that land late. Besides: Retain, a release and a
+docs/reliability.md has the writes that land late. Besides: Retain, a release and a
 change of instance take the mark off without waiting for an lldap that does not answer, so that a
 mark that no object needs any more may stay.
 """
