@@ -88,7 +88,7 @@ def test_a_message_with_the_longest_names_still_says_what_to_do():
     assert len(message.encode()) <= MAX_CONDITION_MESSAGE_BYTES
     assert message.startswith("group \N{GRINNING FACE}")
     assert message.endswith(
-        "Run once with LLDAP_ADOPTION=Always, or ask an lldap administrator to set its attribute "
+        "Run lldap-operator export --invite, or ask an lldap administrator to set its attribute "
         "kubernetes-owner to "
         f'"invite default team-a/{on.name}"'
     )
