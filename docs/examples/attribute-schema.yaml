@@ -10,7 +10,7 @@ spec:
   attributeType: Integer # String, Integer, JpegPhoto or DateTime
   target: User # or Group
   isList: false # one value, not several
-  isVisible: true # people see it on their own page in lldap
+  isVisible: true # people see it on their own page in lldap's web UI
   isEditable: false # and cannot change it there
   # Delete also deletes the attribute in lldap, once nobody has a value and no object names it.
   # Without this line it stays (Retain).

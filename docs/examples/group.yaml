@@ -8,7 +8,7 @@ metadata:
 spec:
   # The name in lldap. If you change it, the group is renamed and keeps its members.
   displayName: developers
-  # true: who is in the group without an LldapMembership is taken out. Left out, they stay.
+  # Remove members that no object declares. Without this line, members added in lldap stay.
   exactMembers: true
   # Delete or Retain, as for a user (user.yaml).
   deletionPolicy: Delete

@@ -1,4 +1,4 @@
-# Attributes of every type, of users and of a group, and accounts with values of them.
+# Custom attributes of every type, and a user and a group that have values for them.
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
@@ -9,7 +9,7 @@ spec:
   attributeType: String
   target: User
   isList: true # any number of values, in this order
-  isVisible: true # people see it on their own page in lldap
+  isVisible: true # people see it on their own page in lldap's web UI
   isEditable: true # and may change it there, unless an object declares a value
 ---
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
@@ -56,7 +56,7 @@ spec:
       value: ["+41 44 000 00 00", "+41 79 000 00 00"]
     - name: badge
       value: ["4711"]
-    # A JPEG in base64. This one is a single grey dot; lldap shows it beside the name.
+    # A JPEG in base64. This one is a single grey dot; lldap shows it next to the name.
     - name: avatar
       value:
         - /9j/2wBDAAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQH/wAALCAABAAEBAREA/8QAFAABAAAAAAAAAAAAAAAAAAAAAP/EABQQAQAAAAAAAAAAAAAAAAAAAAD/2gAIAQEAAD8Af//Z

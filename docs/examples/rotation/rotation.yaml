@@ -1,5 +1,5 @@
 # External Secrets makes a new password every 24 hours, and the operator sets it in lldap.
-# The program that logs in mounts the same Secret.
+# The application that logs in mounts the same Secret.
 apiVersion: generators.external-secrets.io/v1alpha1
 kind: Password
 metadata:
