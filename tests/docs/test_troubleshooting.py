@@ -51,5 +51,7 @@ def test_pages_name_variables_and_metrics_that_there_are():
     known = {name for page in LISTS for name in NAMES.findall(page.read_text())}
     others = [page for page in pages() if page not in LISTS]
     named = {name for page in others for name in NAMES.findall(page.read_text())}
+    # The secrets of a CI job are not variables of the operator.
+    named -= {name for page in others for name in re.findall(r"secrets\.(\w+)", page.read_text())}
     assert len(named) > 25
     assert not {name for name in named if name not in known and SUFFIX.sub("", name) not in known}

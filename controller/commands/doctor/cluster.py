@@ -102,10 +102,10 @@ class ClusterChecks:
         elif difference := next(
             differences(custom_resource_definition(kind)["spec"], live.get("spec")), None
         ):
-            found = f"the CRD is another than this release brings ({difference})"
+            found = f"the CRD differs from that of this release ({difference})"
             self._findings.wrong(subject, found, fix)
         else:
-            self._findings.ok(subject, "installed, and as this release brings it")
+            self._findings.ok(subject, "installed, and matches this release")
 
     def _policy(self, subject: str) -> None:
         policy = self._get(f"{_ADMISSION}/validatingadmissionpolicies/{subject}")
@@ -160,7 +160,7 @@ class ClusterChecks:
             and not rules.watches(resource.namespace)
         }
         for namespace in sorted(forgotten):
-            found = "objects have our finalizer and no operator looks at them"
+            found = "objects have our finalizer, but the operator does not watch the namespace"
             fix = f"lldap-operator release --namespace {namespace}, or watch it"
             self._findings.wrong(f"namespace {namespace}", found, fix)
 
@@ -201,7 +201,7 @@ class ClusterChecks:
                 f"{MARK_ATTRIBUTE} in lldap, or delete the account there"
             )
             self._findings.note(
-                "marks", f"marked for objects that are gone: {list_names(dead)}", fix
+                "marks", f"owned by objects that no longer exist: {list_names(dead)}", fix
             )
 
     def _recycle_bin(self, rules: Rules) -> None:
@@ -238,7 +238,9 @@ class ClusterChecks:
             fix = "declare each one as an LldapUser, or take it out of those groups in lldap"
             self._findings.note("privileged accounts", f"no object for {list_names(found)}", fix)
         else:
-            self._findings.ok("privileged accounts", "each has an object, or is the operator's")
+            self._findings.ok(
+                "privileged accounts", "each has an object, except the operator's own"
+            )
 
 
 def _has_object(user: User, uids: set[str], rules: Rules) -> bool:

@@ -9,6 +9,7 @@ from controller.commands.doctor.cluster import ClusterChecks
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.server import check_lldap, check_passwords
 from controller.configuration.config import load
+from controller.configuration.values import Adoption
 from controller.process.clock import SystemClock
 from lldap.serverkey import ServerKey
 
@@ -25,6 +26,10 @@ def run_doctor(
         found = "without it, the status of each LldapUser holds an unkeyed hash of its password"
         fix = "write 32 random bytes into a file and its path into this variable"
         findings.note("LLDAP_PASSWORD_HASH_KEY_FILE", found, fix)
+    if config.lldap_adoption is Adoption.ALWAYS:
+        found = "it is Always, so any LldapUser can take over an account without an owner"
+        fix = "remove the setting; lldap-operator export --invite moves accounts in without it"
+        findings.note("LLDAP_ADOPTION", found, fix)
     clock = SystemClock()
     with (
         lldap_server(config, clock) as (session, own),

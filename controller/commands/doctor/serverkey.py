@@ -25,7 +25,7 @@ def check_server_key(key: ServerKey, users: Iterable[Resource], findings: Findin
         findings.unknown(SUBJECT, explain_probe(error).message, fix)
         return
     if not stale:
-        findings.ok(SUBJECT, f"no status of {len(recorded)} LldapUsers has another key")
+        findings.ok(SUBJECT, f"it matches each LldapUser that recorded one ({len(recorded)})")
         return
     findings.wrong(
         SUBJECT,

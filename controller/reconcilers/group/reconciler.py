@@ -10,7 +10,7 @@ from controller.api.reasons import Reason
 from controller.harness import Outcome, fail
 from controller.kubernetes.resource import Resource
 from controller.ownership.adoption import AdoptionRules
-from controller.ownership.entries import claim_of, is_built_in, name_of
+from controller.ownership.entries import claim_of, is_built_in, name_of, virtual_name
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import Change, describe_changes
@@ -82,11 +82,12 @@ class GroupReconciler:
     def _begin(self, resource: Resource) -> GroupPass:
         spec, declared = read_spec(GroupSpec, resource), self.declarations()
         if is_built_in(spec.display_name):
+            name = virtual_name(declared.rules.instance, claim_of(resource).strip())
             raise fail(
                 Reason.BUILT_IN_CONFLICT,
-                f"{spec.display_name} is a built-in group of lldap: choose another displayName; "
-                "for memberships there is its object in the namespace "
-                f"{declared.rules.virtual_group_namespace}",
+                f"{spec.display_name} is a built-in group of lldap, whose object is in the "
+                f"namespace {declared.rules.virtual_group_namespace}: use that namespace and the "
+                f"name {name}. For a group of your own, choose another displayName",
             )
         return GroupPass(
             resource=resource,

@@ -204,7 +204,7 @@ def test_everything_that_is_wrong_is_named_at_once(ward):
         "mark: kubernetes-owner of users is not what the operator makes",
         "built-in groups: lldap has no group lldap_strict_readonly",
         f"{LLDAP_USER.crd_name}: the CRD is not installed",
-        f"{LLDAP_GROUP.crd_name}: the CRD is another than this release brings",
+        f"{LLDAP_GROUP.crd_name}: the CRD differs from that of this release",
         "lldap-operator-built-in: the policy's binding does not deny",
         "lldap-operator-status: the policy, or its binding, is not installed",
     ]
@@ -263,10 +263,11 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
         for name, uid in (("alice", alice["metadata"]["uid"]), ("bob", "gone")):
             value = [f"created {cluster} default team-a/{name} {uid}"]
             store.create_user(name, f"{name}@example.org", name, {MARK_ATTRIBUTE: value})
-    code, said = ward.doctor(LLDAP_PASSWORD_HASH_KEY_FILE="")
+    code, said = ward.doctor(LLDAP_PASSWORD_HASH_KEY_FILE="", LLDAP_ADOPTION="Always")
     assert code == 0, said
+    assert "note    LLDAP_ADOPTION: it is Always" in said
     assert "note    LLDAP_PASSWORD_HASH_KEY_FILE" in said
-    assert "note    marks: marked for objects that are gone: user bob (team-a/bob)" in said
+    assert "note    marks: owned by objects that no longer exist: user bob (team-a/bob)" in said
     assert "note    objects: no operator serves " in said
     assert "LldapUser team-a/carol (instance taem)" in said
 
