@@ -18,6 +18,7 @@ __all__ = [
     "is_on",
     "is_paused",
     "is_suspended",
+    "reserves_name",
     "service",
     "service_of",
 ]
@@ -36,6 +37,14 @@ def is_paused(resource: Resource) -> bool:
 def is_suspended(resource: Resource) -> bool:
     """Tell whether the object is paused or in dry-run, so that its spec changes nothing now."""
     return is_paused(resource) or in_dry_run(resource)
+
+
+def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
+    """Tell whether the object claims its name in lldap. A paused object does.
+
+    An object in dry-run reserves nothing, unless the owner has named it as its successor.
+    """
+    return not resource.deleting and (is_named or not in_dry_run(resource))
 
 
 def can_inherit(resource: Resource) -> bool:

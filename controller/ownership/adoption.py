@@ -9,7 +9,7 @@ from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
 from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Resource, in_dry_run
+from controller.kubernetes.resource import Resource, reserves_name
 from controller.ownership.binned import Binned, binned, describe_binned, format_time
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import (
@@ -93,7 +93,7 @@ class AdoptionRules:
         if not rivals:
             return
         owners = [r for r in rivals if entry and self._ownership.is_ours(r, entry)]
-        living = [resource, *(r for r in rivals if not r.deleting and not in_dry_run(r))]
+        living = [resource, *filter(reserves_name, rivals)]
         eligible = [r for r in living if entry is None or self._may_adopt(r, entry)]
         ranked = owners or rank_claimants(eligible, lambda r: _is_named(r, entry))
         if ranked and ranked[0] is not resource:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from controller.configuration.rules import Rules
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, in_dry_run, instance_of
+from controller.kubernetes.resource import Resource, instance_of, reserves_name
 from controller.ownership.entries import Entry, claim_of, name_of
 from controller.ownership.transfer import Transfers
 from informers import StatusError, StatusKind
@@ -77,7 +77,7 @@ class LiveSuccessors:
 
     def _list(self, kind: str, namespace: str) -> _Listed:
         at, found = self._monotonic(), map(Resource, self._kube.iter_objects(kind, namespace))
-        heirs = (each for each in found if self._is_living(each) and not in_dry_run(each))
+        heirs = (each for each in found if self._is_living(each) and reserves_name(each))
         return _Listed(at, {claim_of(each): each.key for each in heirs})
 
     def _is_living(self, candidate: Resource) -> bool:

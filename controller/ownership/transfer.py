@@ -13,10 +13,10 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import (
     Resource,
     can_inherit,
-    in_dry_run,
     instance_of,
     is_paused,
     is_suspended,
+    reserves_name,
 )
 from controller.kubernetes.updates import ObjectGone, reread
 from controller.ownership.claims import rank_claimants
@@ -71,17 +71,13 @@ class Transfers:
         return owner.namespace == candidate.namespace or self._rules.adoption is Adoption.ALWAYS
 
     def heirs(self, owner: Resource, entry: Entry) -> list[Resource]:
-        """List the cached objects that may take over, the first in line first.
-
-        Paused objects count. An object in dry-run reserves no name, so it counts only if it is the
-        named successor.
-        """
+        """List the cached objects that may take over, now or after a pause, in their order."""
         is_named = self.invitation(owner) is not None
         return rank_claimants(
             each
             for each in self._cache.rivals(kind_of(entry), name_of(entry))
-            if each.uid != owner.uid and not each.deleting and self.may_inherit(owner, each)
-            if is_named or not in_dry_run(each)
+            if each.uid != owner.uid and self.may_inherit(owner, each)
+            if reserves_name(each, is_named=is_named)
         )
 
     def successor(self, owner: Resource, entry: Entry) -> Resource | None:

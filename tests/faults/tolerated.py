@@ -9,14 +9,11 @@ import re
 
 _STALE_MARK = (
     r"lldap (user|group) .*: attributes: kubernetes-owner: .* instead of None",
-    # The object that left comes back, and finds its own mark instead of none.
-    r"lldap (user|group) .*: kubernetes-owner: \['created', .*\] instead of \['adopted', .*\]",
-    r"Lldap(User|Group) .*: status: origin: 'Created' instead of 'Adopted'",
+    # The mark that stays says what the note would have said.
+    r"lldap (user|group) .*: attributes: kubernetes-former-owner: None instead of \[\['(?!taken).*",
 )
 
 _UNSEEN = {
-    # Away and back while the operator could not look: it never left.
-    "user-goes-and-comes-back": _STALE_MARK[1:],
     # The second object is gone before the operator served it, so it took nothing that could go.
     # Nobody knew that the other group waits for this name: it takes it by a rename afterwards.
     "group-renamed-to-a-taken-name": (r"lldap group staff: None instead of .*",),

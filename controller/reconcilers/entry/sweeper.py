@@ -17,7 +17,7 @@ from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.harness import DONE, NotLeader, ReasonedError, Result
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Resource, in_dry_run
+from controller.kubernetes.resource import Resource, reserves_name
 from controller.lifecycle.errors import closes_gate, explain_probe
 from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.binned import (
@@ -151,9 +151,8 @@ class BinSweeper:
     def _has_cached_claimant(self, entry: Entry, state: Binned) -> bool:
         """Tell whether an object exists that may restore the entry, even a paused one."""
         return any(
-            not each.deleting
+            reserves_name(each, is_named=each.key == state.successor)
             and self.declarations().ownership.may_restore(each, entry, state)
-            and (each.key == state.successor or not in_dry_run(each))
             for each in self.cache.rivals(kind_of(entry), _claim(entry, state))
         )
 
