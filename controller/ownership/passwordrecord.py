@@ -33,7 +33,7 @@ class Stage(enum.StrEnum):
 
     NONE = "none"  # The account has no password, and the policy asked for none.
     DUE = "due"  # The first password is still to be set.
-    RESET = "reset"  # A new first password is to replace whatever the account has.
+    RESET = "reset"  # A new first password is to replace the present one.
     SETTING = "setting"  # The first password is being sent, and may have arrived.
     FIRST = "first"  # The first password was set and proved.
     OWN = "own"  # The password is the person's own.

@@ -29,7 +29,9 @@ INVALID: Final = "passwordInvalidDate"
 RESET_AT: Final = "passwordResetAt"
 BINDING: Final = "binding"
 
-_DESCRIBING_ONE_DATE: Final = frozenset({Stage.NONE, Stage.DUE, Stage.FIRST, Stage.LOST})
+_DESCRIBING_ONE_DATE: Final = frozenset(
+    {Stage.NONE, Stage.DUE, Stage.RESET, Stage.FIRST, Stage.LOST}
+)
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
 
 

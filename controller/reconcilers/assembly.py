@@ -30,6 +30,7 @@ class Reconcilers:
             parts.pending,
             self.user.generated,
             self.user.disabling,
+            self.user.lost_groups,
             self.user.passwords.secret,
             self.group.members.exact,
         )

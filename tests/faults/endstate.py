@@ -112,7 +112,10 @@ class _Meaning:
         columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
         attributes = {k: list(v) for k, v in row.attributes.items()}
         # The grant of a deleted group means nothing, and goes with the next write of the record.
-        attributes.pop(PASSWORD_ATTRIBUTE, None)  # status.passwordState says what it means.
+        # status.passwordState says what the record means, unless a change is still under way.
+        stage = attributes.pop(PASSWORD_ATTRIBUTE, [""])[0].partition(" ")[0]
+        if stage in {"reset", "setting", "revoking"}:
+            columns["unfinished password"] = stage
         recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
         if living := [each for each in recorded if each.split()[2] in self._words]:
             attributes[GRANTS_ATTRIBUTE] = self._grants(living)

@@ -95,7 +95,7 @@ class FirstPasswords:
             self.generated.revoke_password(resource)
         else:
             self.secret.read(task)  # Without a Secret the request stays one that can be withdrawn.
-        record = next_record(task.user, Stage.RESET)
+        record = next_record(task.user, Stage.RESET, date=password_date(task.user))
         values = (resource.status.get(RESET_AT), resource.annotations[RESET_PASSWORD_ANNOTATION])
         resets = dict.fromkeys([*record.resets, *map(_digest, filter(None, values))])
         self.secret.write_record(task, replace(record, resets=(*resets,)[-REMEMBERED_RESETS:]))

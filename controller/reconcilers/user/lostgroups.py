@@ -1,10 +1,12 @@
 """Keeps in the status the groups that a disabled account loses and no manifest brings back."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from controller.access.plan import lost_groups
 from controller.access.privileges import may_write
+from controller.api.reasons import Reason
+from controller.harness import ready_false
 from controller.kubernetes.updates import StatusWriter
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.publisher import list_names
@@ -20,20 +22,32 @@ class LostGroups:
     """The step that writes status.lostGroups. It runs before the account leaves its groups."""
 
     status: StatusWriter
+    # A reconcile that starts from an older version of the object would write the status without
+    # these names. So they are kept, by uid, until the informer's cache shows them.
+    _unseen: dict[str, list[str]] = field(default_factory=dict)
 
     def plan(self, task: UserPass) -> list[Change]:
         """Return a change without words if the list has to change."""
-        return [Change("")] if _names(task) != task.resource.status.get(LOST_GROUPS, []) else []
+        uid, listed = task.resource.uid, task.resource.status.get(LOST_GROUPS, [])
+        if self._unseen.get(uid) == listed:
+            self.forget(uid)
+        return [Change("")] if _names(task, self._unseen.get(uid, ())) != listed else []
 
     def apply(self, task: UserPass, _changes: Sequence[Change]) -> None:
         """Update the list. New names are stored at once, because lldap is about to forget them."""
         resource = task.resource
-        if names := _names(task):
-            resource.status[LOST_GROUPS] = names
+        if names := _names(task, self._unseen.pop(resource.uid, ())):
+            resource.status[LOST_GROUPS] = self._unseen[resource.uid] = names
         else:
             resource.status.pop(LOST_GROUPS, None)
         if task.disabled:
+            words = f"{task.words} is being disabled"
+            ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
             self.status.persist(resource)
+
+    def forget(self, uid: str) -> None:
+        """Drop what is kept in memory for an object."""
+        self._unseen.pop(uid, None)
 
 
 def describe_lost_groups(task: UserPass) -> str:
@@ -47,9 +61,9 @@ def describe_lost_groups(task: UserPass) -> str:
     )
 
 
-def _names(task: UserPass) -> list[str]:
+def _names(task: UserPass, unseen: Sequence[str]) -> list[str]:
     declared, resource = task.declarations, task.resource
-    names, mirror = set(resource.status.get(LOST_GROUPS) or ()), declared.mirror
+    names, mirror = {*resource.status.get(LOST_GROUPS, ()), *unseen}, declared.mirror
     if task.disabled:
         if mirror.groups_of(task.claim) and may_write(declared, resource.namespace, task.user):
             names.update(lost_groups(declared, task.user))

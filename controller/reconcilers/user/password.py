@@ -258,7 +258,7 @@ def _status_of(task: UserPass) -> Object:
     if not (is_setting_once and is_reset_asked(task)):
         value = resource.annotations.get(RESET_PASSWORD_ANNOTATION)
         fields[RESET_AT] = value or status.get(RESET_AT)
-    if not task.disabled and (stage is not Stage.LOST or HASH in status):
+    if not task.disabled and (stage not in {Stage.LOST, Stage.REVOKED} or HASH in status):
         fields[REVOKED] = None
     is_open = is_first_password_due(resource, user) or stage in {Stage.NONE, Stage.DUE}
     if is_setting_once and policy is PasswordPolicy.INITIAL_ONLY and not is_open:
