@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from controller.access.declarations import RESTORE_SECONDS
-from controller.access.specs import user_id_of
-from controller.api import KINDS, LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.access.specs import included_groups, is_exact, user_id_of
+from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
 from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
@@ -120,6 +120,7 @@ class Simulation:
         self._operator = Operator(parts)
         self._transform = stub_foreign(rules.instance)
         self._behind: dict[Registration, None] = {}
+        self._without_resync: set[tuple[str, str]] = set()
         self._is_watching = False
         cluster.watch(self._inform)
         self._is_watching = True
@@ -140,7 +141,8 @@ class Simulation:
     def _reconcile_all(self) -> bool:
         """Resync, work until the queue is empty, and return whether anything was written."""
         operator, writes = self._operator, (self.lldap.writes, self._cluster.writes)
-        operator.compare_all(but=set(self._created_and_verified()))
+        self._without_resync |= set(self._created_and_verified())
+        operator.compare_all(but=self._without_resync)
         passes = most = 0
         while operator.pool.try_step():
             operator.gate.check(("", ""))  # It raises if lldap has failed a login or a proof.
@@ -152,18 +154,27 @@ class Simulation:
         return writes != (self.lldap.writes, self._cluster.writes)
 
     def _created_and_verified(self) -> Iterator[tuple[str, str]]:
-        """Yield the verified objects of accounts that this run has created.
+        """Yield the verified objects of the accounts and groups that this run has created.
 
-        A resync looks for changes that others made in lldap, and these accounts have none. Watch
+        A resync looks for changes that others made in lldap, and these entries have none. Watch
         events and timers still reach their objects.
         """
-        for kind, name_of in ((LLDAP_USER, claim_of), (LLDAP_MEMBERSHIP, user_id_of)):
+        for kind in (LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP):
             for key, obj in self._cluster.objects[kind.kind].items():
+                if (kind.kind, key) in self._without_resync:
+                    continue
                 resource = Resource(obj)
-                name, reason = name_of(resource), ready_of(resource.recorded).get("reason")
-                is_new = name in self.lldap.picture.users and name not in self.before.users
-                if is_new and reason == Reason.VERIFIED:
+                is_verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
+                if is_verified and self._is_created(resource):
                     yield kind.kind, key
+
+    def _is_created(self, resource: Resource) -> bool:
+        if resource.kind == LLDAP_GROUP.kind:
+            # Only a resync shows such a group that its members have lost their reasons.
+            has_rules = is_exact(resource) or included_groups(resource)
+            return not has_rules and resource.recorded.get("groupId") not in self.before.groups
+        name = claim_of(resource) if resource.kind == LLDAP_USER.kind else user_id_of(resource)
+        return name in self.lldap.picture.users and name not in self.before.users
 
     def _inform(self, kind: str, key: str, obj: Object | None) -> None:
         """Update the informer's store at once, and keep the event for its handlers."""
