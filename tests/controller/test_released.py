@@ -53,12 +53,18 @@ def bed():
     return bed
 
 
-def test_nothing_is_written_but_the_record_of_grants(bed):
+def test_nothing_is_written_but_the_record_of_grants_and_new_status_fields(bed):
     before = [bed.get(*each) for each in OBJECTS]
     bed.run(700, step=50)  # with a resync
     assert [bed.ready(*each) for each in OBJECTS] == [("True", "Verified")] * len(OBJECTS)
-    assert [bed.get(*each) for each in OBJECTS] == before
-    assert (bed.api_writes(), bed.events.seen) == ([], [])
+    added = set()
+    for old, new in zip(before, (bed.get(*each) for each in OBJECTS), strict=True):
+        assert new["spec"] == old["spec"]
+        assert {name: new["status"][name] for name in old["status"]} == old["status"]
+        added |= new["status"].keys() - old["status"].keys()
+    assert added == {"memberCount", "passwordState", "passwordServerKey"}
+    assert all(path.endswith("/status") for _, path in bed.api_writes())
+    assert bed.events.seen == []
     assert bed.mutations() == ["addUserAttribute", "updateUser"]
     assert bed.login("alice", "correct horse 1") == 200
 

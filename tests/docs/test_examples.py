@@ -4,7 +4,7 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION
-from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
+from controller.api.names import OPERATOR_ATTRIBUTES
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS
@@ -47,7 +47,7 @@ def test_the_attributes_are_declared_and_set(bed):
     assert held["phone"] == ["+41 44 000 00 00", "+41 79 000 00 00"]
     assert held["badge"] == ["4711"]
     assert held["avatar"][0].startswith("/9j/")
-    assert held.keys() == {"phone", "badge", "avatar", MARK_ATTRIBUTE}
+    assert held.keys() - {*OPERATOR_ATTRIBUTES} == {"phone", "badge", "avatar"}
     (until,) = interns.attributes["valid-until"]
     assert until.startswith("2030-12-31T22:59:59")
 
@@ -60,9 +60,8 @@ def test_an_account_has_what_linux_asks_for(bed):
     mia, family = Directory(bed).user("mia"), Directory(bed).group("family")
     assert mia
     assert family
-    held = {
-        name: value for name, (value,) in mia.attributes.items() if name not in OPERATOR_ATTRIBUTES
-    }
+    own = {name: each for name, each in mia.attributes.items() if name not in OPERATOR_ATTRIBUTES}
+    held = {name: value for name, (value,) in own.items()}
     assert held.pop("gidnumber") == family.attributes["gidnumber"][0]
     assert held.pop("sshpublickey").startswith("ssh-ed25519 ")
     assert held == {"uidnumber": "5001", "homedirectory": "/home/mia", "loginshell": "/bin/bash"}

@@ -8,7 +8,12 @@ from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 
 from controller.access.grants import parse_grants
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import (
+    FORMER_OWNER_ATTRIBUTE,
+    GRANTS_ATTRIBUTE,
+    OPERATOR_ATTRIBUTES,
+    PASSWORD_ATTRIBUTE,
+)
 from lldap.names import group_key
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -216,12 +221,14 @@ def standing(bed):
         for row in state.groups.rows.values()
     }
     shapes = {"user": dict(state.users.stored), "group": dict(state.groups.stored)}
-    shapes["user"].pop(GRANTS_ATTRIBUTE, None)  # it comes with the first grant, and stays
+    for name in OPERATOR_ATTRIBUTES:  # Each is added at its first use, and stays.
+        shapes["user"].pop(name, None)
+        shapes["group"].pop(name, None)
     return {"users": users, "groups": groups, "attributes": shapes}
 
 
 def _seen(values):
-    hidden = ("uuid", "kubernetes-owner", "group_id")
+    hidden = ("uuid", "kubernetes-owner", PASSWORD_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE, "group_id")
     return {
         name: _granted(value) if name == GRANTS_ATTRIBUTE else value
         for name, value in values.items()

@@ -11,7 +11,7 @@ from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.reconcilers.common.changes import Change, SetFields
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.converge import P, Step, Task
-from controller.reconcilers.entry.passes import is_as_created
+from controller.reconcilers.entry.passes import PASSWORD, is_as_created
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, LldapError
 
@@ -51,6 +51,10 @@ class Fields:
                 if isinstance(change, SetFields):
                     self._set(task, change, explain)
             task.resource.status["managed"] = sorted(task.begun)
+            if task.created and PASSWORD in task.owned:
+                # Recording the password changes the account. After a crash, its dates would no
+                # longer show that all its fields are this object's.
+                self.status.persist(task.resource)
 
         return Step(plan, apply)
 

@@ -43,7 +43,7 @@ def test_a_new_account_gets_its_password_and_the_record_of_it(bed):
     }
     assert found["passwordModifiedDate"] == password_date(bed)
     assert found["managed"] == ["email", "passwordSecretRef"]
-    assert touching(bed) == [("PATCH", ""), ("PATCH", "/status")]
+    assert touching(bed) == [("PATCH", ""), ("PATCH", "/status"), ("PATCH", "/status")]
 
 
 # --- leaving it alone ----------------------------------------------------------------------
