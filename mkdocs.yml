@@ -38,6 +38,7 @@ nav:
       - Users: guides/users.md
       - Groups: guides/groups.md
       - Memberships: guides/memberships.md
+      - See who has access: guides/access.md
       - Passwords: guides/passwords.md
       - Joining and leaving: guides/joining-and-leaving.md
       - Admins: guides/admins.md

@@ -1,4 +1,4 @@
-"""One user in one group, as the status of an LldapMembership records it."""
+"""Describes one user in one group, as the status of an LldapMembership records it."""
 
 from dataclasses import dataclass
 from typing import Self
@@ -11,7 +11,7 @@ EDGE_FIELDS = ("userId", "userUuid", "groupId", "groupUuid")
 
 @dataclass(frozen=True, slots=True)
 class Edge:
-    """Ids and uuids of the two ends, as lldap had them."""
+    """Holds the ids and uuids of the two ends, as lldap had them."""
 
     user_id: str
     user_uuid: str
@@ -20,12 +20,12 @@ class Edge:
 
     @classmethod
     def between(cls, user: User, group: Group) -> Self:
-        """The edge from one to the other."""
+        """Return the edge from the user to the group."""
         return cls(user.id, user.uuid, group.id, group.uuid)
 
     @classmethod
     def recorded(cls, status: Object) -> Self | None:
-        """What a status records, or None if anything is missing."""
+        """Return what a status records, or None if anything is missing."""
         values = [status.get(name) for name in EDGE_FIELDS]
         match values:
             case [str(user), str(user_uuid), int(group), str(group_uuid)]:
@@ -33,11 +33,11 @@ class Edge:
         return None
 
     def record(self, status: Object) -> None:
-        """Write it into a status."""
+        """Write the edge into a status."""
         status["userId"], status["userUuid"] = self.user_id, self.user_uuid
         status["groupId"], status["groupUuid"] = self.group_id, self.group_uuid
 
     @property
     def sealed_values(self) -> list[object]:
-        """What the seal covers."""
+        """Return what the seal covers."""
         return [self.user_uuid, self.group_id, self.group_uuid]

@@ -1,4 +1,4 @@
-"""The LldapMemberships made for spec.groups. Each is a view of the user's spec, and no more."""
+"""Builds and recognises the LldapMemberships that the operator generates for spec.groups."""
 
 import hashlib
 
@@ -13,7 +13,7 @@ _LONGEST_LABEL = 63
 
 
 def digest(text: str) -> str:
-    """Ten characters that stand for a text."""
+    """Return ten characters that stand for a text."""
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
@@ -23,18 +23,18 @@ def _with_digest(stem: str, text: str, longest: int) -> str:
 
 
 def view_name(user: Resource, group: str) -> str:
-    """The name of the membership for a name in spec.groups."""
+    """Return the name of the membership for a name in spec.groups."""
     return _with_digest(user.name, pair(str(user.spec["username"]), group), _LONGEST_NAME)
 
 
 def user_label(user: Resource) -> str:
-    """The value of the label that names the user."""
+    """Return the value of the label that names the user."""
     fits = len(user.name) <= _LONGEST_LABEL
     return user.name if fits else _with_digest(user.name, user.name, _LONGEST_LABEL)
 
 
 def new_view(user: Resource, group: str) -> Object:
-    """The membership for a name in spec.groups."""
+    """Return the membership for a name in spec.groups."""
     labels = {name: value for name, value in user.labels.items() if name == INSTANCE_LABEL}
     return {
         "apiVersion": API_VERSION,
@@ -51,12 +51,12 @@ def new_view(user: Resource, group: str) -> Object:
 
 
 def is_view(membership: Resource) -> bool:
-    """Whether the operator made it. Its name says so, whatever a restore has stripped."""
+    """Tell whether the operator generated it. Its name says so, whatever a restore has stripped."""
     return bool(user_owners(membership.metadata)) or membership.name.endswith(
         f"-{digest(pair(user_id_of(membership), group_name_of(membership)))}"
     )
 
 
 def is_owned_by(view: Resource, user: Resource) -> bool:
-    """Whether its owner reference names this very object."""
+    """Tell whether its owner reference names this very object."""
     return any(owner["uid"] == user.uid for owner in user_owners(view.metadata))

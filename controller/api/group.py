@@ -88,7 +88,8 @@ _GROUP_SPEC: Final = Object(
             description=(
                 "Groups whose members are also members of this group, by their names in lldap, "
                 f"up to {MAX_INCLUDE_DEPTH} levels deep. Their LldapGroups must be in this "
-                "namespace, or in one of this group's allowedNamespaces."
+                "namespace, or in one of this group's allowedNamespaces. A built-in group must "
+                "also allow this namespace."
             ),
         ),
         deletion_policy(

@@ -45,6 +45,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
         {
             "a user's password": _size(passwords.MAX_BYTES),
             "`includeGroups`": f"{MAX_INCLUDE_DEPTH} levels",
+            "on MariaDB: one attribute, also a photo, or the record of some 400 groups": "64 KiB",
         },
     ),
     "Settings": (

@@ -1,4 +1,4 @@
-"""What the informers keep of objects, by what it is found, and who looks it up."""
+"""Defines what the informers keep of objects, their indexes, and the lookups."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
@@ -63,7 +63,7 @@ IndexFunction = Callable[[Object], Iterable[str]]
 
 
 class Cache:
-    """Listers of the four kinds and of Secrets' metadata. Any thread.
+    """Looks up the four kinds and the metadata of Secrets in the informers. It is thread-safe.
 
     What it answers may be older than the API server's state; nothing is deleted on its word.
     """
@@ -73,32 +73,32 @@ class Cache:
         self._secrets = secrets
 
     def get(self, kind: Kind, namespace: str, name: str) -> Resource | None:
-        """One object of ours, if the informer has it."""
+        """Return one of our objects, if the informer has it."""
         found = self._listers[kind.kind].get(namespace, name)
         return None if found is None else Resource(found)
 
     def claimants(self, kind: Kind, target: str) -> list[Resource]:
-        """All objects of this instance that claim `target`; those in dry-run claim nothing."""
+        """Return this instance's objects that claim `target`. Those in dry-run claim nothing."""
         return [rival for rival in self.rivals(kind, target) if not in_dry_run(rival)]
 
     def rivals(self, kind: Kind, target: str) -> list[Resource]:
-        """All objects of this instance that name `target` as theirs."""
+        """Return all objects of this instance that name `target` as theirs."""
         return [Resource(found) for found in self._listers[kind.kind].by_index(TARGET, target)]
 
     def memberships_of_user(self, user: str) -> list[Resource]:
-        """Memberships that name the user key."""
+        """Return the memberships that name the user key."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(USER, user)]
 
     def memberships_of_group(self, group: str) -> list[Resource]:
-        """Memberships that name the group key."""
+        """Return the memberships that name the group key."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(GROUP, group)]
 
     def groups_including(self, group: str) -> list[Resource]:
-        """Groups whose spec.includeGroups names the group key."""
+        """Return the groups whose spec.includeGroups names the group key."""
         return [Resource(o) for o in self._listers[LLDAP_GROUP.kind].by_index(INCLUDED, group)]
 
     def groups_above(self, groups: Iterable[str]) -> list[Resource]:
-        """Groups that include one of the group keys, directly or through others."""
+        """Return the groups that include one of the group keys, directly or through others."""
         found: dict[str, Resource] = {}
         names = list(groups)
         while names:
@@ -108,7 +108,7 @@ class Cache:
         return list(found.values())
 
     def memberships_with_edge(self, user: str, group_id: int) -> list[Resource]:
-        """Memberships whose status names the user and the group."""
+        """Return the memberships whose status names the user and the group."""
         lister = self._listers[LLDAP_MEMBERSHIP.kind]
         return [
             Resource(o)
@@ -123,32 +123,32 @@ class Cache:
         return [each for each in stubs if each.namespace == namespace]
 
     def users_that_end(self) -> list[Resource]:
-        """Users with spec.disabled or spec.expiresAt."""
+        """Return the users with spec.disabled or spec.expiresAt."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]
 
     def deleting(self, kind: Kind) -> list[Resource]:
-        """Deleted objects that wait for the operator's finalizer."""
+        """Return the deleted objects that wait for the operator's finalizer."""
         return [Resource(o) for o in self._listers[kind.kind].by_index(DELETING, kind.finalizer)]
 
     def generations(self, kind: Kind) -> dict[str, int]:
-        """The generation of every object of the kind, by uid."""
+        """Return the generation of every object of the kind, by uid."""
         found = (each["metadata"] for each in self._listers[kind.kind].list())
         return {each["uid"]: each.get("generation", 0) for each in found}
 
     def generated_secrets(self, account: str) -> list[str]:
-        """Names of the Secrets for `namespace/instance/username`, or with an owner of that uid."""
+        """Return the names of the Secrets of `namespace/instance/username`, or of a uid."""
         return sorted(each["metadata"]["name"] for each in self._secrets.by_index(ACCOUNT, account))
 
     def users_of_secret(self, key: str) -> list[Resource]:
-        """Users whose password is in the Secret `namespace/name`."""
+        """Return the users whose password is in the Secret `namespace/name`."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(SECRET, key)]
 
     def naming_attribute(self, target: str, name: str) -> list[Resource]:
-        """Users (or groups) whose spec names the attribute."""
+        """Return the users (or groups) whose spec names the attribute."""
         return self.naming(attribute_claim(target, name))
 
     def naming(self, claim: str) -> list[Resource]:
-        """The same by the claim; both kinds are asked, one has none."""
+        """Return the users or groups that name the attribute of this claim."""
         return [
             Resource(found)
             for kind in (LLDAP_USER, LLDAP_GROUP)
@@ -156,19 +156,19 @@ class Cache:
         ]
 
     def schemas(self, target: str, name: str) -> list[Resource]:
-        """Attribute schemas that declare the attribute."""
+        """Return the attribute schemas that declare the attribute."""
         return self.claimants(LLDAP_ATTRIBUTE_SCHEMA, attribute_claim(target, name))
 
     def all(self, kind: Kind) -> list[Resource]:
-        """Every object of the kind, other instances' stubs included."""
+        """Return every object of the kind, other instances' stubs included."""
         return [Resource(found) for found in self._listers[kind.kind].list()]
 
     def usernames(self) -> Sequence[str]:
-        """What the users of this instance claim in lldap."""
+        """Return what the users of this instance claim in lldap."""
         return self._listers[LLDAP_USER.kind].index_values(TARGET)
 
     def secret_version(self, namespace: str, name: str) -> tuple[str, str] | None:
-        """(uid, resourceVersion) of a Secret; None if the informer does not have it."""
+        """Return the uid and resourceVersion of a Secret, or None if the cache lacks it."""
         found = self._secrets.get(namespace, name)
         if found is None:
             return None
@@ -179,7 +179,7 @@ class Cache:
 
 
 def stub_foreign(instance: str) -> Transform:
-    """A transform that keeps what this operator reads.
+    """Return a transform that keeps what this operator reads.
 
     Of other instances' objects only what shows that they are. Of its own not who manages which
     field and no annotations but the operator's: kubectl keeps a copy of the whole object in one.
@@ -195,7 +195,7 @@ def stub_foreign(instance: str) -> Transform:
 
 
 def _without_ballast(metadata: Object) -> Object:
-    """A copy, because a dict does not shrink when keys are deleted."""
+    """Return a copy, because a dict does not shrink when keys are deleted."""
     kept = {k: v for k, v in metadata.items() if k not in _BALLAST}
     annotations = metadata.get("annotations") or {}
     ours = {name: annotations[name] for name in OUR_ANNOTATIONS if name in annotations}
@@ -213,7 +213,7 @@ def _stub(obj: Object) -> Object:
 
 
 def metadata_only(obj: Object) -> Object:
-    """A transform for Secrets: who and which version. Annotations can hold the values."""
+    """Keep only the identity and version of a Secret. Annotations can hold its values."""
     metadata = obj["metadata"]
     kept = ("name", "namespace", "uid", "resourceVersion")
     found: Object = {"metadata": {name: metadata[name] for name in kept if name in metadata}}
@@ -228,7 +228,7 @@ def metadata_only(obj: Object) -> Object:
 
 
 def user_owners(metadata: Object) -> list[Object]:
-    """The owner references by which an LldapUser controls the object."""
+    """Return the owner references by which an LldapUser controls the object."""
     return [
         owner
         for owner in metadata.get("ownerReferences") or ()
@@ -241,23 +241,23 @@ def user_owners(metadata: Object) -> list[Object]:
 
 
 def pair(user: str, group: str) -> str:
-    """The claim of a membership; neither key holds a line break."""
+    """Return the claim of a membership; neither key holds a line break."""
     return f"{user_key(user)}\n{group_key(group)}"
 
 
 def attribute_claim(target: str, name: str) -> str:
-    """The claim of an attribute schema."""
+    """Return the claim of an attribute schema."""
     return f"{target}/{attribute_key(name)}"
 
 
 def on_other_target(claim: str) -> str:
-    """The claim for groups of a user attribute's name, and the other way round."""
+    """Return the claim for groups of a user attribute's name, and the other way round."""
     target, _, name = claim.partition("/")
     return f"{Target.GROUP if target == Target.USER else Target.USER}/{name}"
 
 
 def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
-    """All indexes of one kind for the objects that belong to this instance."""
+    """Return all indexes of one kind for the objects that belong to this instance."""
 
     def ours(function: IndexFunction) -> IndexFunction:
         def indexed(obj: Object) -> Iterable[str]:
@@ -270,7 +270,7 @@ def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
 
 
 def targets_of(kind: Kind) -> IndexFunction:
-    """What an object claims in lldap, whichever instance it belongs to."""
+    """Return what an object claims in lldap, whichever instance it belongs to."""
     return _FUNCTIONS[kind.kind][TARGET]
 
 
@@ -297,7 +297,7 @@ def _membership(obj: Object) -> Iterable[str]:
 
 
 def names_in(spec: Object, field: str) -> list[str]:
-    """The texts of a list in a spec, whether the spec is valid or not."""
+    """Return the texts of a list in a spec, whether the spec is valid or not."""
     names = spec.get(field)
     return [name for name in names if isinstance(name, str)] if isinstance(names, list) else []
 

@@ -59,8 +59,8 @@ class KindHandler:
     | our own write comes back; nothing that counts changed | nobody |
     | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
 
-    One thread. What the operator did lets nobody overtake who has not had a turn yet, of the
-    thousands of a start. `wrote` tells whether a version is our own write. `gone` is told the last
+    One thread calls it. The operator's own changes overtake no key that is still queued from the
+    start. `wrote` tells whether a version is our own write. `gone` is told the last
     state of an object that is not there any more.
     """
 
@@ -192,9 +192,11 @@ class KindHandler:
         if "deletionTimestamp" in states[-1]["metadata"] and self._is_dropped(states[-1]):
             return  # The user's own pass has deleted it, or is still to come.
         me = (self._kind.kind, _key(states[0]))
+        # A status that says "in all its groups" is no news to memberships that say so too.
+        in_groups = not overtake and _is_verified(states[-1], GROUPS_READY)
         for claim in {claim for state in states for claim in self._targets(state)}:
             for other in (*self._rivals(claim), *self._dependents(claim)):
-                if (other.kind, other.key) != me:
+                if (other.kind, other.key) != me and not (in_groups and _only_confirms(other)):
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
 
     def _rivals(self, claim: str) -> Iterable[Resource]:
@@ -238,6 +240,17 @@ class SecretHandler:
     def _tell(self, secret: Object) -> None:
         for user in self._cache.users_of_secret(_key(secret)):
             self._queues.add(LLDAP_USER.kind, user.key, PRIORITY_CHANGED)
+
+
+def _is_verified(obj: Object, condition: str) -> bool:
+    found = find(obj.get("status") or {}, condition)
+    return found is not None and found.get("reason") == Reason.VERIFIED and is_ready(obj)
+
+
+def _only_confirms(other: Resource) -> bool:
+    """Tell whether it is a generated membership that has nothing left to do."""
+    is_generated = other.kind == LLDAP_MEMBERSHIP.kind and user_owners(other.metadata)
+    return bool(is_generated) and _is_verified(other.raw, "Ready")
 
 
 def _key(obj: Object) -> str:

@@ -51,7 +51,8 @@ def _answer_for_name(
     if admission is Admission.DENIED:
         return None
     granted = group.granted_to(namespace)
-    if granted and is_admitted:
+    # In a namespace that is being deleted, admission cannot be asked before the LldapUser goes.
+    if granted and (is_admitted or (is_retained and account.is_finalizing)):
         reason = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)
         return Answer(State.HOLDS, Cause.GROUPS, user, reason, namespace)
     if granted or group.accepts(namespace):

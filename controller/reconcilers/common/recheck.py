@@ -15,7 +15,7 @@ RECHECK_SECONDS = 50.0  # with the pause between two steps it stays within a min
 
 
 class Recheck:
-    """Updates the mirror and queues the objects. One thread; no call if there is none of either."""
+    """Updates the cache and queues the objects. It makes no call if there is nothing to check."""
 
     def __init__(
         self,
@@ -31,7 +31,7 @@ class Recheck:
         self._due = clock.monotonic() + RECHECK_SECONDS
 
     def step(self) -> None:
-        """Look, if it is time. Raises what lldap's client raises."""
+        """Run the checks if they are due. Raises what lldap's client raises."""
         if self._clock.monotonic() < self._due:
             return
         self._due = self._clock.monotonic() + RECHECK_SECONDS

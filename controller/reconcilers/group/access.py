@@ -111,7 +111,7 @@ class GroupMembers:
         words = (
             "Some members stay only because an older release added them. Their namespace is not in "
             "spec.allowedNamespaces, or an included built-in group does not allow this namespace. "
-            "Allow it, or they leave at the next change of this object's spec: "
+            "No more are added. Allow it, or they leave at the next change of this object's spec: "
         )
         if KEPT_AT_GENERATION not in resource.recorded:
             note = f"{describe_entry(group)}: {words}{list_names(kept, 20)}"
@@ -192,6 +192,8 @@ def _refuse_broken_includes(declared: Declarations, resource: Resource, top: Gro
                 f"it is of another namespace; {allow_namespace_advice(resource, owner.namespace)}"
             )
         elif group and owner and is_built_in(name) and not allows(owner, resource.namespace):
+            if resource.status.get(KEPT_AT_GENERATION) == resource.generation:
+                continue  # An upgrade makes no group unready. The message names the kept members.
             problem = f"it is a built-in group; {allow_namespace_advice(owner, resource.namespace)}"
         elif owner is None and not (group and declared.is_open_to_all(group)):
             problem = "no LldapGroup has it in lldap yet; create one, correct the name, or wait"

@@ -1,4 +1,4 @@
-"""The objects that stand for lldap's three built-in groups. The operator keeps them."""
+"""Creates and reconciles the objects that stand for lldap's three built-in groups."""
 
 from dataclasses import dataclass
 
@@ -25,7 +25,7 @@ from controller.telemetry.events import EventReason
 
 @dataclass(frozen=True, kw_only=True)
 class VirtualGroupReconciler:
-    """Keeps the objects of the built-in groups. In lldap it changes only members. Any thread."""
+    """Keeps the objects of the built-in groups. In lldap it changes only their members."""
 
     kind = LLDAP_GROUP
     finalizer = ""  # one would hang an uninstall
@@ -58,7 +58,7 @@ class VirtualGroupReconciler:
         return self.kube.apply(LLDAP_GROUP.kind, namespace, name, body)
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
-        """See Handler."""
+        """Undo edits of the object, and apply what it says about the group's members."""
         group = virtual_groups(self.rules)[resource.key]
         self._restore(resource, group)
         if full_pass_asked(resource):
@@ -104,13 +104,13 @@ class VirtualGroupReconciler:
         )
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
-        """See Handler."""
+        """Describe the changes for a dry run."""
         return describe_changes(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
-        """What a pass would change."""
+        """Return what a pass would change."""
         group = self.directory.mirror.group_by_name(virtual_groups(self.rules)[resource.key])
         return [] if group is None else self.members.changes(resource, group)
 
     def delete(self, _resource: Resource, _client: object) -> None:
-        """See Handler. Never called: there is no finalizer."""
+        """Do nothing. The objects have no finalizer, so this is never called."""

@@ -26,9 +26,9 @@ _NAME_TAKEN_SECONDS = 10.0  # no event tells when it is free
 
 
 def _survey(declared: Declarations, user: Resource) -> tuple[dict[str, str], list[Resource]]:
-    """The group of each view that the user needs, by the view's name; and the views that exist.
+    """Return the groups that need a generated membership, by its name, and those that exist.
 
-    A membership that a person wrote for the same user and group takes the place of a view.
+    A membership that a person wrote for the same user and group replaces the generated one.
     """
     groups, views = named_groups(user), []
     for each in declared.cache.memberships_of_user(claim_of(user)):
@@ -42,7 +42,7 @@ def _survey(declared: Declarations, user: Resource) -> tuple[dict[str, str], lis
 
 
 def plan_missing_views(declared: Declarations, user: Resource) -> list[CreateView]:
-    """The views to create."""
+    """Return the generated memberships to create."""
     needed, views = _survey(declared, user)
     there = {view.name for view in views}
     return [
@@ -53,7 +53,7 @@ def plan_missing_views(declared: Declarations, user: Resource) -> list[CreateVie
 
 
 def plan_existing_views(declared: Declarations, user: Resource) -> list[OwnView | DeleteView]:
-    """The views to own again or to delete."""
+    """Return the generated memberships to own again or to delete."""
     needed, views = _survey(declared, user)
     changes: list[OwnView | DeleteView] = []
     for view in (each for each in views if not each.deleting):
@@ -65,14 +65,14 @@ def plan_existing_views(declared: Declarations, user: Resource) -> list[OwnView 
 
 
 def assume_admitted(declared: Declarations, user: Resource) -> Declarations:
-    """For a preview, which cannot know what admission will say."""
+    """Count all names as admitted, because a preview cannot know what admission will say."""
     views = {pair(claim_of(user), each.group): user for each in plan_missing_views(declared, user)}
     return replace(declared, admissions=views)
 
 
 @dataclass(frozen=True)
 class Views:
-    """Any thread."""
+    """Creates, repairs and deletes generated memberships. It is thread-safe."""
 
     kube: Kube
     guard: UninstallGuard
@@ -84,7 +84,7 @@ class Views:
         changes: Sequence[CreateView],
         failures: Failures,
     ) -> Declarations:
-        """Create each that is admitted; returns the declarations with admission's answers."""
+        """Create the memberships, and return the declarations with admission's answers."""
         admissions = dict(declared.admissions)
         for change in changes:
             claim = pair(claim_of(user), change.group)
@@ -98,7 +98,7 @@ class Views:
         return replace(declared, admissions=admissions)
 
     def update(self, user: Resource, changes: Sequence[OwnView | DeleteView]) -> None:
-        """Own or delete each."""
+        """Give each membership its owner reference back, or delete it."""
         failures = Failures()
         for change in changes:
             with failures.deferred():
@@ -109,7 +109,7 @@ class Views:
         failures.raise_first()
 
     def delete(self, view: Resource) -> None:
-        """Delete this very view."""
+        """Delete this very membership, and not a later one of the same name."""
         try:
             self.kube.delete(view)
         except StatusError as error:
@@ -117,7 +117,7 @@ class Views:
                 raise
 
     def _create(self, user: Resource, group: str) -> Resource | None:
-        """What stands for the admitted name; None if nothing can be created here any more."""
+        """Return what stands for the admitted name, or None if nothing can be created any more."""
         kind, body = LLDAP_MEMBERSHIP.kind, new_view(user, group)
         try:
             if not user.deleting:
@@ -141,7 +141,7 @@ class Views:
         return user
 
     def _existing(self, user: Resource, group: str) -> Resource:
-        """Mostly the view that was made a moment ago, which the informer does not have yet."""
+        """Return the existing membership. Mostly it is so new that the cache lacks it."""
         there = Resource(
             self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, view_name(user, group))
         )

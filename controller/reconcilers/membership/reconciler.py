@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.edge import EDGE_FIELDS, Edge
+from controller.access.grants import Source
 from controller.access.plan import AccessPlan, decide_one, plan_access
 from controller.access.specs import (
     group_name_of,
@@ -16,7 +17,7 @@ from controller.access.specs import (
     user_id_of,
 )
 from controller.access.verdict import Cause, Decision, Verdict
-from controller.access.views import digest, is_view
+from controller.access.views import digest, is_owned_by, is_view
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
@@ -58,12 +59,16 @@ class MembershipReconciler:
         read_spec(MembershipSpec, resource)
         self.queues.set_expiry_timer(resource)
         remove_condition(resource, PENDING)
-        declared = self._apply(resource, reread=full_pass_asked(resource))
-        if is_view(resource) and not _shows_a_spec(declared, resource):
-            self.views.delete(resource)
-            raise ObjectGone
-        self._check_recorded_edge(declared, resource)
-        outcome = _resting(declared, resource) or self._verify(declared, resource)
+        declared = self.declarations().of(resource)
+        if edge := _granted_by_user(declared, resource):
+            outcome = _verified(declared, resource, edge)
+        else:
+            declared = self._apply(resource, reread=full_pass_asked(resource))
+            if is_view(resource) and not _shows_a_spec(declared, resource):
+                self.views.delete(resource)
+                raise ObjectGone
+            self._check_recorded_edge(declared, resource)
+            outcome = _resting(declared, resource) or self._verify(declared, resource)
         self.publisher.record_pass(resource)
         return self._with_expiry_warning(declared, resource, outcome)
 
@@ -110,11 +115,7 @@ class MembershipReconciler:
                 f"{_words(resource)} is not granted yet: "
                 f"{why if cause in {Cause.NONE, Cause.UNADMITTED} else cause}",
             )
-        edge = Edge.between(user, group)
-        edge.record(resource.status)
-        seal = declared.signer.sign(resource.uid, declared.rules.instance, edge.sealed_values)
-        resource.status["seal"] = seal  # None, without a key, is left out when it is written
-        return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
+        return _verified(declared, resource, Edge.between(user, group))
 
     def _with_expiry_warning(
         self, declared: Declarations, resource: Resource, outcome: Outcome
@@ -217,6 +218,40 @@ class MembershipReconciler:
 
 def _words(resource: Resource) -> str:
     return f"{resource.spec.get('userName')} in {group_name_of(resource)}"
+
+
+def _granted_by_user(declared: Declarations, resource: Resource) -> Edge | None:
+    """Return the edge of a generated membership that its user's pass has granted and recorded.
+
+    Most passes are of this kind. They have only that to report, so they skip the decision.
+    """
+    user, name = declared.mirror.user(user_id_of(resource)), group_name_of(resource)
+    group = declared.mirror.group_by_name(name)
+    if user is None or group is None or full_pass_asked(resource):
+        return None
+    account = declared.account(user)
+    owner, edge = account.active_owner, Edge.between(user, group)
+    reasons = [
+        r for r in account.record.all_reasons() if r.name == name and r.source is not Source.INCLUDE
+    ]
+    is_settled = (
+        owner is not None
+        and is_owned_by(resource, owner)
+        and not account.disabled
+        and group.id in account.group_ids
+        and group_key(name) in account.named
+        and [(r.source, r.group_uuid) for r in reasons] == [(Source.GROUPS, group.uuid)]
+        and Edge.recorded(resource.recorded) in {None, edge}
+        and declared.may_join(resource.namespace, group)
+    )
+    return edge if is_settled else None
+
+
+def _verified(declared: Declarations, resource: Resource, edge: Edge) -> Outcome:
+    edge.record(resource.status)
+    seal = declared.signer.sign(resource.uid, declared.rules.instance, edge.sealed_values)
+    resource.status["seal"] = seal  # None, without a key, is left out when it is written
+    return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
 
 
 def _groups(declared: Declarations, resource: Resource) -> list[Group]:

@@ -231,6 +231,7 @@ def test_admins_that_were_included_before_the_upgrade_stay_until_the_spec_change
     resync(bed)
     assert Directory(bed).members("ops") == {"boss"}
     assert {"boss" in each for each in warnings(bed, "MembersKept")} == {True}
+    assert bed.ready("LldapGroup", "ops") == VERIFIED
     bed.merge("LldapGroup", "ops", {"spec": {"exactMembers": False}})
     bed.settle()
     assert Directory(bed).members("ops") == set()
@@ -326,6 +327,18 @@ def test_nobody_stays_when_the_second_of_two_memberships_goes_before_its_first_p
     bed.delete("LldapMembership", "second")
     bed.run(3)
     assert groups_of(bed, "alice") == set()
+
+
+def test_a_retained_user_keeps_a_named_group_when_its_namespace_goes_with_a_membership():
+    bed = Bed()
+    bed.group("red", "team-b", allowedNamespaces=["*"])
+    bed.user("cyd", groups=["red"], deletionPolicy="Retain")
+    bed.membership("cyd", "red")
+    bed.run(3)
+    bed.delete_namespace("team-a")
+    resync(bed)
+    assert not bed.exists("LldapUser", "cyd")
+    assert groups_of(bed, "cyd") == {"red"}
 
 
 def test_a_membership_that_spares_an_account_without_object_is_ready():
