@@ -156,7 +156,7 @@ spec:
               includeGroups:
                 description: Groups whose members are also members of this group, by their names in lldap,
                   up to 8 levels deep. Their LldapGroups must be in this namespace, or in one of this
-                  group's allowedNamespaces.
+                  group's allowedNamespaces. A built-in group must also allow this namespace.
                 type: array
                 maxItems: 128
                 x-kubernetes-list-type: set
