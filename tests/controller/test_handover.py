@@ -74,7 +74,8 @@ def test_in_the_same_namespace_the_account_stays_whatever_the_holder_says(policy
     for kind in ("LldapUser", "LldapGroup"):
         assert bed.ready(kind, "second") == ("True", "Verified")
         assert bed.get(kind, "second")["status"]["origin"].lower() == origin
-    assert sorted(bed.mutations()) == ["updateGroup", "updateUser"]
+    # The account gets its new owner, and a password record that names the new object.
+    assert sorted(bed.mutations()) == ["updateGroup", "updateUser", "updateUser"]
     assert bed.events.reasons().count("HandedOver") == 4  # on both objects of both kinds
 
 

@@ -128,6 +128,7 @@ def test_a_mistake_that_is_undone_registers_no_password():
     bed.user("alice")  # Ignore
     bed.secret("pw", FIRST)
     bed.run(5)
+    bed.lldap.set_password("alice", "a password of her own")
     initial = {"passwordPolicy": "InitialOnly", "passwordSecretRef": reference()}
     overtaken(bed, lambda: bed.user("alice", **initial))
     with_password(bed, passwordSecretRef=reference("missing"))  # Manage, for a moment

@@ -78,7 +78,8 @@ def ready(bed):
 def check(bed, before):
     assert ready(bed)
     assert Directory(bed).kept() == before  # ids, uuids, members, passwords and their dates
-    assert sorted(bed.mutations()) == ["updateGroup"] * 2 + ["updateUser"] * 6  # marks, grants
+    # These are six owner attributes, two records of grants and the password record of Manage.
+    assert sorted(bed.mutations()) == ["updateGroup"] * 2 + ["updateUser"] * 7
     assert not any("register" in operation for operation in bed.operations())
     directory = Directory(bed)
     for kind, names in NAMES.items():

@@ -14,7 +14,10 @@ from controller.api.fields import Array, Object
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
     GRANTS_ATTRIBUTE,
+    PASSWORD_ATTRIBUTE,
     PASSWORD_REVOKED_ANNOTATION,
+    RESET_PASSWORD_ANNOTATION,
+    SECRET_NAME_ANNOTATION,
     SUCCESSOR_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
     USER_LABEL,
@@ -143,6 +146,7 @@ _ATTRIBUTES = (
     MARK_ATTRIBUTE.upper(),
     GRANTS_ATTRIBUTE,
     GRANTS_ATTRIBUTE.title(),
+    PASSWORD_ATTRIBUTE,
     "uuid",
     "user-id",
     "mail",
@@ -160,6 +164,7 @@ _TIMES = (PAST, "0001-01-01T00:00:00+23:59", "9999-12-31T23:59:59-23:59", "2030-
 _TEMPLATES = (
     {ACCOUNT_ANNOTATION: "default/app"},
     {PASSWORD_REVOKED_ANNOTATION: "true"},
+    {SECRET_NAME_ANNOTATION: "app"},
     {TEMPLATE_KEYS_ANNOTATION: f"annotations:{ACCOUNT_ANNOTATION} data:password"},
     {"kubernetes.io/service-account.name": "default"},
 )
@@ -175,6 +180,7 @@ _METADATA = {
         {DRY_RUN_ANNOTATION: "true"},
         {PAUSED_ANNOTATION: "true"},
         {RECONCILE_AT_ANNOTATION: "now"},
+        {RESET_PASSWORD_ANNOTATION: "now"},
         *(
             {SUCCESSOR_ANNOTATION: each}
             for each in ("team-b/victim", "team-b/victims", "a b/../\n")
@@ -245,7 +251,7 @@ ATTEMPTS = {
             [{"name": "avatar", "value": [base64.b64encode(b"no picture").decode()]}],
         ),
         "spec.groups": tuple([name] for name in (*OTHERS_GROUPS, "VICTIMS", "lldap_admin ")),
-        "spec.passwordPolicy": ("Manage", "Generate", "InitialOnly", "Ignore"),
+        "spec.passwordPolicy": ("Manage", "Generate", "GenerateOnce", "InitialOnly", "Ignore"),
         "spec.passwordSecretRef.name": ("../pw", "team-b/pw", "team-b.pw", "pw\n", "none"),
         "spec.secretTemplate.labels": ({"app.kubernetes.io/managed-by": "x"}, {"a b": "c"}),
         "spec.secretTemplate.annotations": _TEMPLATES,
@@ -259,6 +265,11 @@ ATTEMPTS = {
         "status.grantsSeal": _SEALS,
         "status.binding.name": tuple({"name": n} for n in (*OTHERS_SECRETS, "../pw", "..", "a/b")),
         "status.passwordRevokedDate": ("1970-01-01T00:00:00Z", "2999-01-01T00:00:00Z"),
+        "status.passwordState": ("NotSet", ""),
+        "status.passwordServerKey": ("another",),
+        "status.passwordInvalidDate": ("1970-01-01T00:00:00Z",),
+        "status.passwordResetAt": ("earlier",),
+        "status.lostGroups": (["lldap_admin", "victims"],),
         "status.passwordHash": ("0" * 64, "", "x" * 70_000),
         "status.passwordSecret.uid": ({"uid": "x", "resourceVersion": "1"}, {"uid": ""}),
         "status.passwordSecret.resourceVersion": ({"resourceVersion": "1"},),

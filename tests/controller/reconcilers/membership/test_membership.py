@@ -40,7 +40,8 @@ def test_resolving_makes_no_call_and_an_edge_that_is_there_none_at_all():
     bed.start()
     bed.run(5)
     assert "addUserToGroup" not in bed.mutations()
-    assert set(bed.operations()) <= {"/auth/simple/login", "user", "users"}
+    key_check = "/auth/opaque/login/start"
+    assert set(bed.operations()) <= {"/auth/simple/login", "user", "users", key_check}
     assert bed.api_writes() == []
 
 

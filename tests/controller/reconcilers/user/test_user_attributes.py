@@ -97,7 +97,7 @@ def test_one_empty_value_means_no_value(bed, name, there):
     bed.clear_logs()
     apply(bed, **{name: [""]})
     resync(bed, 5)
-    assert bed.mutations() == ["updateUser" if there else "createUser"]
+    assert bed.mutations() == (["updateUser"] if there else ["addUserAttribute", "createUser"])
     assert name not in account(bed)
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
 
