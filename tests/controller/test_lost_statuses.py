@@ -97,8 +97,14 @@ def released(**rules):
     return bed
 
 
-def test_an_account_that_was_released_is_not_taken_back_against_the_rules():
+def test_a_released_account_is_taken_back_only_by_its_note_of_the_former_owner():
     bed = released(adoption=Adoption.NEVER)
+    relabel(bed, "alice", "default")
+    bed.run(60)
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")
+    bed = released(adoption=Adoption.NEVER)
+    with bed.lldap.database() as store:
+        del store.state.users.rows["alice"].attributes["kubernetes-former-owner"]
     relabel(bed, "alice", "default")
     bed.run(60)
     assert bed.ready("LldapUser", "alice") == ("False", "NotAdopted")
@@ -148,7 +154,7 @@ def test_an_account_that_is_found_gone_is_made_in_one_pass(policy):
     Directory(bed).delete_user("alice")
     with_password(bed, policy=policy, displayName="N")
     bed.settle()
-    assert status_writes(bed) == 1
+    assert status_writes(bed) == (1 if policy == "Ignore" else 2)  # One precedes the password.
     assert proofs(bed) <= 1
 
 

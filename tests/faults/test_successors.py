@@ -43,7 +43,6 @@ def test_the_account_waits_for_its_successor(namespace, successor):
         {"successor": "third"},
         {"successor": "team-a/lldapusers/second"},
         {"annotations": {DRY_RUN_ANNOTATION: "true"}},
-        {"annotations": {PAUSED_ANNOTATION: "true"}},
         {"labels": {INSTANCE_LABEL: "other"}},
     ],
 )
@@ -82,13 +81,19 @@ def test_a_group_waits_for_the_successor_that_it_names():
         {"successor": "team-b/.."},
         {"successor": "team-b/100%"},
         {"new_spec": SPEC | {"username": "bob"}},
-        {"annotations": {DRY_RUN_ANNOTATION: "true"}},
-        {"annotations": {PAUSED_ANNOTATION: "true"}},
         {"labels": {INSTANCE_LABEL: "other"}},
     ],
 )
 def test_a_named_object_that_cannot_inherit_holds_up_no_deletion(other):
     assert not _moved_unseen(USER, SPEC, **other).directory.has_user("alice")
+
+
+@pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
+def test_the_account_waits_for_a_named_successor_that_is_suspended(annotation):
+    bed = _moved_unseen(USER, SPEC, annotations={annotation: "true"})
+    bed.work(2 * LAG)
+    assert bed.directory.has_user("alice")
+    assert "team-b/second" in bed.message(USER, "first")
 
 
 def test_deletions_that_are_due_together_share_one_list():

@@ -270,6 +270,7 @@ ATTEMPTS = {
         "status.passwordInvalidDate": ("1970-01-01T00:00:00Z",),
         "status.passwordResetAt": ("earlier",),
         "status.lostGroups": (["lldap_admin", "victims"],),
+        "status.takenFrom": ("", "team-b"),
         "status.passwordHash": ("0" * 64, "", "x" * 70_000),
         "status.passwordSecret.uid": ({"uid": "x", "resourceVersion": "1"}, {"uid": ""}),
         "status.passwordSecret.resourceVersion": ({"resourceVersion": "1"},),
