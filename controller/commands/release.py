@@ -89,8 +89,8 @@ def run_release(
     if held:
         say(
             f"objects that have the finalizer all the same: {held}. If an operator still serves "
-            "them, scale it to 0, or take the namespace out of its WATCH_NAMESPACES, and run this "
-            "once more"
+            "them, scale it to 0 (suspend Argo CD or Flux first), or take the namespace out of its "
+            "WATCH_NAMESPACES, and run this once more"
         )
     return FAILED if held or release.failed else 0
 

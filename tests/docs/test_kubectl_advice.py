@@ -1,0 +1,97 @@
+"""A change that we advise with kubectl outlasts Argo CD and Flux, or its page says how it can.
+
+tests/gitops shows what the two tools undo.
+"""
+
+import ast
+import re
+
+import pytest
+
+from tests.gitops.guide import GUIDE
+from tests.support.docpages import ROOT, pages
+
+KEEP = "--field-manager=flux-client-side-apply"
+HOW_TO_CHANGE = "gitops.md#changes-made-with-kubectl"
+HOW_TO_STOP = "gitops.md#stop-the-operator"
+
+# A verb without arguments only names a kind of command.
+COMMAND = re.compile(r"kubectl(?: +-n +\S+| +--\S+)* +(patch|annotate|label|scale) +[^`\n]+")
+USED_ONCE = re.compile(r"reconcile.at|reset.password", re.IGNORECASE)
+SCALE_IN_WORDS = re.compile(r"\bscale\s[^.]{0,40}\sto\s+(?:0|zero)\b", re.IGNORECASE)
+URGENT = re.compile(r'"disabled": *true|"expiresAt": *"|/paused=|/successor=')
+
+
+def commands(text):
+    """Return the commands in a text, but for annotations whose later removal does no harm."""
+    found = COMMAND.finditer(re.sub(r"\\\n *", "", text))
+    return [each for each in found if not USED_ONCE.search(each[0])]
+
+
+def faults(text, *, is_the_guide=False):
+    if SCALE_IN_WORDS.search(text) and HOW_TO_STOP not in text and not is_the_guide:
+        yield f"link to {HOW_TO_STOP} where the page says to scale the operator"
+    for command in commands(text):
+        link = HOW_TO_STOP if command[1] == "scale" else HOW_TO_CHANGE
+        if link not in text and not is_the_guide:
+            yield f"link to {link} for: {command[0]}"
+        if URGENT.search(command[0]) and KEEP not in command[0]:
+            yield f"add {KEEP} to: {command[0]}"
+
+
+def messages(source):
+    """Return the strings of a module, with the fields of f-strings as they are written."""
+    tree = ast.parse(source)
+    formatted = [node for node in ast.walk(tree) if isinstance(node, ast.JoinedStr)]
+    parts = {part for node in formatted for part in node.values}
+    plain = [n for n in ast.walk(tree) if isinstance(n, ast.Constant) and n not in parts]
+    return [ast.unparse(node) for node in formatted] + [str(node.value) for node in plain]
+
+
+def message_faults(source):
+    for text in messages(source):
+        yield from (f"add {KEEP} to: {each[0]}" for each in commands(text) if KEEP not in each[0])
+        if SCALE_IN_WORDS.search(text) and "suspend Argo CD or Flux" not in text:
+            yield f"say to suspend Argo CD or Flux first: {text}"
+
+
+def test_the_manual():
+    files = [*pages(), ROOT / "README.md", *(ROOT / "docs" / "examples").rglob("*.yaml")]
+    found = [
+        f"{file.relative_to(ROOT)}: {fault}"
+        for file in files
+        for fault in faults(file.read_text(), is_the_guide=file == GUIDE)
+    ]
+    assert not found, "\n".join(found)
+
+
+def test_the_messages():
+    sources = {file: file.read_text() for file in (ROOT / "controller").rglob("*.py")}
+    found = [
+        f"{file.relative_to(ROOT)}: {fault}"
+        for file, source in sources.items()
+        if "kubectl" in source or "scale" in source
+        for fault in message_faults(source)
+    ]
+    assert not found, "\n".join(found)
+
+
+@pytest.mark.parametrize(
+    ("text", "count"),
+    [
+        ("kubectl -n a patch lldapuser b \\\n  -p '{\"disabled\": true}'", 2),
+        (f"kubectl annotate lldapuser b x/paused=true\n{HOW_TO_CHANGE}", 1),
+        (f"kubectl annotate lldapuser b x/paused=true {KEEP}\n{HOW_TO_CHANGE}", 0),
+        (f"`kubectl -n a scale deploy b --replicas=0` {HOW_TO_CHANGE}", 1),
+        ("kubectl annotate lldapuser b x/reconcile-at=1", 0),
+        ("For a slow restore, scale\n  the operator to 0 first.", 1),
+        ("what `kubectl patch` wrote", 0),
+    ],
+)
+def test_the_check_finds_advice_that_a_tool_would_undo(text, count):
+    assert len(list(faults(text))) == count
+
+
+def test_the_check_reads_a_message_across_lines_and_fields():
+    source = 'fail(f"run kubectl -n {namespace} "\n f"label lldapuser {name} a=b")'
+    assert len(list(message_faults(source))) == 1
