@@ -14,7 +14,7 @@ from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
 LOGIN = "/auth/simple/login"
 
 
-class Bed:
+class PasswordBed:
     """The operator is admin, whose password is in `file`; there is alice, without a password."""
 
     def __init__(self, speaks, **options):

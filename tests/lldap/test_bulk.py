@@ -16,7 +16,7 @@ def photo(name):
     return name.ljust(PHOTO, "A")
 
 
-class Bed(InProcessTransport):
+class RecordingTransport(InProcessTransport):
     """`sizes` are those of the answers that were read."""
 
     def __init__(self, users, with_photo=slice(0), **options):
@@ -61,7 +61,7 @@ def three_photos_a_batch(monkeypatch):
 @pytest.mark.parametrize("known", [0, 550])
 @pytest.mark.parametrize("with_photo", [slice(60), slice(-60, None), slice(0, None, 10)], ids=str)
 def test_a_directory_with_photos_is_read_whole_in_small_answers(known, with_photo):
-    bed = Bed(600, with_photo)
+    bed = RecordingTransport(600, with_photo)
     for _ in range(2):
         bed.requests()
         found = bed.client.read_directory(bed.ids[:known])
@@ -75,7 +75,7 @@ def test_a_directory_with_photos_is_read_whole_in_small_answers(known, with_phot
 
 
 def test_a_directory_is_one_list_again_when_the_photos_are_gone():
-    bed = Bed(20, slice(None))
+    bed = RecordingTransport(20, slice(None))
     bed.client.read_directory()
     for name in bed.ids[:10]:
         bed.client.delete_user(name)
@@ -88,7 +88,7 @@ def test_a_directory_is_one_list_again_when_the_photos_are_gone():
 
 
 def test_account_states_take_one_request_unless_there_are_photos():
-    bed = Bed(1000)
+    bed = RecordingTransport(1000)
     assert bed.client.account_states([]) == {}
     states = bed.client.account_states([*bed.ids, "zed"])
     assert (list(states), bed.requests()) == (bed.ids, (1, 0))
@@ -100,12 +100,12 @@ def test_account_states_take_one_request_unless_there_are_photos():
 def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
     monkeypatch.setattr(documents, "DIRECTORY_MAX_BYTES", PHOTO)
     with pytest.raises(AnswerTooLarge, match=r"account u00000 has more than .* photos"):
-        Bed(1, slice(None)).client.account_states(["u00000"])
+        RecordingTransport(1, slice(None)).client.account_states(["u00000"])
 
 
 @pytest.mark.parametrize("known", [0, 70])
 def test_with_ids_first_lldap_is_never_asked_for_all_photos_at_once(known):
-    bed, made = Bed(100, slice(None), ids_first=True), []
+    bed, made = RecordingTransport(100, slice(None), ids_first=True), []
     bed.lldap.hooks.append(garble(lambda body: made.append(len(body)) or body))
     assert len(bed.client.read_directory(bed.ids[:known]).users) == 101
     assert max(made) < 12 * PHOTO
@@ -113,7 +113,7 @@ def test_with_ids_first_lldap_is_never_asked_for_all_photos_at_once(known):
 
 def test_what_was_too_much_for_lldap_is_asked_in_small_steps():
     text = "Database error: `Failed to acquire connection from pool: Connection pool timed out`"
-    bed = Bed(6)
+    bed = RecordingTransport(6)
     whole = bed.client.read_directory()
     bed.lldap.hooks.append(
         on("users", answer(Response.of_json(200, {"errors": [{"message": text}]})))
@@ -129,7 +129,7 @@ def test_what_was_too_much_for_lldap_is_asked_in_small_steps():
 
 def test_a_group_gets_the_time_that_the_photos_of_its_members_may_take(monkeypatch):
     monkeypatch.setattr(bulk, "_SLOWEST_BYTES_A_SECOND", PHOTO)
-    bed = Bed(20, slice(None))
+    bed = RecordingTransport(20, slice(None))
     bed.client.read_directory()
     bed.lldap.hooks.append(delay(bed.lldap.clock, 19))
     assert len(bed.client.group(3).members) == 20

@@ -18,7 +18,7 @@ from lldap.passwords import (
 )
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, garble, lose_answer, on, refuse
-from tests.lldap.password_bed import Bed
+from tests.lldap.password_bed import PasswordBed
 
 V0_7, V4_0 = Version.V0_7, Version.V4_0
 START, FINISH = "/auth/opaque/register/start", "/auth/opaque/register/finish"
@@ -37,7 +37,7 @@ each_version = pytest.mark.parametrize("speaks", list(Version), ids=lambda versi
     ],
 )
 def test_a_value_that_people_cannot_type_is_rejected_and_reaches_no_server(value, reason):
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     with pytest.raises(PasswordRejected) as caught:
         bed.passwords.set_password("alice", value)
     assert str(caught.value) == reason
@@ -75,7 +75,7 @@ def test_an_odd_password_earns_a_warning(value, warnings):
 @each_version
 @pytest.mark.parametrize("password", [b"x", "pässwörd ❄".encode(), b"p" * 4096], ids=len)
 def test_the_user_can_log_in_with_what_was_set(speaks, password):
-    bed = Bed(speaks)
+    bed = PasswordBed(speaks)
     bed.passwords.set_password("Alice", password)
     assert bed.can_log_in(password)
     assert not bed.can_log_in(password + b"x")
@@ -83,7 +83,7 @@ def test_the_user_can_log_in_with_what_was_set(speaks, password):
 
 
 def test_a_change_costs_four_calls_and_one_argon2():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.lldap.log.clear()
     before = bed.stretch.runs
@@ -95,7 +95,7 @@ def test_a_change_costs_four_calls_and_one_argon2():
 
 @pytest.mark.parametrize("call", range(1, 12))
 def test_an_upgrade_before_any_call_ends_with_a_password_that_works(call):
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.before_call(call, bed.lldap.upgrade)
     bed.passwords.set_password("alice", b"password")
     assert bed.can_log_in(b"password")
@@ -103,7 +103,7 @@ def test_an_upgrade_before_any_call_ends_with_a_password_that_works(call):
 
 
 def test_a_password_that_is_overwritten_meanwhile_is_registered_again():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.before_call(3, lambda: bed.lldap.set_password("alice", "a person's own"))
     bed.passwords.set_password("alice", b"password")
@@ -111,7 +111,7 @@ def test_a_password_that_is_overwritten_meanwhile_is_registered_again():
 
 
 def test_a_password_that_is_never_the_stored_one_is_given_up_after_two_registrations():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
 
     def overwrite(call, forward):
         response = forward(call)
@@ -125,7 +125,7 @@ def test_a_password_that_is_never_the_stored_one_is_given_up_after_two_registrat
 
 
 def test_a_server_that_speaks_neither_version_gets_no_registration():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.lldap.hooks.append(on(PROOF, garble(lambda _: b'{"credential_response":"AAAA"}'), times=9))
     with pytest.raises(UnsupportedServer, match=r"neither OPAQUE 0\.7 nor 4\.0"):
         bed.passwords.set_password("alice", b"password")
@@ -137,7 +137,7 @@ def test_a_server_that_speaks_neither_version_gets_no_registration():
 
 
 def test_a_failed_own_proof_counts_only_after_a_login_with_the_file_read_again():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", b"first")
     bed.lldap.set_password("admin", "rotated password")
     with pytest.raises(LoginRefused):
@@ -149,7 +149,7 @@ def test_a_failed_own_proof_counts_only_after_a_login_with_the_file_read_again()
 
 @pytest.mark.parametrize("fault", [refuse, lose_answer, answer(Response(500))])
 def test_a_finish_that_failed_is_no_success(fault):
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.lldap.hooks.append(on(FINISH, fault))
     with pytest.raises(LldapError):
         bed.passwords.set_password("alice", b"password")
@@ -170,7 +170,7 @@ BROKEN = {
 @each_version
 @pytest.mark.parametrize("broken", BROKEN.values(), ids=BROKEN.keys())
 def test_an_answer_of_another_protocol_is_not_finished_and_shows_no_password(speaks, broken):
-    bed = Bed(speaks)
+    bed = PasswordBed(speaks)
 
     def change(body):
         return json.dumps(broken(json.loads(body), "registration_response")).encode()
@@ -188,14 +188,14 @@ def test_an_answer_of_another_protocol_is_not_finished_and_shows_no_password(spe
 
 
 def test_the_version_found_last_is_tried_first():
-    bed = Bed(V4_0)
+    bed = PasswordBed(V4_0)
     bed.passwords.has_password("alice", b"password")
     assert bed.calls("admin") == ["login/start"] * 3, "0.7 was tried once"
 
 
 @each_version
 def test_has_password_tells_the_stored_password_from_all_others(speaks):
-    bed = Bed(speaks)
+    bed = PasswordBed(speaks)
     assert not bed.passwords.has_password("alice", b"password")
     bed.lldap.set_password("alice", "password")
     assert bed.passwords.has_password("alice", b"password")
@@ -206,7 +206,7 @@ def test_has_password_tells_the_stored_password_from_all_others(speaks):
 
 @pytest.mark.parametrize("call", range(1, 5))
 def test_a_record_that_waits_for_its_owners_login_is_proved_in_the_old_version(call):
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.lldap.set_password("alice", "password")
     bed.before_call(call, bed.lldap.upgrade)
     assert bed.passwords.has_password("alice", b"password")
@@ -215,7 +215,7 @@ def test_a_record_that_waits_for_its_owners_login_is_proved_in_the_old_version(c
 
 
 def test_another_conflict_is_no_old_record():
-    bed = Bed(V4_0)
+    bed = PasswordBed(V4_0)
     conflict = Response.of_json(409, {"error_code": "something_new"})
     bed.lldap.hooks.append(on(PROOF, answer(conflict)))
     with pytest.raises(Conflict):
@@ -234,7 +234,7 @@ def test_another_conflict_is_no_old_record():
 def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
     registered_in, speaks, works, misregistered
 ):
-    bed = Bed(speaks)
+    bed = PasswordBed(speaks)
     bed.register_in(registered_in, b"password")
     assert bed.can_log_in(b"password") == works
     assert bed.passwords.has_password("alice", b"password") == works
@@ -246,7 +246,7 @@ def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
 
 
 def test_the_operators_own_sessions_are_never_ended():
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     with pytest.raises(Refused, match="own account"):
         bed.passwords.end_sessions("ADMIN", bed.file.encode())
     assert bed.calls() == []
@@ -255,7 +255,7 @@ def test_the_operators_own_sessions_are_never_ended():
 @pytest.mark.parametrize("allowed", [0, 1])
 def test_login_and_logout_of_a_user_are_fenced(allowed):
     permits = [None] * allowed
-    bed = Bed(V0_7, before_write=lambda _: permits.pop())
+    bed = PasswordBed(V0_7, before_write=lambda _: permits.pop())
     bed.lldap.set_password("alice", CANARY.decode())
     with pytest.raises(IndexError):
         bed.passwords.end_sessions("alice", CANARY)
@@ -267,7 +267,7 @@ def test_login_and_logout_of_a_user_are_fenced(allowed):
     [("simple/login", 401), ("logout", 401), ("logout", 404), ("logout", 200)],
 )
 def test_a_proxys_answer_is_neither_a_logout_nor_a_refused_login(path, status):
-    bed = Bed(V0_7)
+    bed = PasswordBed(V0_7)
     bed.passwords.set_password("alice", CANARY)
     bed.lldap.hooks.append(on(f"/auth/{path}", answer(Response(status))))
     with pytest.raises(Unclassified, match="the logout of alice was not confirmed"):

@@ -25,13 +25,13 @@ from lldap.passwords import PasswordExchange, ServerVersion
 from lldap.values import Instant, parse, to_strings
 from sandbox.lldap.faults import drip
 from sandbox.lldap.http import LldapServer
-from tests.lldap.password_bed import Bed
+from tests.lldap.password_bed import PasswordBed
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
 
 
 def test_a_request_of_ones_own_is_answered_as_json_and_fenced_if_it_writes():
     fenced = []
-    bed = Bed(Version.V0_7, before_write=fenced.append)
+    bed = PasswordBed(Version.V0_7, before_write=fenced.append)
     request = Request(Document("users", "{users {id}}"), {}, Asked("users"))
     assert bed.session.login_time is None
     assert bed.session.graphql(request, write=False)["users"] == [{"id": "admin"}, {"id": "alice"}]
@@ -44,7 +44,7 @@ def test_a_request_of_ones_own_is_answered_as_json_and_fenced_if_it_writes():
 
 @pytest.mark.parametrize("names", [("session", "session"), ("endpoints", "logins")])
 def test_a_version_is_found_by_a_proof_after_the_moment(names):
-    bed = Bed(Version.V0_7)
+    bed = PasswordBed(Version.V0_7)
     assert all(isinstance(each, opaque.Client) for each in bed.clients)
     exchange = PasswordExchange(**{names[0]: bed.session}, clients=bed.clients)
     server = ServerVersion(**{names[1]: bed.session}, credentials=bed.own, exchange=exchange)
@@ -57,7 +57,7 @@ def test_a_version_is_found_by_a_proof_after_the_moment(names):
 
 
 def test_the_mirror_knows_who_has_an_address():
-    bed = Bed(Version.V0_7)
+    bed = PasswordBed(Version.V0_7)
     mirror = Mirror("admin", lambda _: None, clock=bed.lldap.clock)
     mirror.refresh(Client(bed.session))
     assert mirror.email_owner("Alice@example.com") == "alice"

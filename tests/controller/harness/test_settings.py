@@ -15,7 +15,7 @@ DRY, PAUSED = "example.org/dry-run", "example.org/paused"
 SWITCHES = {"dry_run_annotation": DRY, "paused_annotation": PAUSED}
 
 
-class Bed(KubeBed):
+class SettingsBed(KubeBed):
     def __init__(self, *annotations, deleted=False):
         super().__init__()
         self.calls, self.events = [], []
@@ -62,7 +62,7 @@ class Bed(KubeBed):
 
 @pytest.fixture
 def bed():
-    return Bed()
+    return SettingsBed()
 
 
 def wrapped(cause):
@@ -121,7 +121,7 @@ def test_a_failure_of_resolve_goes_through_the_taxonomy(bed, error, settings, re
 def test_taxonomy_and_cadences_say_when_the_next_pass_is(
     answer, reason, by_default, as_set, at_zero
 ):
-    bed, cadences = Bed(), [h.Cadences(), h.Cadences(1, 2, 3, 4), h.Cadences(0, 0, 0, 0)]
+    bed, cadences = SettingsBed(), [h.Cadences(), h.Cadences(1, 2, 3, 4), h.Cadences(0, 0, 0, 0)]
     results = [bed.run(bed.handler(converge=answer), cadences=each) for each in cadences]
     assert [each.requeue_after for each in results] == [by_default, as_set, at_zero]
     assert (bed.ready()["reason"], results[0].terminal) == (reason, answer is INVALID)
@@ -135,7 +135,7 @@ def test_an_unlisted_reason_takes_the_default_of_the_taxonomy(bed):
 
 @pytest.mark.parametrize(("deleted", "seconds"), [(False, 600), (True, 30)])
 def test_the_delete_taxonomy_counts_only_in_a_deletion(deleted, seconds):
-    bed = Bed(deleted=deleted)
+    bed = SettingsBed(deleted=deleted)
     handler = bed.handler(converge=INVALID, delete=INVALID)
     assert bed.run(handler, delete_taxonomy=h.Taxonomy({"Invalid": FIXED})).requeue_after == seconds
 
@@ -152,7 +152,7 @@ def test_conditions_beside_ready_are_there_while_they_are_true(bed, answer, kind
 
 
 def test_a_failed_delete_holds_the_object_unless_it_is_best_effort():
-    bed = Bed(deleted=True)
+    bed = SettingsBed(deleted=True)
     handler = bed.handler(delete=NOT_YET, cleanup=None)
     bed.run(handler)
     assert bed.shown() == ("False", "NotYet")
@@ -177,7 +177,7 @@ def test_an_unwanted_finalizer_is_removed_and_not_added_again(bed):
     ("annotation", "shown"), [(DRY, ("True", "DryRun")), (PAUSED, ("Unknown", "Paused"))]
 )
 def test_an_annotation_counts_only_if_the_settings_name_it(annotation, shown):
-    bed = Bed(annotation)
+    bed = SettingsBed(annotation)
     bed.run(resolve=bed.method("resolve", None), **SWITCHES)
     assert (bed.shown(), bed.calls) == (shown, [])
     bed.run()
@@ -232,7 +232,7 @@ def test_each_status_write_is_observed_with_its_result(bed):
     [(None, "delete"), ("Delete", "delete"), ("Retain", "retain"), ("", "retain")],
 )
 def test_cleanup_follows_either_policy_and_only_delete_deletes(policy, call):
-    bed = Bed(deleted=True)
+    bed = SettingsBed(deleted=True)
     bed.run(bed.handler(policy, retain=None, let_go=None, cleanup=None))
     assert (bed.calls, bed.exists()) == ([call, "cleanup"], False)
 
@@ -242,14 +242,14 @@ def test_the_deletion_policy_can_be_on_the_object():
         def deletion_policy(self):
             return h.DeletionPolicy.RETAIN
 
-    bed = Bed(deleted=True)
+    bed = SettingsBed(deleted=True)
     bed.run(resource=Kept(bed.get().raw))
     assert (bed.calls, bed.exists()) == ([], False)
 
 
 @pytest.mark.parametrize("method", ["retain", "let_go", "cleanup", "migrate"])
 def test_an_error_on_the_way_out_keeps_the_finalizer_and_is_shown(method):
-    bed = Bed(deleted=True)
+    bed = SettingsBed(deleted=True)
     assert bed.run(bed.handler("Retain", **{method: NOT_YET})).requeue_after == 30
     assert (bed.shown(), bed.get().finalizers) == (("False", "NotYet"), [FINALIZER])
 
@@ -278,7 +278,10 @@ def instances(service):
     ],
 )
 def test_what_is_called_for_a_live_and_a_deleted_object(service, annotations, live, deleted, goes):
-    for bed, calls in ((Bed(*annotations), live), (Bed(*annotations, deleted=True), deleted)):
+    for bed, calls in (
+        (SettingsBed(*annotations), live),
+        (SettingsBed(*annotations, deleted=True), deleted),
+    ):
         handler = bed.handler(migrate=None, plan=[], retain=None)
         bed.run(handler, instances=instances(service), **SWITCHES)
         assert bed.calls == calls.split()
@@ -292,7 +295,7 @@ def test_a_ready_object_is_only_migrated_until_the_external_system_was_read(bed)
 
 
 def test_a_failed_migration_leaves_a_paused_object_ready_and_is_retried():
-    bed = Bed(PAUSED)
+    bed = SettingsBed(PAUSED)
     bed.run()
     assert bed.run(bed.handler(migrate=NOT_YET), **SWITCHES).requeue_after == 30
     assert (bed.shown(), bed.events) == (("True", "Paused"), [("Warning", "NotYet", "wait")])
@@ -307,7 +310,7 @@ def test_a_failed_release_is_shown_until_the_new_instance_writes_the_status(bed)
 
 
 def test_a_disposition_is_a_rule_and_anything_else_is_refused_at_once():
-    bed, terminal = Bed(), h.Disposition.TERMINAL
+    bed, terminal = SettingsBed(), h.Disposition.TERMINAL
     for taxonomy in (h.Taxonomy({"Invalid": terminal}), h.Taxonomy({}, default=terminal)):
         assert bed.run(bed.handler(converge=INVALID), taxonomy=taxonomy).terminal
     with pytest.raises(TypeError, match="takes a Rule or a Disposition, not 'Terminal'"):
@@ -316,7 +319,7 @@ def test_a_disposition_is_a_rule_and_anything_else_is_refused_at_once():
 
 @pytest.mark.parametrize("default", [None, h.Disposition.BACKOFF])
 def test_a_default_of_the_delete_taxonomy_counts_for_all_that_it_does_not_list(default):
-    bed = Bed(deleted=True)
+    bed = SettingsBed(deleted=True)
     taxonomy = h.Taxonomy({}, default) if default else h.Taxonomy({})
     result = bed.run(bed.handler(delete=INVALID), delete_taxonomy=taxonomy)
     assert (result.terminal, result.rate_limited) == (not default, bool(default))
@@ -330,7 +333,7 @@ def test_true_stands_for_the_usual_type_of_a_condition():
 
 
 def test_a_hook_sees_whether_the_status_that_is_about_to_be_written_is_ready():
-    bed, seen = Bed(), []
+    bed, seen = SettingsBed(), []
     for outcome in (DONE, WORKING):
         bed.run(bed.handler(converge=outcome), mirror_status=lambda r: seen.append(h.is_ready(r)))
     assert seen == [True, False]
