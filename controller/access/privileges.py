@@ -21,7 +21,7 @@ def privilege_gained(declared: Declarations, namespace: str, entry: Entry) -> st
     """Say in words why adopting the entry would hand out access, or return an empty text."""
     if isinstance(entry, Group):
         if is_reserved(entry.display_name):
-            return "has a name by which lldap gives rights"
+            return "has a name that is reserved for privileged groups"
         return "has members" if declared.mirror.has_members(entry.id) else ""
     account = declared.account(entry)
     for group in declared.groups(account.group_ids):
@@ -61,9 +61,9 @@ def refuse_protected(declared: Declarations, namespace: str, entry: Entry) -> No
         raise fail(
             Reason.PROTECTED_ACCOUNT,
             f"user {entry.id} is in a built-in group of lldap ({', '.join(groups)}), so this "
-            "object cannot change or disable it, and its login stays as it is. Take it out of the "
-            f"group in lldap; or, if all of {namespace} may have those rights, add {namespace} to "
-            "spec.allowedNamespaces of the group's object in the namespace "
+            "object cannot change or disable it, and its login stays as it is. Remove it from "
+            f"the group in lldap; or, if all of {namespace} may have those privileges, add "
+            f"{namespace} to spec.allowedNamespaces of the group's object in the namespace "
             f"{declared.rules.virtual_group_namespace}",
         )
 

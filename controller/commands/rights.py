@@ -128,11 +128,11 @@ class DeletionRightsCheck:
             rights = [*needed(config), *needed_for_generated_secrets(config, rest)]
             missing = {r for r in rights if r.for_deletions and not is_allowed(rest, r)}
         except ApiFailure as error:
-            _LOG.debug("the rights for deletions cannot be checked now: %s", error)
+            _LOG.debug("the permissions for deletions cannot be checked now: %s", error)
             return RECHECK_SECONDS
         for right in sorted(missing - self._missing, key=str):
             _LOG.error("the operator may not %s, which deletions need: %s", right, right.remedy)
         if self._missing and not missing:
-            _LOG.info("the operator has all rights for deletions now")
+            _LOG.info("the operator has all permissions for deletions now")
         self._missing = missing
         return RECHECK_SECONDS if missing else FOREVER

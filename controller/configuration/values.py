@@ -102,7 +102,7 @@ def ldap_url(text: str) -> str:
 def _check_url(text: str, schemes: tuple[str, str], example: str) -> None:
     # urlsplit drops tabs and line breaks without a word.
     if any(c.isspace() or not c.isprintable() for c in text):
-        raise ValueError("has blanks or control characters. Write it without them.")
+        raise ValueError("has spaces or control characters. Write it without them.")
     try:
         parts = urlsplit(text)
         usable = parts.scheme in schemes and parts.hostname and parts.port != 0

@@ -122,7 +122,7 @@ class ClusterId:
 
 def _unreadable(error: StatusError) -> ConfigError:
     why = (
-        f"is not set, and the namespace kube-system cannot be read ({error}). Set it, or give "
-        "the operator the right to get that namespace"
+        f"is not set, and the namespace kube-system cannot be read ({error}). Set it, or give the "
+        "operator permission to get that namespace"
     )
     return mistaken("LLDAP_CLUSTER_ID", why)

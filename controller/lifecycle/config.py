@@ -32,7 +32,7 @@ C = TypeVar("C")
 _HELD_BY_PAUSE: Final = {
     "disabled": "A user who could log in before the pause still can, despite spec.disabled",
     "expiresAt": "Access that had not expired before the pause outlasts spec.expiresAt",
-    "exactMembers": "Nobody is taken out by spec.exactMembers",
+    "exactMembers": "spec.exactMembers removes nobody during the pause",
 }
 
 

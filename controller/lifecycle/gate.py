@@ -98,7 +98,7 @@ class Gate:
             self._wake()
         if before is None or before.message != error.message:
             _LOG.warning(
-                "lldap cannot be worked with: %s: %s",
+                "lldap cannot be used: %s: %s",
                 error.reason,
                 error.message,
                 exc_info=error.__cause__,
@@ -129,7 +129,7 @@ class Gate:
             waiting, self._waiting = self._waiting, set()
             self._closed = None
             self._opened_at = self._clock.monotonic()
-        _LOG.info("lldap can be worked with; objects that waited: %d", len(waiting))
+        _LOG.info("lldap can be used; objects that waited: %d", len(waiting))
         self._opened(waiting)
 
 

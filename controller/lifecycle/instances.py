@@ -60,9 +60,9 @@ class LabelledInstances:
         holder = str(resource.recorded.get("instance"))
         return fail(
             Reason.HELD_BY_OTHER_INSTANCE,
-            f"the operator of instance {holder} has not let go of "
-            f"{resource.key}: wait for it. If it is gone for good, run with LLDAP_URL set to its "
-            f"lldap, so that its mark goes too: {self.release_command(holder, resource)}",
+            f"the operator of instance {holder} has not released {resource.key}: wait for it. If "
+            "it is gone for good, run with LLDAP_URL set to its lldap, so that the owner "
+            f"attribute is removed too: {self.release_command(holder, resource)}",
         )
 
     def on_deleted_while_held(self, resource: Resource) -> None:
@@ -72,7 +72,7 @@ class LabelledInstances:
             resource,
             EventReason.LEFT_ALONE,
             f"what {resource.key} stood for stays in lldap as it is: it is in the lldap of "
-            f"instance {resource.recorded.get('instance')}, whose operator never let go of it",
+            f"instance {resource.recorded.get('instance')}, whose operator never released it",
         )
 
     def on_released(self, resource: Resource) -> None:
@@ -80,6 +80,6 @@ class LabelledInstances:
         self.events.normal(
             resource,
             EventReason.RELEASED,
-            f"{resource.key} is no longer of instance {self.name}; what it stood for stays in "
-            "lldap",
+            f"{resource.key} no longer belongs to instance {self.name}; what it stood for stays "
+            "in lldap",
         )

@@ -149,9 +149,9 @@ class AdoptionRules:
         if mark.key == resource.key and not foreign:  # from when another instance served it
             return fail(
                 Reason.CONFLICT,
-                f"{words} still has the mark of instance {mark.instance} for {mark.key}: this "
-                "object changes nothing. Unless an operator of that instance still serves it, take "
-                f"the mark off, with LLDAP_URL set: {moved_command(mark.instance, resource)}",
+                f"{words} is still owned by instance {mark.instance} for {mark.key}: this object "
+                "changes nothing. Unless an operator of that instance still serves it, release "
+                f"it, with LLDAP_URL set: {moved_command(mark.instance, resource)}",
             )
         advice = "Delete one of the two objects"
         if foreign:
@@ -179,9 +179,9 @@ class AdoptionRules:
         why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
         return fail(
             Reason.NOT_ADOPTED,
-            f"{describe_entry(entry)} {why} and no object manages it: "
-            f"LLDAP_ADOPTION={rules.adoption} leaves it. Run lldap-operator export --invite, or "
-            f'ask an lldap administrator to set its attribute kubernetes-owner to "{invitation}"',
+            f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={rules.adoption} "
+            "does not allow adopting it. Run lldap-operator export --invite, or ask an lldap "
+            f'administrator to set its attribute kubernetes-owner to "{invitation}"',
         )
 
 

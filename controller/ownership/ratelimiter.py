@@ -36,7 +36,7 @@ class DeletionRateLimiter:
             raise fail(
                 Reason.DELETING,
                 f"{words} waits at place {place} of namespace {resource.namespace} for its "
-                f"deletion in lldap: {VARIABLE} holds back many at once",
+                f"deletion in lldap: {VARIABLE} limits the rate of deletions",
                 after=seconds,
             )
 

@@ -284,7 +284,7 @@ class LeaderElector:
             elif self._seconds_left(self.term) > 0:
                 self._renew(self.term)
         except ApiFailure as error:
-            self._report(logging.WARNING, f"{self._lock} cannot be had or renewed: {error}")
+            self._report(logging.WARNING, f"{self._lock} cannot be acquired or renewed: {error}")
         if self.term is None:
             return FOREVER if self._over else self._pause_of_candidate()
         left = self._seconds_left(self.term)

@@ -60,7 +60,7 @@ def test_one_account_can_be_without_an_email_address(bed):
     bed.user("bob", email="")
     becomes(bed, "LldapUser", "bob", ("False", "EmailConflict"))
     message = bed.get("LldapUser", "bob")["status"]["conditions"][0]["message"]
-    assert "lldap lets one user be without an e-mail, and that is alice" in message
+    assert "can have an empty e-mail address, and alice has it" in message
 
 
 def test_an_edit_is_carried_out_in_place(bed):

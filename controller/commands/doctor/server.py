@@ -90,7 +90,7 @@ def check_passwords(session: Session, own: OwnCredentials, findings: Findings) -
     try:
         version = ServerVersion(session, own, exchange).current()
     except (LldapError, InvalidMessage) as error:
-        fix = "use releases of lldap and of the operator that know each other"
+        fix = "use releases of lldap and of the operator that are compatible"
         findings.wrong("passwords", _describe(error), fix)
     else:
         findings.ok("passwords", f"lldap speaks OPAQUE {version.value}")
@@ -100,20 +100,36 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
     """Check the operator's attributes and the built-in groups."""
     for target in Target:
         if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
-            found = f"{MARK_ATTRIBUTE} of {target.name.lower()}s is not what the operator makes"
-            findings.wrong("mark", found, "delete that attribute in lldap; it is made anew")
+            found = (
+                f"{MARK_ATTRIBUTE} of {target.name.lower()}s has another type or other flags than "
+                "the operator needs"
+            )
+            findings.wrong(
+                "mark", found, "delete that attribute in lldap; the operator creates it again"
+            )
         for shape in (FORMER_OWNER_SHAPE, BIN_SHAPE):
             if directory.schema.of(target).get(shape.name, shape) != shape:
-                found = f"{shape.name} of {target.name.lower()}s is not what the operator makes"
+                found = (
+                    f"{shape.name} of {target.name.lower()}s has another type or other flags than "
+                    "the operator needs"
+                )
                 findings.wrong(
-                    "deletions", found, "delete that attribute in lldap; it is made anew"
+                    "deletions",
+                    found,
+                    "delete that attribute in lldap; the operator creates it again",
                 )
     if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
         found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
-        findings.wrong("grants", found, "delete that attribute in lldap; it is made anew")
+        findings.wrong(
+            "grants", found, "delete that attribute in lldap; the operator creates it again"
+        )
     if directory.schema.of(Target.USER).get(PASSWORD_ATTRIBUTE, PASSWORD_SHAPE) != PASSWORD_SHAPE:
         found = f"{PASSWORD_ATTRIBUTE} of users must be a single String, not visible or editable"
-        findings.wrong("password record", found, "delete that attribute in lldap; it is made anew")
+        findings.wrong(
+            "password record",
+            found,
+            "delete that attribute in lldap; the operator creates it again",
+        )
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
     if missing:
         found = f"lldap has no group {', '.join(sorted(missing))}"

@@ -21,7 +21,7 @@ def check_server_key(key: ServerKey, users: Iterable[Resource], findings: Findin
         key.refresh()
         stale = sorted(name for name, value in recorded.items() if not key.accepts(value))
     except LldapError as error:
-        fix = "let a proxy before lldap pass on /auth/opaque"
+        fix = "let any proxy in front of lldap forward /auth/opaque"
         findings.unknown(SUBJECT, explain_probe(error).message, fix)
         return
     if not stale:

@@ -273,8 +273,8 @@ class _Reading:
             schema = self._schema.of(target).get(name)
             if schema is None:
                 self._report.note(
-                    f"attribute {quoted(name)} of {target.name.lower()}s is in no schema file: who "
-                    "has it waits for an LldapAttributeSchema of that name"
+                    f"attribute {quoted(name)} of {target.name.lower()}s is in no schema file: "
+                    "objects that have it wait for an LldapAttributeSchema of that name"
                 )
             try:
                 found[name] = self._texts(name, schema, value)
@@ -324,7 +324,7 @@ class _Reading:
             record.left_out(f"{problem}; or make the Secret by hand", given[0])
             return
         if password != password.strip():
-            self._report.note(f"blanks around the password of {record.words} are part of it")
+            self._report.note(f"spaces around the password of {record.words} are part of it")
         self._passwords[user] = password
 
     def _avatar(self, record: Record) -> Attributes:

@@ -70,7 +70,9 @@ class Record:
             return None
         plain = mended(value, wide=name in {"id", "email"})
         if plain != value:
-            self.report.note(f"blanks around {name}, and odd forms of letters in it, are mended")
+            self.report.note(
+                f"spaces around {name} are removed, and its Unicode form is normalised"
+            )
         return plain
 
     def required_text(self, name: str) -> str | None:
@@ -226,7 +228,7 @@ class BootstrapFolder:
             return folder
         if part in self._required:
             raise FolderError(f"{given}: there is no such folder. Correct --{part}")
-        self._report.note(f"{PARTS[part]} is passed over: there is no folder {quoted(given)}")
+        self._report.note(f"{PARTS[part]} is skipped: there is no folder {quoted(given)}")
         return Path(os.devnull)
 
     def _candidates(self, name: str) -> Iterator[Path]:

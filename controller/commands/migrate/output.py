@@ -149,8 +149,8 @@ class Folder:
         if others:
             more = ["…"] if len(others) > _SHOWN else []
             self._report.note(
-                f"{counted(len(others), 'file')} there that this run does not make, of what "
-                f"is gone or was not asked for: {', '.join(others[:_SHOWN] + more)}"
+                f"{counted(len(others), 'file')} there that this run does not write, for entries "
+                f"that are gone or were not selected: {', '.join(others[:_SHOWN] + more)}"
             )
 
 

@@ -279,7 +279,7 @@ def _advise(lines: str) -> str:
         (r"^(<{7}|={7}|>{7})", "resolve the merge conflict"),
         (r"^```", "remove the Markdown fence"),
         (r"^ *(//|/\*)", "remove the comment"),
-        (r"[^\S \n]", "write plain spaces for tabs and other blanks"),
+        (r"[^\S \n]", "write plain spaces for tabs and other whitespace"),
     ):
         if re.search(pattern, lines, re.MULTILINE):
             return advice

@@ -166,7 +166,7 @@ class _Loader:
                 elif any(suffix.lower() in SUFFIXES for suffix in file.suffixes):
                     self._warn_of_suffix(file)
         except OSError as error:
-            why = f"it cannot be read ({error.strerror}): mend that, or give --exclude"
+            why = f"it cannot be read ({error.strerror}): fix that, or give --exclude"
             self._unreadable(str(error.filename), 0, why)
 
     def _warn_of_suffix(self, file: Path) -> None:
@@ -194,7 +194,7 @@ class _Loader:
                 )
                 return Manifests(str(chart), errors=[(0, why)])
         except UnreadableError as error:
-            return Manifests(name, errors=[(0, f"{error}: mend that, or give --exclude")])
+            return Manifests(name, errors=[(0, f"{error}: fix that, or give --exclude")])
         manifests = read_manifests(name, file, namespace)
         if not is_ours and not manifests.objects:
             manifests.errors.clear()

@@ -194,7 +194,7 @@ class AttributeSchemaReconciler:
         elif self._is_owner(resource, spec):
             self._delete(resource, spec)
         elif self._live(spec) is not None:
-            self._report_left_alone(resource, spec, Reason.CONFLICT, "it never was this object's")
+            self._report_left_alone(resource, spec, Reason.CONFLICT, "this object never owned it")
 
     def _valid_spec(self, resource: Resource) -> AttributeSchemaSpec | None:
         try:

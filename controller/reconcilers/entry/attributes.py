@@ -114,7 +114,7 @@ class Wanted:
             return "Create it for the same instance"
         more = len(there) < len(self.missing)
         others = "; create those of the others for the same instance" if more else ""
-        return f"There is {', '.join(there)}: see what its message asks for{others}"
+        return f"There is {', '.join(there)}: see its Ready message{others}"
 
 
 class AttributeDependencies:

@@ -181,8 +181,8 @@ class EntryDeletion:
                 Reason.DELETING,
                 f"{words} is deleted in lldap {delay:g} s after {since}, by "
                 "LLDAP_DELETION_DELAY_SECONDS. To keep it, set deletionPolicy: Retain, or create "
-                "an object with another metadata.name for it. Applying this one again undoes "
-                "nothing",
+                "an object with another metadata.name for it. Applying this object again does "
+                "not stop the deletion",
                 after=left,
             )
         if delay:
@@ -194,8 +194,8 @@ class EntryDeletion:
         if key := self.live_successors.find(resource, entry, overdue_seconds=-left):
             raise fail(
                 Reason.DELETING,
-                f"{words} is kept for {resource.kind} {key}, which the operator's watch has not "
-                "brought yet. If this lasts, check its connection to the API server",
+                f"{words} is kept for {resource.kind} {key}, which the operator has not seen yet. "
+                "If this lasts, check the operator's connection to the API server",
                 after=LIST_SECONDS,
             )
 
@@ -278,5 +278,5 @@ class EntryDeletion:
 def _not_owned(entry: Entry) -> tuple[Reason, str]:
     mark = mark_of(entry.attributes)
     if mark is None:
-        return Reason.NOT_ADOPTED, "nothing in lldap says that it is this object's"
+        return Reason.NOT_ADOPTED, "lldap does not name this object as its owner"
     return Reason.CONFLICT, f'it is another\'s ("{mark}")'

@@ -67,7 +67,7 @@ class EntryPass(Generic[S]):
     def observe(self, entry: Entry | None) -> None:
         """Take what was read after a change; raises ReasonedError if it is gone."""
         if entry is None:
-            words = f"{self.words} went away while it was changed in lldap: it comes back"
+            words = f"{self.words} was deleted in lldap during a change: it will be created again"
             raise fail(Reason.DEPENDENCY_NOT_READY, words)
         self.live = entry
 

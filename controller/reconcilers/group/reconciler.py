@@ -116,8 +116,8 @@ class GroupReconciler:
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes the name {task.spec.display_name} for another group's: "
-                "choose another displayName",
+                f"lldap's database takes the name {task.spec.display_name} for that of another "
+                "group: choose another displayName",
             ) from error
 
     def foresee_refusal(self, task: GroupPass) -> None:

@@ -188,7 +188,8 @@ class Members:
         source, events = decision.source or _subject(declared), self.publisher.events
         if decision.cause is Cause.NOT_EXACT:
             note = (
-                f"{user} was in {group.display_name} without an LldapMembership and was taken out"
+                f"{user} was in {group.display_name} although no object declares that, and was "
+                "removed"
             )
             events.warning(source, EventReason.TAKEN_OUT, note)
         else:

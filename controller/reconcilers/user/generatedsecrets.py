@@ -84,8 +84,8 @@ class GeneratedSecrets:
         if found is not None and found.deleting:  # Its password may be that of a deleted account.
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
-                f"Secret {found.key} is being deleted: wait, or see which finalizer holds it; then "
-                "there is a new one",
+                f"Secret {found.key} is being deleted: wait, or check its finalizers. The "
+                "operator then writes a new one",
             )
         if not own:
             self._refuse_foreign(user, name, found)
@@ -101,7 +101,7 @@ class GeneratedSecrets:
                 user,
                 EventReason.SECRET_WRITTEN,
                 f"Secret {user.namespace}/{name} was written; the password of {task.claim} is "
-                f"{'as it was' if old else 'made anew'}",
+                f"{'unchanged' if old else 'new'}",
             )
         for secret in former:
             if self._other_users(user, secret.name):
@@ -181,7 +181,7 @@ class GeneratedSecrets:
                 user,
                 EventReason.SECRET_LEFT,
                 f"Secret {secret.key} is no longer used, and the operator may not delete it: "
-                f"delete it yourself. To give the operator that right, {_ADD_RIGHT}",
+                f"delete it yourself. To give the operator that permission, {_ADD_RIGHT}",
             )
         else:
             self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
@@ -284,8 +284,8 @@ class GeneratedSecrets:
         if found and any(each["name"] == user.name for each in user_owners(found.metadata)):
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
-                f"{where} belongs to an earlier {user.kind} {user.name} and is about to go with "
-                "it: wait, or delete it; then there is a new one",
+                f"{where} belongs to an earlier {user.kind} {user.name} and is about to be "
+                "deleted with it: wait, or delete it. The operator then writes a new one",
             )
         # Who wrote the password themselves comes first.
         first = rank_claimants([user, *self._other_users(user, name)], lambda r: not _generates(r))[
@@ -294,14 +294,14 @@ class GeneratedSecrets:
         if first is not user:
             raise fail(
                 Reason.SECRET_NOT_OWNED,
-                f"{where} has the password of {first.kind} {first.name}, so that "
-                f"{user.kind} {user.name} needs another: name it in spec.passwordSecretRef",
+                f"{where} has the password of {first.kind} {first.name}, so {user.kind} "
+                f"{user.name} needs another Secret: name it in spec.passwordSecretRef",
             )
         if found is not None:
             raise fail(
                 Reason.SECRET_NOT_OWNED,
-                f"{where} is not {user.kind} {user.name}'s own, so that no password is "
-                "written into it: name another in spec.passwordSecretRef, delete it, or set "
+                f"{where} was not generated for {user.kind} {user.name}, so the operator does not "
+                "write to it: name another Secret in spec.passwordSecretRef, delete it, or set "
                 "passwordPolicy to Manage to use the password that is in it",
             )
 
@@ -345,7 +345,8 @@ def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedErr
         )
     return fail(
         Reason.FORBIDDEN,
-        f"the operator may not write {where}: passwordPolicy {policy_of(user)} needs the right to "
-        f"write Secrets, so {_ADD_RIGHT}. If it has that right, a policy or a quota refuses; to "
-        f"see which, run kubectl -n {user.namespace} create secret generic probe --dry-run=server",
+        f"the operator may not write {where}: passwordPolicy {policy_of(user)} needs permission "
+        f"to write Secrets, so {_ADD_RIGHT}. If it has that permission, an admission policy or a "
+        f"quota refuses the Secret; to see which, run kubectl -n {user.namespace} create secret "
+        "generic probe --dry-run=server",
     )

@@ -260,8 +260,8 @@ class UserReconciler:
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes {task.claim} or its e-mail for one that it has: choose "
-                "another username or e-mail",
+                f"lldap's database takes {task.claim} or its e-mail address for one that it "
+                "already has: choose another username or e-mail address",
             ) from error
 
     def foresee_refusal(self, task: UserPass) -> None:
@@ -277,8 +277,8 @@ class UserReconciler:
         if not task.spec.email:
             return fail(
                 Reason.EMAIL_CONFLICT,
-                f"lldap lets one user be without an e-mail, and that is {other}: give "
-                f"{task.claim} one in spec.email",
+                f"only one user in lldap can have an empty e-mail address, and {other} has it: "
+                f"set spec.email of {task.claim}",
             )
         return fail(
             Reason.EMAIL_CONFLICT,

@@ -135,7 +135,7 @@ class SecretPasswords:
         for warning in password_warnings(secret.value):
             where = f"Secret {resource.namespace}/{task.secret.name}, key {task.secret.key}"
             events.warning(resource, EventReason.PASSWORD_ODD, f"{where}: {warning.value}")
-        words = f"the password of {task.claim} was set and proved"
+        words = f"the password of {task.claim} was set and tested"
         events.normal(resource, EventReason.PASSWORD_SET, words)
 
     def write_record(self, task: UserPass, record: PasswordRecord) -> None:
@@ -159,7 +159,7 @@ class SecretPasswords:
         self.note_key(task)
         if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
             status.pop(DATE, None)
-            words = f"the password of {task.claim} is set; it is proved once more"
+            words = f"the password of {task.claim} is set; it will be tested once more"
             return progressing(Reason.PROGRESSING, words).after(SECOND)
         status[DATE] = date
         return None

@@ -73,8 +73,8 @@ class Sessions:
         self.events.warning(
             told,
             EventReason.SESSIONS_REMAIN,
-            f"{left}, but a session that is open in lldap keeps those rights for up to a day. To "
-            "end it, have the person log out of lldap, or set spec.disabled on the LldapUser",
+            f"{left}, but a session that is open in lldap keeps those privileges for up to a day. "
+            "To end it, have the person log out of lldap, or set spec.disabled on the LldapUser",
         )
         return False
 

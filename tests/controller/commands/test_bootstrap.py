@@ -180,7 +180,7 @@ def test_with_it_the_exact_password_becomes_a_secret_and_is_not_said(folder):
     run = folder.run(passwords=True)
     assert written(run) == f" {CANARY} ü\n"
     assert run.left_out == []
-    assert run.notes == ['note: blanks around the password of user "alice" are part of it']
+    assert run.notes == ['note: spaces around the password of user "alice" are part of it']
     assert CANARY not in run.said
 
 
@@ -341,7 +341,7 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     monkeypatch.chdir(folder.path)
     ran = command(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
     assert (ran.code, ran.kinds) == (0, ["LldapUser"])
-    assert "USER_SCHEMAS_DIR is passed over" in ran.said
+    assert "USER_SCHEMAS_DIR is skipped" in ran.said
     assert command(folder, "--namespace=").code == 2
 
 

@@ -56,9 +56,9 @@ def folder(tmp_path):
         (ANN.replace("email", "mail").replace("id", "user_id"), '"mail" is read as email'),
         (
             ANN.replace("ann@example.org", " ann@example.org "),
-            "blanks around email, and odd forms of letters",
+            "spaces around email are removed",
         ),
-        (ANN.replace('"ann"', '"\uff41nn\\u0000"'), "blanks around id, and odd forms of letters"),
+        (ANN.replace('"ann"', '"\uff41nn\\u0000"'), "spaces around id are removed"),
         (ANN[:-1] + ', "id": "ann"}', 'line 1: "id" is there twice, the later counts'),
     ],
 )

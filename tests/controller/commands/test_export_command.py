@@ -115,7 +115,7 @@ def test_files_of_what_is_gone_are_named_and_left(bed, url, tmp_path):
     client_of(bed).delete_user("alice")
     found = exported(url, f"--output={tmp_path}")
     assert found.code == 0
-    assert "note: 1 file there that this run does not make" in found.said
+    assert "note: 1 file there that this run does not write" in found.said
     assert (tmp_path / "lldap-operator/users/alice.yaml").exists()
 
 

@@ -315,7 +315,7 @@ def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "Conflict")
     message = moved.message("LldapUser", "alice")
-    assert "still has the mark of instance default for team-a/alice" in message
+    assert "is still owned by instance default for team-a/alice" in message
     assert "LLDAP_URL" in message
     assert "Delete one of the two" not in message
     assert message.endswith(COMMAND)

@@ -58,7 +58,7 @@ def test_a_namespace_that_cannot_be_had_is_a_mistake_that_says_what_to_do(code, 
     assert cluster.step() == FOREVER
     assert cluster.value is None
     assert "LLDAP_CLUSTER_ID: is not set" in str(cluster.mistake)
-    assert "give the operator the right to get that namespace" in str(cluster.mistake)
+    assert "give the operator permission to get that namespace" in str(cluster.mistake)
 
 
 # --- the client ----------------------------------------------------------------------------

@@ -145,9 +145,9 @@ def test_it_says_once_that_work_stops_and_once_that_it_goes_on(lldap, caplog):
         lldap.gate.step()
     lldap.open()
     assert [record.getMessage() for record in caplog.records] == [
-        "lldap can be worked with; objects that waited: 0",
-        "lldap cannot be worked with: LldapUnavailable: lldap does not answer",
-        "lldap can be worked with; objects that waited: 0",
+        "lldap can be used; objects that waited: 0",
+        "lldap cannot be used: LldapUnavailable: lldap does not answer",
+        "lldap can be used; objects that waited: 0",
     ]
 
 
