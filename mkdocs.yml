@@ -29,7 +29,6 @@ nav:
   - Install:
       - With Helm: run/helm.md
       - With Kustomize: run/install.md
-      - The image: run/image.md
       - Move in from a running lldap: move/from-lldap.md
       - Move in from bootstrap.sh: move/from-bootstrap.md
       - Move in from Terraform: move/from-terraform.md

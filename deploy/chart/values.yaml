@@ -25,13 +25,13 @@ imagePullSecrets: []
 
 # Each operator of a cluster needs its own. Objects choose it by the instance label.
 instance: default
-# Empty: all. Otherwise the operator has rights only there and in virtualGroupNamespace.
+# Empty: all. Otherwise the operator has permissions only there and in virtualGroupNamespace.
 # The namespaces must exist.
 watchNamespaces: []
 # Where the objects of lldap's built-in groups live. Empty: the release's namespace.
 virtualGroupNamespace: ""
 
-# For passwordPolicy Generate: the right to write Secrets, and the policy that limits it.
+# For Generate and GenerateOnce: the permission to write Secrets, and the policy that limits it.
 generatedPasswords:
   enabled: false
   # For those Secrets, such as ldap://lldap.lldap.svc:3890 and dc=example,dc=org.

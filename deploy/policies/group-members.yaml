@@ -33,7 +33,7 @@ spec:
       reason: Forbidden
       message: >-
         spec.includeGroups and spec.allowedNamespaces decide who is in the group, and you may not
-        create LldapMemberships in this namespace: leave both as they are, or ask for that right
+        create LldapMemberships in this namespace: leave both as they are, or ask for that permission
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -31,7 +31,7 @@ spec:
       reason: Forbidden
       message: >-
         spec.groups makes LldapMemberships, which you may not create in this namespace:
-        leave the field as it is, or ask for that right
+        leave the field as it is, or ask for that permission
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
