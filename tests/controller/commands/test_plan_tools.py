@@ -142,6 +142,19 @@ def test_what_the_tool_would_not_prune_stays(bed):
     assert "Flux Kustomization flux-system/wiki" in unknown
 
 
+def test_argo_cd_and_helm_heed_only_their_own_annotation_against_pruning(bed):
+    tools = {
+        "argo": {"argocd.argoproj.io/tracking-id": "people:x"},
+        "helm": {"meta.helm.sh/release-name": "people"},
+    }
+    wishes = {
+        "option": {"argocd.argoproj.io/sync-options": "Replace=true, Prune=false"},
+        "policy": {"helm.sh/resource-policy": "keep"},
+    }
+    apply(bed, [annotated(user(f"{t}-{w}"), tools[t] | wishes[w]) for t in tools for w in wishes])
+    assert deleted(bed, "") == ["argo-policy", "helm-option"]
+
+
 def test_a_secret_is_pruned_if_it_was_applied_with_the_files(bed):
     files = [user(n, passwordPolicy="Manage", passwordSecretRef={"name": n}) for n in ("a", "b")]
     apply(bed, [*files, secret("a", stringData={"password": "long enough"})])
