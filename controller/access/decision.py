@@ -185,7 +185,7 @@ def _passes_up(account: AccountFacts, group: GroupFacts) -> State | None:
     kept = None if group.is_active else include.answer(account, group, lambda _: None)
     direct = _join(account, group, kept)
     if direct.verdict is Verdict.JOIN:
-        return State.ASKS
+        return State.ASKS if group.is_member or not _obstacle(account, group) else None
     waits = State.HOLDS if direct.cause is Cause.UNADMITTED else None
     if direct.verdict is Verdict.LEAVE or not group.is_member:
         return waits

@@ -136,6 +136,7 @@ def lost_groups(declared: Declarations, user: User) -> list[str]:
     account = declared.account(user)
     groups = declared.groups(account.group_ids)
     facts = gather_facts(declared, replace(account, disabled=False, group_ids=frozenset()), groups)
+    facts = replace(facts, joining_blocked=None)  # That wait ends when the account is enabled.
     decisions = (decide(facts, facts.groups[group.id]) for group in groups)
     return [
         e.group.display_name for e in decisions if e.verdict not in {Verdict.JOIN, Verdict.KEEP}

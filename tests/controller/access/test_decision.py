@@ -428,6 +428,13 @@ def test_exact_members(account, facts, outcome):
         joining_blocked=Cause.AWAITS_PASSWORD,
     ),
     row(
+        "a group that it waits for does not count as included",
+        group(is_member=True, owner=EXACT, inclusions=INCLUDES_TEAM),
+        "IGNORE NONE soon out",
+        team=group(name="team", spec_name=named(name="team")),
+        joining_blocked=Cause.AWAITS_PASSWORD,
+    ),
+    row(
         "but a member stays",
         group(BY_NAME, spec_name=named()),
         "JOIN GROUPS: groups",
