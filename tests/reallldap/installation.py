@@ -1,7 +1,9 @@
 """The shipped program with the shipped rights, between a real API server and a real lldap."""
 
 import base64
-from contextlib import closing
+import subprocess
+import sys
+from contextlib import closing, contextmanager
 
 from controller.process.clock import SystemClock
 from informers import ApiClientTransport, RestClient
@@ -22,7 +24,7 @@ SECONDS = 60.0
 class Installation(Kubectl):
     """Time is real and resync is off. All ends with `stack`; `ldap` is bound as lldap's admin."""
 
-    def __init__(self, stack, plane, version, folder):
+    def __init__(self, stack, plane, version, folder, **environ):
         self._stack, self._folder = stack, folder
         self._speaks = Version.V4_0 if version == "opaque4" else Version.V0_7
         self.server = LldapProcess(version, stack)
@@ -41,6 +43,7 @@ class Installation(Kubectl):
             "RENEW_SECONDS": "10",
             "CALL_SECONDS": "8",
             "RESYNC_SECONDS": "0",
+            **environ,
         }
         self.operator = self.start("first")
 
@@ -61,6 +64,25 @@ class Installation(Kubectl):
         replica.start()
         replica.wait_ready(SECONDS)
         return replica
+
+    @contextmanager
+    def configured(self, **environ):
+        """Let an operator with other settings work in place of the usual one."""
+        self.operator.kill()
+        self.operator = self.start("configured", **environ)
+        try:
+            yield
+        finally:
+            self.operator.kill()
+            self.operator = self.start("usual")
+
+    def command(self, *words):
+        """Run `lldap-operator` as in the operator's Pod. Return its exit code and its output."""
+        program = [sys.executable, "-m", "controller", *words]
+        done = subprocess.run(
+            program, env=self.operator._environ, capture_output=True, text=True, check=False
+        )
+        return done.returncode, done.stdout or done.stderr
 
     def wait(self, kind, name, reason="Verified", namespace=""):
         """Until Ready has that reason for the spec that is there."""

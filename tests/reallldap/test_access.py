@@ -3,12 +3,14 @@
 The tests of one lldap share an installation, so each has names of its own.
 """
 
+import csv
 import datetime
 import time
 from contextlib import ExitStack, closing
 
 import pytest
 
+from controller.api import GROUP as API_GROUP
 from tests.reallldap.installation import Installation
 from tests.reallldap.ldap import Ldap
 from tests.reallldap.servers import SERVERS, needs_servers
@@ -21,6 +23,7 @@ pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow, pytest.mark.
 USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 ADMINS, READERS = "default--lldap-admin", "default--lldap-strict-readonly"
 FIRST, OWN = "the first password", "a password of one's own"
+RESET = "reset-password-at"
 PROMISED_SECONDS = 5.0
 
 
@@ -39,11 +42,15 @@ def group(site, name, namespace="", **spec):
     site.wait(GROUP, name, namespace=namespace)
 
 
+def login(name, policy):
+    return {"passwordPolicy": policy, "passwordSecretRef": {"name": name}}
+
+
 def person(site, name, *groups, policy="Manage"):
     """Returns the password, which is the person's own where the policy allows it."""
-    if policy != "Generate":
+    if not policy.startswith("Generate"):
         site.secret(name, FIRST)
-    site.user(name, groups=list(groups), passwordPolicy=policy, passwordSecretRef={"name": name})
+    site.user(name, groups=list(groups), **login(name, policy))
     site.wait(USER, name)
     password = site.password_in(name)
     if policy in {"InitialOnly", "Ignore"}:
@@ -124,6 +131,32 @@ def test_members_of_included_groups_are_found_by_member_of(site):
     assert site.ldap.members("wiki") == set()
 
 
+def test_the_access_command_lists_what_applications_find_and_why(site):
+    group(site, "coders")
+    group(site, "oncall")
+    group(site, "docs", includeGroups=["coders"])
+    person(site, "reviewed", "coders", policy="Generate")
+    site.membership("reviewed", "oncall", expiresAt="2999-01-31")
+    site.wait(MEMBERSHIP, "reviewed-oncall")
+    site.by_hand.make_group("book-club", "reviewed")
+
+    code, output = site.command("access", "--user=reviewed", "--output=csv")
+    rows = {row["group"]: row for row in csv.DictReader(output.splitlines())}
+    assert code == 0
+    assert {name: row["reasons"] for name, row in rows.items()} == {
+        "coders": "spec.groups of team-a/reviewed",
+        "oncall": "LldapMembership team-a/reviewed-oncall",
+        "docs": "includes coders",
+        "book-club": "added in lldap",
+    }
+    assert rows["oncall"]["until"].startswith("2999-01-31")
+    assert {f"cn={name}" for name in rows} == {
+        dn.partition(",")[0] for dn in site.ldap.attribute("reviewed", "memberOf")
+    }
+    code, output = site.command("access", "--user=reviewd")
+    assert (code, "reviewed" in output) == (1, True)
+
+
 def test_an_application_searches_only_while_its_namespace_is_allowed(site):
     def admins_found():
         with closing(Ldap(site.ldap_port)) as ldap:
@@ -171,7 +204,7 @@ def test_a_deleted_admin_is_logged_out_though_the_password_was_unknown(site, nam
 
 @pytest.mark.parametrize("name", ["restart", "failover"])
 def test_what_expired_meanwhile_comes_before_all_other_work(site, name):
-    """With one worker, the versions of the objects show the order of the work."""
+    """With one worker, the log shows the order of the work."""
     session = log_in(site.lldap, name, person(site, name, "staff"))
     site.operator.kill()
     if name == "failover":
@@ -191,7 +224,161 @@ def test_what_expired_meanwhile_comes_before_all_other_work(site, name):
     site.wait(USER, name, "Expired")
     assert (site.binds(name, FIRST), session.rights()) == (False, "none")
     assert name not in site.ldap.members("staff")
-    expired = int(site.get(USER, name)["metadata"]["resourceVersion"])
     for each in others:
         site.wait(GROUP, each)
-        assert int(site.get(GROUP, each)["metadata"]["resourceVersion"]) > expired
+    log = site.operator.text()
+    assert log.index(f"{USER} team-a/{name}: reason") < log.index(f"{GROUP} team-a/before-{name}")
+
+
+# --- a status says only what is so ---------------------------------------------------------------
+
+
+def test_a_password_that_was_set_in_the_second_of_the_creation_is_revoked_too(site, monkeypatch):
+    """MariaDB keeps whole seconds, so there the account looks as if it had never had a password."""
+
+    handle = site.lldap.handle
+
+    def create_again(method, path, *rest):
+        """The slow part of setting a password is done before the account is created."""
+        if path.endswith("/register/finish"):
+            site.by_hand.delete_user("hasty")
+            site.by_hand.make_user("hasty")
+        return handle(method, path, *rest)
+
+    def is_made_in_one_second():
+        site.by_hand.make_user("hasty")
+        with monkeypatch.context() as patch:
+            patch.setattr(site.lldap, "handle", create_again)
+            site.set_password("hasty", OWN)
+        values = site.by_hand.ask('{user(userId: "hasty") {attributes {name value}}}')["user"]
+        dates = ("creation_date", "password_modified_date")
+        return len({a["value"][0][:19] for a in values["attributes"] if a["name"] in dates}) == 1
+
+    wait_until(is_made_in_one_second, "both dates are in one second", 120)
+    assert site.binds("hasty", OWN)
+    site.user("hasty", disabled=True, **login("hasty", "InitialOnly"))
+    site.wait(USER, "hasty", "Disabled")
+    assert not site.binds("hasty", OWN)
+    assert "cannot log in" not in site.message(USER, "hasty")
+
+
+def test_initial_only_sets_the_first_password_after_ignore_or_says_that_it_has_not(site):
+    site.user("late")
+    site.wait(USER, "late")
+    site.secret("late", FIRST)
+    site.edit(USER, "late", **login("late", "InitialOnly"))
+    if site.server.version == "0.6.2":  # It does not tell whether somebody has set one meanwhile.
+        assert not site.binds("late", FIRST)
+        assert RESET in site.message(USER, "late")
+        site.annotate(USER, "late", RESET, "1")
+        wait_until(lambda: site.binds("late", FIRST), "the reset")
+    assert site.binds("late", FIRST)
+
+
+def test_ready_names_the_groups_that_a_user_is_not_in(site):
+    group(site, "closed", "team-b")
+    site.user("outside", groups=["closed", "absent"])
+    site.wait(USER, "outside")
+    message = site.message(USER, "outside")
+    assert site.ldap.attribute("outside", "memberOf") == set()
+    assert ("closed" in message, "absent" in message) == (True, True)
+    assert "as declared" not in message
+
+
+def test_an_adopted_account_becomes_an_admin_only_after_its_password_is_replaced(site):
+    site.by_hand.make_user("inherited")
+    site.set_password("inherited", OWN)
+    site.user("inherited", groups=["lldap_admin"], **login("inherited", "Manage"))
+    site.wait(USER, "inherited", "SecretNotFound")
+    site.membership("inherited", "staff")
+    site.wait(MEMBERSHIP, "inherited-staff", "DependencyNotReady")
+    assert site.binds("inherited", OWN)
+    assert site.ldap.attribute("inherited", "memberOf") == set()
+
+    site.secret("inherited", FIRST)
+    wait_until(lambda: "inherited" in site.ldap.members("lldap_admin"), "it joins")
+    assert not site.binds("inherited", OWN)
+    site.wait(MEMBERSHIP, "inherited-staff")
+
+
+def test_a_dry_run_names_an_admin_that_was_added_since_the_last_resync(site):
+    site.by_hand.make_user("intruder")
+    site.by_hand.add("intruder", 1)
+    preview = {"annotations": {f"{API_GROUP}/dry-run": "true"}}
+    site.merge(GROUP, ADMINS, {"metadata": preview, "spec": {"exactMembers": True}}, OWN_NAMESPACE)
+    try:
+        site.wait(GROUP, ADMINS, "DryRun", OWN_NAMESPACE)
+        assert "take intruder out of lldap_admin" in site.message(GROUP, ADMINS, OWN_NAMESPACE)
+        assert "intruder" in site.ldap.members("lldap_admin")
+    finally:
+        site.edit(GROUP, ADMINS, "DryRun", OWN_NAMESPACE, exactMembers=None)
+        site.annotate(GROUP, ADMINS, "dry-run", None, OWN_NAMESPACE)
+        site.wait(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE)
+
+
+# --- first passwords and the recycle bin ---------------------------------------------------------
+
+
+def password_state(site, name):
+    return site.get(USER, name)["status"]["passwordState"]
+
+
+def test_a_generated_first_password_is_forgotten_once_changed_and_a_reset_makes_another(site):
+    first = person(site, "newcomer", "staff", policy="GenerateOnce")
+    assert password_state(site, "newcomer") == "Initial"
+    time.sleep(1)  # MariaDB tells changes apart by whole seconds.
+    site.set_password("newcomer", OWN)
+    site.annotate(USER, "newcomer", "reconcile-at", "1")
+    wait_until(lambda: not site.exists("Secret", "newcomer"), "the Secret is deleted")
+    wait_until(lambda: password_state(site, "newcomer") == "Changed", "the status says so")
+    session = log_in(site.lldap, "newcomer", OWN)
+
+    site.annotate(USER, "newcomer", RESET, "1")
+    wait_until(lambda: password_state(site, "newcomer") == "Initial", "the reset")
+    second = site.password_in("newcomer")
+    assert [site.binds("newcomer", each) for each in (first, OWN, second)] == [False, False, True]
+    assert session.rights() == "none"
+
+
+def test_a_reset_sets_the_secret_of_initial_only_once_more(site):
+    person(site, "forgetful", policy="InitialOnly")
+    site.annotate(USER, "forgetful", RESET, "1")
+    wait_until(lambda: site.binds("forgetful", FIRST), "the reset")
+    assert not site.binds("forgetful", OWN)
+
+
+def test_the_recycle_bin_locks_out_gives_back_and_deletes_in_the_end(site):
+    def apply():
+        group(site, "crew")
+        person(site, "binned", "crew", policy="Generate")
+
+    def delete():
+        for kind, name in ((USER, "binned"), (GROUP, "crew")):
+            site.delete(kind, name)
+        wait_until(
+            lambda: not site.exists(USER, "binned") and not site.exists(GROUP, "crew"),
+            "the objects go",
+        )
+
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="7d"):
+        apply()
+        site.by_hand.make_group("choir", "binned")
+        uuids, password = site.by_hand.identities(), site.password_in("binned")
+        delete()
+        wait_until(lambda: not site.ldap.attribute("binned", "memberOf"), "it leaves its groups")
+        wait_until(lambda: not site.binds("binned", password), "the lock-out")
+        wait_until(lambda: "group crew" not in site.by_hand.identities(), "the group is renamed")
+        site.user("binned", "team-b")
+        site.wait(USER, "binned", "Conflict", "team-b")
+        site.delete(USER, "binned", "team-b")
+
+        apply()
+        assert site.by_hand.identities() == uuids
+        assert site.ldap.members("choir") == {"binned"}
+        assert not site.binds("binned", password)
+
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="3"):
+        delete()
+        gone = {uuids["binned"], uuids["group crew"]}
+        wait_until(lambda: gone.isdisjoint(site.by_hand.identities().values()), "the bin is empty")
+        wait_until(lambda: not site.exists("Secret", "binned"), "the Secret is deleted")

@@ -8,17 +8,15 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.sequences.access.comparison import compare, report
-from tests.sequences.access.histories import History, random_history
-from tests.sequences.access.player import Player
+from tests.sequences.access.comparison import Comparison, compare, report
+from tests.sequences.access.histories import DEFAULTS, History, random_history
 from tests.sequences.objects import MANY
 
 pytestmark = pytest.mark.timeout(0 if MANY else 600)
 
 FIRST = int(os.environ.get("SEED") or 0)
-NUMBERS = range(FIRST, FIRST + (MANY or 100))
-BATCH = 20
-RETAINED_MEMBERSHIP = 2308  # in this history it outlasts the CRD of its user
+NUMBERS = range(FIRST, FIRST + (MANY or int(os.environ.get("HISTORIES") or 40)))
+BATCH = 100
 WITHOUT = os.environ.get("WITHOUT", "").split()
 REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
 
@@ -34,35 +32,50 @@ def _no_unexpected_errors(caplog):
 @pytest.mark.slow
 @pytest.mark.parametrize("first", NUMBERS[::BATCH])
 def test_random_histories_end_as_the_model_says(first):
-    counts = Counter()
-    for number in range(first, min(first + BATCH, NUMBERS.stop)):
+    counts, numbers = Counter(), range(first, min(first + BATCH, NUMBERS.stop))
+    for number in numbers:
         history = random_history(number, WITHOUT)
         wrong, comparison = compare(history)
         if wrong:
             pytest.fail(f"history {number}, shrunk:\n{report(history)}", pytrace=False)
         counts += comparison.counts
-    # A model that allows everything would pass too.
-    assert counts["open"] <= max(counts["rounds"] / 6, 5)
+    # A model that allows everything, or that gives up, would pass too.
+    assert counts["open"] <= max(counts["rounds"] / 20, 3)
+    assert counts["ended early"] <= max(len(numbers) / 25, 1)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", sorted({*NUMBERS[::4], RETAINED_MEMBERSHIP}))
+@pytest.mark.parametrize("number", NUMBERS[::8])
 def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number):
-    history = random_history(number, WITHOUT)
-    steps = compare(history)[1].played
-    player, rng = Player(history.settings), random.Random(number)
+    history, rng = random_history(number, WITHOUT), random.Random(number)
     last = [
         ["stop_lldap"],
         ["delete_all", "team-a", "background"],
         ["reconcile", 50],
         ["stop_operator"],
     ]
-    steps = steps[: rng.randint(len(steps) // 3, len(steps))]
-    for step in steps + [each for each in last if rng.random() < 0.6]:
+    steps = history.steps[: rng.randint(len(history.steps) // 3, len(history.steps))]
+    assert_uninstall_deletes_nothing(
+        history.settings, steps, [s for s in last if rng.random() < 0.6]
+    )
+
+
+def test_an_uninstall_ends_although_a_retained_membership_outlasts_the_crd_of_its_user():
+    specs = {"red": {}, "ann": {}, "ann-red": {"deletionPolicy": "Retain"}}
+    steps = [*(["create", name, spec] for name, spec in specs.items()), ["settle"]]
+    assert_uninstall_deletes_nothing(DEFAULTS, steps, [["stop_operator"]])
+
+
+def assert_uninstall_deletes_nothing(settings, steps, last_steps):
+    comparison = Comparison(settings)
+    player, observer = comparison.player, comparison.observer
+    for step in steps:
+        comparison.play(step)
+    for step in last_steps:
         player.play(step)
-    existing = {fact for fact in player.facts() if fact.endswith(" exists")}
+    existing = {fact for fact in observer.facts() if fact.endswith(" exists")}
     assert player.uninstall() == []
-    assert existing - player.facts() == set()
+    assert existing - observer.facts() == set()
 
 
 @pytest.mark.parametrize("name", REGRESSIONS)

@@ -8,9 +8,9 @@ import os
 import pytest
 
 from controller.api import GROUP
-from tests.sequences.access.histories import WEIGHTS, random_history, with_defaults
-from tests.sequences.access.model import BUILT_IN, GROUPS, USERS, Model
+from tests.sequences.access.histories import PLOTS, WEIGHTS, random_history, with_defaults
 from tests.sequences.access.player import RESYNC_SECONDS, Player
+from tests.sequences.access.state import BUILT_IN, GROUPS, USERS, State
 from tests.support.bed import NAMESPACES
 from tests.support.manifestfiles import group, membership, schema, user
 from tests.support.migration import apply_object
@@ -25,7 +25,7 @@ class Repository:
     """Manifests by the names that histories have for them."""
 
     def __init__(self, settings):
-        self._home = Model(settings).home
+        self._home = State(settings).home
         # Only namespaces that the files name are pruned.
         self.files = {
             name: schema(name) | {"metadata": {"name": "kept", "namespace": name}}
@@ -97,7 +97,7 @@ def is_possible_by_hand(directory, step):
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(COUNT))
 def test_applying_does_what_the_plan_said(seed):
-    history = random_history(seed, without=WEIGHTS.keys() - IN_FILES - BESIDE)
+    history = random_history(seed, without={*WEIGHTS, *PLOTS, "recycle_bin"} - IN_FILES - BESIDE)
     player, repository = Player(history.settings), Repository(history.settings)
     applied, changes = set(), 0
     for step in map(with_defaults, history.steps):

@@ -276,6 +276,9 @@ def test_an_upgrade_changes_nothing_and_later_edits_take_effect(bed):
     before = stored(bed)
     upgrade(bed)
     assert_unchanged(before, stored(bed))
+    # Today's rules would take members out of these two groups.
+    warned = {name for name, kind, _, _ in bed.events.seen if kind == "Warning"}
+    assert {"LldapGroup admins-too", "LldapGroup payroll"} <= warned
     assert_at_rest(bed)
     assert_grants_can_be_revoked(bed)
 
@@ -297,7 +300,38 @@ def test_the_release_works_again_after_a_rollback(bed, release, revoking):
         if revoking == "the release":
             assert_grants_can_be_revoked(old)
     before = stored(bed)
+    if revoking == "the release":
+        # The release called a membership unready once its LldapUser was gone.
+        before["LldapMembership", "team-a", "twin"] = ("True", "Verified")
+        # This group has no kept member left, and lldap_admin does not allow its namespace.
+        before["LldapGroup", "team-b", "admins-too"] = ("False", "DependencyNotReady")
     upgrade(bed)
     assert_unchanged(before, stored(bed))
     if revoking == "a second upgrade":
         assert_grants_can_be_revoked(bed)
+
+
+def test_what_only_this_version_offers_survives_a_rollback_and_the_next_upgrade(bed, release):
+    """docs/run/upgrade.md says to change GenerateOnce, which the release's CRDs do not have."""
+    rules = {"recycle_bin_seconds": 7 * 86_400.0}
+    upgrade(bed, **rules)
+    person(bed, "newcomer", "GenerateOnce", groups=["staff"])
+    bed.annotate(USER, "initial", "reset-password-at", "1")
+    bed.delete(USER, "program", "team-b")
+    bed.delete("LldapGroup", "devs")
+    work(bed)
+    bed.lldap.set_password("initial", HERS)
+    bed.merge(USER, "newcomer", {"spec": {"passwordPolicy": "InitialOnly"}})
+    bed.run(5)
+    before, uuid = stored(bed), Directory(bed).uuid("program")
+    assert logins(bed).items() >= {"newcomer": "its Secret", "initial": HERS}.items()
+    assert "program" not in logins(bed)
+
+    with release.running(bed) as old:
+        work(old)
+        assert_unchanged(before, stored(old))
+    upgrade(bed, **rules)
+    assert_unchanged(before, stored(bed))
+    person(bed, "program", "Generate", "team-b")
+    bed.run(5)
+    assert (Directory(bed).uuid("program"), logins(bed)["program"]) == (uuid, "its Secret")

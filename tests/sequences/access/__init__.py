@@ -1,5 +1,7 @@
 """The model test of access.
 
-`histories` makes and shrinks histories, `model` says what the manual promises for them, `player`
-plays them on the operator, and `comparison` holds the two together.
+`histories` makes and shrinks histories, and `possible` says which steps they may take. `model`
+says what the manual promises for them, with the rules in `memberships` and `passwords`. `player`
+plays them on the operator, and `observer` reads the outcome. `comparison` compares the two, and
+`claims` checks what statuses, dry-runs and `lldap-operator access` say.
 """

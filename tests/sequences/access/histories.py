@@ -10,16 +10,18 @@ from itertools import islice
 
 import yaml
 
-from tests.sequences.access.model import BUILT_IN, GROUPS, OWN_NAMESPACE, USERS, Model
+from tests.sequences.access.model import Model
+from tests.sequences.access.possible import INTERRUPTIONS, OUTAGES, is_possible
+from tests.sequences.access.state import BUILT_IN, GROUPS, OWN_NAMESPACE, USERS
 
 CASCADES = ("background", "foreground", "orphan")
-OUTAGES = ("stop_operator", "stop_lldap")
-INTERRUPTIONS = ("crash_at_write", "lose_lldap_at_write", "reconcile")
+POLICIES = ("Generate", "Generate", "Manage", "Ignore", "InitialOnly", "GenerateOnce")
 DEFAULTS = {
     "seed": 1,
     "namespaces": [OWN_NAMESPACE, "team-a"],
     "adoption": "Always",
     "deletion_delay": 0,
+    "recycle_bin": False,
 }
 WEIGHTS = {
     "create": 16,
@@ -39,8 +41,34 @@ WEIGHTS = {
     "make_by_hand": 3,
     "add_by_hand": 6,
     "erase_grants": 3,
+    "write_secret": 5,
+    "change_password": 3,
+    "reset_password": 4,
+    "change_key": 2,
+    "join_in_second_cluster": 2,
 }
-ROUNDS = 7
+PASSWORD_STEPS = {
+    "write_secret",
+    "delete_secret",
+    "change_password",
+    "reset_password",
+    "change_key",
+}
+# A plot is a few rounds that belong together, and that chance would seldom put in a row.
+PLOTS = {
+    "preview": 6,
+    "take_back": 3,
+    "revert": 1,
+    "adopt_elsewhere": 2,
+    "hand_over": 2,
+    "rename_group": 2,
+    "restore_lldap": 3,
+    "twin": 2,
+    "protect": 2,
+    "forget_password": 2,
+    "claim_in_second_cluster": 1,
+}
+ROUNDS = 8
 
 
 @dataclass(frozen=True)
@@ -65,9 +93,9 @@ class History:
 def with_defaults(step):
     """A step that creates a user leaves out what is usual."""
     match step:
-        case ["create", name, spec] if name in USERS:
+        case ["create" | "adopt_elsewhere" as verb, name, spec] if name in USERS:
             usual = {"passwordPolicy": "Ignore", "passwordSecretRef": {"name": f"{name}-1"}}
-            return ["create", name, usual | spec]
+            return [verb, name, usual | spec]
     return step
 
 
@@ -78,71 +106,6 @@ def tell(model, step):
         getattr(model, verb)(*arguments)
 
 
-def is_possible(model, step, earlier):  # noqa: C901, PLR0911, PLR0912  a table
-    """Whether a step can be taken after those `earlier` ones since the last `settle`."""
-    verbs = {each[0] for each in earlier}
-    objects = model.objects
-
-    def is_served(name):
-        return name in objects and objects[name].has_finalizer and not objects[name].deleted
-
-    def is_active(name):
-        return is_served(name) and not objects[name].resting
-
-    match step:
-        case ["settle"]:
-            return True
-        case [verb, *_] if verb in OUTAGES + INTERRUPTIONS:
-            return not verbs & set(INTERRUPTIONS)
-        case _ if verbs & {"delete_namespace", "rename_object"}:
-            return False
-        case ["create", name, spec]:
-            return name not in objects and _is_permitted(model, name, spec)
-        case ["edit", name, spec]:
-            there = name in objects and not objects[name].deleted
-            return there and _is_permitted(model, name, spec)
-        case ["rest", name, annotation]:
-            there = name in objects and objects[name].resting != annotation
-            return there and not (annotation and objects[name].deleted)
-        case ["delete", name, _]:
-            return is_served(name) and objects[name].resting != "dry-run"
-        case ["delete_all" | "delete_namespace" as verb, namespace, *_]:
-            uninstalls = (verb, namespace) == ("delete_namespace", OWN_NAMESPACE)
-            return not uninstalls and all(map(is_active, model.names_in(namespace)))
-        case ["force_delete", name]:
-            return is_served(name) and "erase_grants" not in verbs
-        case ["rename_object", name, *_]:
-            return is_active(name) and not earlier
-        case ["restore", _]:  # with record, status and memory all gone, nobody can know
-            return "erase_grants" not in verbs and not any(o.deleted for o in objects.values())
-        case ["erase_grants", user]:
-            return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
-        case ["delete_secret", name]:
-            return name in model.secrets
-        case ["new_year"]:
-            return verbs <= set(OUTAGES)
-        case ["make_by_hand", name]:
-            return name not in model.entries and name not in objects
-        case ["add_by_hand", user, group]:
-            there = {user, group} <= model.entries.keys() and not model.reasons[user, group]
-            return there and (group not in BUILT_IN or _is_trusted(model, user))
-    return True
-
-
-def _is_trusted(model, name):
-    return model.settings["adoption"] == "Always" or model.home(name) == OWN_NAMESPACE
-
-
-def _is_permitted(model, name, spec):
-    """Histories keep clear of NotAdopted and ProtectedAccount, which the model does not know."""
-    if _is_trusted(model, name):
-        return True
-    if name.endswith(BUILT_IN):
-        return spec.get("deletionPolicy") != "Retain"
-    linked = [pair for pair, why in model.reasons.items() if why and name in pair]
-    return name in model.objects or not linked
-
-
 class _Author:
     """Draws steps that fit what is there."""
 
@@ -151,14 +114,19 @@ class _Author:
         self._model = model
         self._without = without
         # Few things and few sorts of steps in each history, so that they meet often.
-        self._users = source.sample(USERS, self._one(1, 2, 2, 3))
-        self._groups = source.sample(GROUPS, self._one(1, 2, 3, 3))
+        self._about_passwords = small = self._one(True, False, False)
+        self._users = source.sample(USERS, 1 if small else self._one(1, 2, 2, 3))
+        self._groups = source.sample(GROUPS, 1 if small else self._one(1, 2, 3, 3))
         self._joinable = self._groups + source.sample(BUILT_IN, self._one(0, 1))
+        self._policies = [each for each in POLICIES if each not in without]
+        self._plots = {plot: weight for plot, weight in PLOTS.items() if plot not in without}
         self._weights = {
             verb: weight * (1 if weight >= 10 else self._one(0, 1, 3))
             for verb, weight in WEIGHTS.items()
             if verb not in without
         }
+        for verb in self._weights.keys() & PASSWORD_STEPS if small else ():
+            self._weights[verb] = 3 * WEIGHTS[verb]
 
     def _one(self, *choices):
         return self._random.choice(choices)
@@ -174,18 +142,18 @@ class _Author:
         namespaces = self._some(self._model.settings["namespaces"])
         if name in USERS:
             fields = [("groups", self._some(self._joinable))] * 5 + [policy, policy, expiry]
-            fields += [("passwordPolicy", one("Generate", "Generate", "Manage", "Ignore"))] * 2
+            fields += [("passwordPolicy", one(*self._policies))] * (2 + 6 * self._about_passwords)
             fields += [("passwordSecretRef", {"name": f"{name}-{one(1, 2)}"})]
-            fields += [("disabled", one(True, None))]
+            fields += [("disabled", one(True, None))] * (1 + 2 * self._about_passwords)
         elif name in BUILT_IN:
             fields = [("allowedNamespaces", namespaces)] * 2 + [("exactMembers", one(True, None))]
         elif name in GROUPS:
-            others = self._some([each for each in self._groups if each != name])
+            others = self._some([each for each in self._joinable if each != name])
             fields = [("allowedNamespaces", one(namespaces, ["*"])), ("includeGroups", others)] * 2
             fields += [policy, policy, ("exactMembers", one(True, None))]
         else:
             fields = [policy, expiry]
-        return [each for each in fields if each[0] not in self._without]
+        return [each for each in fields if each[0] not in self._without] or [policy]
 
     def _create(self, name):
         fields = [each for each in self._fields(name) if self._random.random() < 0.4]
@@ -216,42 +184,98 @@ class _Author:
             "make_by_hand": [one(user, group)],
             "add_by_hand": [user, target],
             "erase_grants": [user],
+            "write_secret": [f"{user}-{one(1, 1, 2)}"],
+            "change_password": [user],
+            "reset_password": [user],
+            "change_key": [],
+            "join_in_second_cluster": [self._some(BUILT_IN)],
         }
         (verb,) = self._random.choices(list(self._weights), list(self._weights.values()))
         return [verb, *arguments[verb]]
 
-    def first_round(self):
+    def rounds(self):
+        """Yield rounds without end. Each is drawn when the model has settled the one before."""
+        yield self._first_round()
+        while True:
+            if self._plots and self._random.random() < 0.3:
+                (plot,) = self._random.choices(list(self._plots), list(self._plots.values()))
+                yield from self._plot(plot)
+            else:
+                yield self._round()
+
+    def _first_round(self):
         names = self._groups + self._users
         yield from (["make_by_hand", name] for name in names if self._random.random() < 0.25)
+        yield from (["write_secret", f"{name}-1"] for name in self._users if self._one(0, 0, 1))
         yield from map(self._create, names)
         for name in self._joinable[len(self._groups) :]:
             yield ["edit", name, dict(self._fields(name)[:1])]
 
-    def round(self):
+    def _round(self, *steps):
+        """Yield these steps or random ones, often in the middle of some trouble."""
         trouble = self._one("", "", "", *OUTAGES, *OUTAGES, *INTERRUPTIONS)
-        if trouble in OUTAGES:
+        if trouble in OUTAGES and not steps:
             yield [trouble]
-        yield from (self._step() for _ in range(self._one(1, 2, 3, 5)))
+        yield from steps or (self._step() for _ in range(self._one(1, 2, 3, 5)))
         if trouble in INTERRUPTIONS:
             yield [trouble, self._random.randint(1, 8 if trouble == "crash_at_write" else 3)]
             yield from (self._step() for _ in range(self._one(0, 1, 2)))
 
+    def _plot(self, plot):
+        one, play = self._one, self._round
+        user, group, target = one(*self._users), one(*self._groups), one(*self._joinable)
+        name, written = one(user, user, group), f"{user}-{target}"
+        shown = one(name, name, target, written)
+        delete = ["delete", name, one(*CASCADES)]
+        edits = [["edit", shown, dict([one(*self._fields(shown))])] for _ in range(one(1, 2))]
+        plots = {
+            "preview": [
+                [
+                    self._create(shown),
+                    ["rest", shown, "dry-run"],
+                    *one(edits, edits, [["delete", shown, "background"]]),
+                ],
+                [["rest", shown, ""]],
+            ],
+            "take_back": [play(delete), *one([], [play()]), play(self._create(name))],
+            "revert": [play(["revert", name])],
+            "adopt_elsewhere": [
+                [["edit", name, {"deletionPolicy": "Retain"}], delete],
+                play(["adopt_elsewhere", *self._create(name)[1:]]),
+            ],
+            "hand_over": [play(["hand_over", name])],
+            "rename_group": [play(["rename_group", group, one("", "name reused")]), play()],
+            "restore_lldap": [[["back_up_lldap"]], play(), play(["restore_lldap"])],
+            "twin": [
+                play(["create", written, {}], self._create(f"{written}-2")),
+                play(["delete", one(written, f"{written}-2"), "background"]),
+            ],
+            "forget_password": [
+                play(["edit", user, {"passwordPolicy": "GenerateOnce"}]),
+                play(["change_password", user]),
+                play(["reset_password", user]),
+            ],
+            "protect": [[["add_by_hand", user, one(*BUILT_IN)]], play()],
+            "claim_in_second_cluster": [[["claim_in_second_cluster", name]]],
+        }
+        return plots[plot]
+
 
 def random_history(seed, without=()):
-    """The history of that number. `without`: steps, fields and settings that it does not use."""
+    """The history of that number. `without`: steps, plots, fields and settings to leave out."""
     source = random.Random(seed)
     drawn = {
         "seed": seed,
         "namespaces": source.choice([[OWN_NAMESPACE, "team-a"], ["team-b", "team-a"]]),
         "adoption": source.choice(["Always", "IfUnprivileged"]),
         "deletion_delay": source.choice([0, 30]),
+        "recycle_bin": source.choice([False, False, True]),
     }
     settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
     model, steps = Model(settings), []
-    author = _Author(source, model, without)
-    for number in range(ROUNDS):
+    for proposed in islice(_Author(source, model, without).rounds(), ROUNDS):
         taken = []
-        for step in author.round() if number else author.first_round():
+        for step in proposed:
             if is_possible(model, step, taken):
                 tell(model, step)
                 taken.append(step)

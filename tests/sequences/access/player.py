@@ -1,27 +1,36 @@
-"""Plays the steps of a history on the operator, and reads what came of them."""
+"""Plays the steps of a history on the operator."""
 
-import base64
 import datetime
 import random
 from contextlib import suppress
 
 import orjson
 
-from controller.api import API_VERSION, KINDS, PAUSED_ANNOTATION
+from controller.api import API_VERSION, GROUP, KINDS, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError
 from tests.sequences.access.histories import with_defaults
-from tests.sequences.access.model import BUILT_IN, GROUPS, USERS, Model
-from tests.support import backups
-from tests.support.bed import NAMESPACES
+from tests.sequences.access.state import (
+    BUILT_IN,
+    GROUPS,
+    OUTSIDER,
+    OWN_NAMESPACE,
+    USERS,
+    State,
+    pair_of,
+)
+from tests.support import backups, beds
+from tests.support.bed import NAMESPACES, Bed
 from tests.support.directory import Directory
 from tests.support.installed import InstalledBed
 from tests.support.kubebed import status_answer
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 RESYNC_SECONDS = 20_000.0  # so rare that no resync makes up for an event that was missed
-WAITS = (5, 61, 61, 61)  # for retries, the deletion delay and the minutes of grace
-RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest")
+BIN_SECONDS = 30 * 86_400.0
+RESET = f"{GROUP}/reset-password-at"
+WAITS = (5, 61, 61)  # for retries, the deletion delay and the minutes of grace
+RETAINING = ("delete", "delete_all", "delete_namespace", "force_delete", "rest", "rename_group")
 WRITES = ("create", "update", "delete", "add", "remove", "/auth/opaque/register/finish")
 
 
@@ -42,21 +51,29 @@ def kind_of(name):
     return "LldapGroup" if name in GROUPS + BUILT_IN else "LldapMembership"
 
 
+def _group_in(membership):
+    return orjson.loads(membership)["spec"]["groupName"].rstrip("x")
+
+
 class Player:
-    """`play` takes a step. `moments` has who was in which group after each write to lldap."""
+    """`play` takes a step. `on_write` is called after each write to lldap."""
 
     def __init__(self, settings):
         self._delay = settings["deletion_delay"]
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
+        rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         self.bed = _Bed(seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules)
         self.directory = Directory(self.bed)
-        self.moments = []
-        self._home = Model(settings).home
-        self._names = {name: f"default--{name.replace('_', '-')}" for name in BUILT_IN}
+        self.on_write = lambda: None
+        self.called = {name: name for name in GROUPS + BUILT_IN}  # the names in lldap
+        self._places = State(settings)
+        self._home = self._places.home
+        self._second = self._backup = None
+        self.keys = 1  # how many lldap has had
+        self.names = {name: f"default--{name.replace('_', '-')}" for name in BUILT_IN}
         self._denied = {}
-        self._former, self._logins = {}, {}
         self._operator_down = self._lldap_down = self._needs_resync = False
-        self._has_exact_members = self._has_retained = False
+        self._has_exact_members = self._has_retained = self._has_written = False
         self._crash_in = self._lose_in = 0  # writes
         pace = random.Random(settings["seed"]).choice([None, 1])
         self.bed.api.garbage_collector.writes_per_step = pace
@@ -78,31 +95,52 @@ class Player:
 
     # --- what people do in Kubernetes ----------------------------------------------------------
 
-    def _address(self, name):
-        return kind_of(name), self._names[name], self._home(name)
+    def address(self, name):
+        return kind_of(name), self.names[name], self._home(name)
+
+    def _spelled(self, spec):
+        """People name each group as it is called at that time."""
+        lists = [key for key in ("groups", "includeGroups") if spec.get(key)]
+        return spec | {key: [self.called[group] for group in spec[key]] for key in lists}
 
     def create(self, name, spec):
-        user, _, group = name.partition("-")
-        identity = {
-            "LldapUser": {"username": name, "email": f"{name}@example.org"},
-            "LldapGroup": {"displayName": name},
-            "LldapMembership": {"userName": user, "groupName": group},
-        }
-        self._names.setdefault(name, name.replace("_", "-"))
-        kind, called, namespace = self._address(name)
-        self.bed.apply(kind, called, identity[kind] | spec, namespace)
+        if name in USERS:
+            identity = {"username": name, "email": f"{name}@example.org"}
+        elif name in GROUPS:
+            identity = {"displayName": self.called[name]}
+        else:
+            user, group = pair_of(name)
+            identity = {"userName": user, "groupName": self.called[group]}
+        self.names.setdefault(name, name.replace("_", "-"))
+        kind, called, namespace = self.address(name)
+        self.bed.apply(kind, called, identity | self._spelled(spec), namespace)
+
+    def _manifest(self, name):
+        """Return what applies the object's manifest as it is now, under its name at that time."""
+        obj = self.bed.get(*self.address(name))
+        kept = {k: v for k, v in obj["metadata"].get("annotations", {}).items() if k == RESET}
+
+        def apply():
+            kind, called, namespace = self.address(name)
+            self.bed.apply(kind, called, obj["spec"], namespace, annotations=kept)
+
+        return apply
 
     def edit(self, name, change):
-        kind, called, namespace = self._address(name)
-        self.bed.merge(kind, called, {"spec": change}, namespace)
+        kind, called, namespace = self.address(name)
+        self.bed.merge(kind, called, {"spec": self._spelled(change)}, namespace)
+
+    def reset_password(self, user):
+        kind, called, namespace = self.address(user)
+        self.bed.annotate(kind, called, RESET, str(self._places.new_number()), namespace)
 
     def rest(self, name, annotation):
-        kind, called, namespace = self._address(name)
+        kind, called, namespace = self.address(name)
         for each in ("paused", "dry-run"):
             self.bed.annotate(kind, called, each, "true" if each == annotation else None, namespace)
 
     def delete(self, name, cascade):
-        self.bed.delete(*self._address(name), cascade=cascade)
+        self.bed.delete(*self.address(name), cascade=cascade)
 
     def delete_all(self, namespace, cascade):
         """`kubectl delete lldap --all`, but for the objects of built-in groups."""
@@ -115,23 +153,66 @@ class Player:
         self.bed.delete_namespace(namespace)
 
     def force_delete(self, name):
-        backups.force_delete(self.bed, *self._address(name))
+        backups.force_delete(self.bed, *self.address(name))
 
     def rename_object(self, name, cascade):
         """With a deletion delay, the old object of an account or group is pruned well before."""
-        old = self._address(name)
-        spec = self.bed.get(*old)["spec"]
-        self._names[name] += "x"
-        origin = self.bed.get(*old)["status"].get("origin")
-        fate = spec.get("deletionPolicy") or origin
+        old, apply = self.address(name), self._manifest(name)
+        obj = self.bed.get(*old)
+        self.names[name] += "x"
+        origin = obj["status"].get("origin")
+        fate = obj["spec"].get("deletionPolicy") or origin
         if self._delay and origin and fate in {"Delete", "Created"}:
             self.bed.delete(*old, cascade=cascade)
             self.bed.run(self._delay - 5, step=self._delay - 5)
-            self.create(name, spec)
+            apply()
         else:
-            self.create(name, spec)
+            apply()
             self.bed.settle()
             self.bed.delete(*old, cascade=cascade)
+
+    def revert(self, name):
+        """A manifest is removed from Git, and is back before the deletion delay is over."""
+        apply = self._manifest(name)
+        self.delete(name, "background")
+        self.bed.run(self._delay - 5, step=self._delay - 5)
+        apply()
+        self.bed.settle()
+
+    def rename_group(self, group, how):
+        """If the name is reused, a third namespace has a group of the old name for a while."""
+        bed, old = self.bed, self.called[group]
+        self.called[group] += "x"
+        self.edit(group, {"displayName": self.called[group]})
+        if how == "name reused":
+            (other,) = set(NAMESPACES) - set(self._places.settings["namespaces"])
+            bed.settle()
+            spec = {"displayName": old, "allowedNamespaces": ["*"]}
+            bed.apply("LldapGroup", "newcomer", spec, other)
+            bed.settle()
+            bed.delete("LldapGroup", "newcomer", other)
+            bed.run(self._delay + 5, step=self._delay + 5)
+
+    def hand_over(self, name):
+        """Move an object to the other namespace, as docs/guides/ownership.md says."""
+        (kind, called, old), apply = self.address(name), self._manifest(name)
+        self._places.moved ^= {name}
+        self.bed.annotate(kind, called, "successor", f"{self._home(name)}/{called}", old)
+        apply()
+        self.bed.settle()
+        self.bed.delete(kind, called, old)
+        self.bed.settle()
+        self._delete_secrets(name, old)
+
+    def adopt_elsewhere(self, name, spec):
+        self._delete_secrets(name, self._home(name))
+        self._places.moved ^= {name}
+        self.create(name, spec)
+
+    def _delete_secrets(self, user, namespace):
+        for name in self.bed.names("Secret", namespace):
+            if name.startswith(user):
+                self.bed.delete("Secret", name, namespace)
 
     def restore(self, keeps):
         self.stop_operator()
@@ -144,7 +225,7 @@ class Player:
 
     def _is_view(self, obj):
         """Whether it is a membership that the operator made."""
-        written = obj["metadata"]["name"] in self._names.values()
+        written = obj["metadata"]["name"] in self.names.values()
         return obj.get("kind") == "LldapMembership" and not written
 
     def _views(self, user):
@@ -159,6 +240,9 @@ class Player:
     def edit_views(self, user, change):
         for name in self._views(user):
             self.bed.merge("LldapMembership", name, {"spec": change}, self._home(user))
+
+    def write_secret(self, name):
+        self.bed.secret(name, f"password number {self._places.new_number()}", self._home(name))
 
     def delete_secret(self, name):
         if self.bed.exists("Secret", name, self._home(name)):
@@ -188,15 +272,61 @@ class Player:
         self._denied[group] = code
         self._needs_resync |= not code
 
+    # --- what people do in a second cluster with the same lldap --------------------------------
+
+    def _second_cluster(self):
+        if self._second is None:
+            own = {"api": Bed(seed=2), "options": {"resync_seconds": RESYNC_SECONDS}}
+            self._second = beds.BesideBed(self.bed, "second", cluster="cluster-2", **own)
+            self._second.settle()
+        return self._second
+
+    def join_in_second_cluster(self, groups):
+        second = self._second_cluster()
+        for name in BUILT_IN:
+            spec = {"displayName": name, "allowedNamespaces": ["team-b"]}
+            second.apply("LldapGroup", self.names[name], spec, OWN_NAMESPACE)
+        second.user(OUTSIDER, "team-b", groups=groups)
+
+    def claim_in_second_cluster(self, name):
+        """The same manifest is applied there, says Conflict and is deleted again."""
+        second, address = self._second_cluster(), self.address(name)
+        kind, called, namespace = address
+        spec = self.bed.get(*address)["spec"] | {"deletionPolicy": "Delete"}
+        second.apply(kind, called, spec, namespace)
+        second.settle()
+        assert second.ready(*address) == ("False", "Conflict")
+        second.delete(*address)
+        second.settle()
+
     # --- what people do in lldap ---------------------------------------------------------------
 
     def make_by_hand(self, name):
-        (self.directory.make_user if name in USERS else self.directory.make_group)(name)
+        if name in USERS:
+            self.directory.make_user(name)
+        else:
+            self.directory.make_group(self.called[name])
         self._needs_resync = True
 
     def add_by_hand(self, user, group):
-        if user not in self.directory.members(group):
-            self.directory.add(user, group)
+        if user not in self.directory.members(self.called[group]):
+            self.directory.add(user, self.called[group])
+        self._needs_resync = True
+
+    def change_password(self, user):
+        self.bed.lldap.set_password(user, f"{user}'s own password")
+        self._needs_resync = True
+
+    def change_key(self):
+        self.bed.lldap.change_key()
+        self.keys += 1
+        self._needs_resync = True
+
+    def back_up_lldap(self):
+        self._backup = self.bed.lldap.snapshot()
+
+    def restore_lldap(self):
+        self.bed.lldap.restore(self._backup)
         self._needs_resync = True
 
     def erase_grants(self, user):
@@ -249,14 +379,22 @@ class Player:
         bed = self.bed
         self._start()
         self._lldap_down = False
-        bed.settle()
-        for seconds in WAITS + ((1.2 * RESYNC_SECONDS, *WAITS[:2]) if self._needs_resync else ()):
-            bed.clock.advance(seconds)
-            bed.settle()
+        operators = [bed, self._second] if self._second else [bed]
+        beds.settle(*operators)
+        for waits in [WAITS, (1.2 * RESYNC_SECONDS, *WAITS[:2])][: 1 + self._needs_resync]:
+            for seconds in waits:
+                self._wait(seconds, operators)
+            if self._has_written:  # That may have begun another minute of grace.
+                self._wait(WAITS[-1], operators)
         self._needs_resync = False
         for name in NAMESPACES:
             if bed.api.store.get("namespaces", name) is None:
                 bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
+
+    def _wait(self, seconds, operators):
+        self._has_written = False
+        self.bed.clock.advance(seconds)
+        beds.settle(*operators)
 
     def _start(self):
         """The operator runs, and has heard of all that people did."""
@@ -275,7 +413,7 @@ class Player:
 
     def _admit(self, call):
         creates = call.method == "POST" and call.path.endswith("/lldapmemberships")
-        if creates and (code := self._denied.get(orjson.loads(call.body)["spec"]["groupName"])):
+        if creates and (code := self._denied.get(_group_in(call.body))):
             message = 'admission webhook "groups.example.org" denied the request'
             return status_answer(code, "Forbidden" if code == 403 else "", message)
         return None
@@ -289,48 +427,12 @@ class Player:
         if self._lldap_down:
             raise ConnectionLostError(sent=False)
         response = forward(call)
-        if call.operation.startswith(WRITES):
-            self.moments.append(self._directory_facts())
+        if call.caller == self.bed.caller and call.operation.startswith(WRITES):
+            self._has_written = True
+            self.on_write()
             self._count_write()
             self._lose_in -= 1
             if not self._lose_in:
                 self._lldap_down = True
                 raise ConnectionLostError(sent=True)
         return response
-
-    # --- what came of it -----------------------------------------------------------------------
-
-    def _directory_facts(self):
-        with self.bed.lldap.database() as store:
-            groups = {r.columns["display_name"]: r.links for r in store.state.groups.rows.values()}
-            names = {*groups, *store.state.users.rows} & {*USERS, *GROUPS, *BUILT_IN}
-            found = {f"{u} is in {g}" for g, links in groups.items() for u in links if u in USERS}
-        return found | {f"{name} exists" for name in names}
-
-    def facts(self):
-        """See Model. The passwords that work now are the former ones at the next call."""
-        secrets = {
-            each["metadata"]["name"]: base64.b64decode(each["data"].get("password", "")).decode()
-            for each in self.bed.admin.get("/api/v1/secrets")["items"]
-        }
-        found = self._directory_facts() | {f"Secret {name} exists" for name in secrets}
-        for user in USERS:
-            known = {f"Secret {k}": value for k, value in secrets.items() if k.startswith(user)}
-            known["her own password"] = f"{user}'s own password"
-            known["her former password"] = self._former.pop(user, "")
-            for name, password in known.items():
-                if self._logs_in(user, password):
-                    found.add(f"{user} logs in with {name}")
-                    self._former[user] = password
-        return found
-
-    def _logs_in(self, user, password):
-        with self.bed.lldap.database() as store:
-            key = (store.password(user), password)
-        if all(key) and key not in self._logins:
-            self._logins[key] = self.bed.login(user, password) == 200
-        return self._logins.get(key, False)
-
-    def objects(self):
-        """Those that people wrote and that are still there."""
-        return {name for name in self._names if self.bed.exists(*self._address(name))}

@@ -128,3 +128,101 @@ a group without its object keeps nobody whose namespace is taken off:
     - [settle]
     - [edit, red, {allowedNamespaces: null}]
     - [settle]
+a dry-run foresees a missing Secret:
+  steps:
+    - [create, ann, {passwordPolicy: Manage}]
+    - [rest, ann, dry-run]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
+a disabled account that a built-in group protects does not stay Progressing:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, cyd, {disabled: true}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_strict_readonly]
+    - [settle]
+another namespace takes nobody out of a group that includes a renamed one:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*']}]
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, bob, {groups: [blue]}]
+    - [settle]
+    - [rename_group, blue, name reused]
+    - [settle]
+a retained user keeps a group although its membership goes with the namespace:
+  steps:
+    - [create, red, {allowedNamespaces: ['*']}]
+    - [create, cyd, {groups: [red], deletionPolicy: Retain}]
+    - [create, cyd-red, {}]
+    - [settle]
+    - [delete_namespace, team-a]
+    - [settle]
+a built-in group that is included without its consent keeps no revoked member:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
+    - [create, bob, {groups: [lldap_admin]}]
+    - [create, bob-blue, {}]
+    - [settle]
+    - [delete, bob-blue, background]
+    - [settle]
+a dry-run foresees that a group is restored from the recycle bin:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, green, {}]
+    - [settle]
+    - [delete, green, background]
+    - [settle]
+    - [create, green, {}]
+    - [rest, green, dry-run]
+    - [settle]
+    - [rest, green, '']
+    - [settle]
+a dry-run of enabling foresees that the first password's Secret is missing:
+  steps:
+    - [create, cyd, {disabled: true, passwordPolicy: InitialOnly}]
+    - [settle]
+    - [rest, cyd, dry-run]
+    - [edit, cyd, {disabled: null}]
+    - [settle]
+    - [rest, cyd, '']
+    - [settle]
+a group that an account only waits for keeps it in no exact group:
+  steps:
+    - [make_by_hand, ann]
+    - [create, green, {exactMembers: true, includeGroups: [lldap_strict_readonly]}]
+    - [create, ann, {passwordPolicy: Manage, groups: [lldap_strict_readonly]}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+a user's status follows the deletion of a group that was not Ready:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_strict_readonly]}]
+    - [create, ann, {groups: [blue, lldap_strict_readonly]}]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-b]}]
+    - [settle]
+    - [rest, blue, dry-run]
+    - [delete, blue, background]
+    - [settle]
+    - [rest, blue, '']
+    - [settle]
+exactMembers removes a paused and disabled user that was added in lldap:
+  steps:
+    - [create, red, {exactMembers: true}]
+    - [create, ann, {groups: [red], disabled: true}]
+    - [settle]
+    - [rest, ann, paused]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [settle]
+a membership's dry-run foresees that the account waits for its password:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, ann, {passwordPolicy: Manage}]
+    - [create, ann-red, {}]
+    - [rest, ann-red, dry-run]
+    - [settle]
+    - [rest, ann-red, '']
+    - [settle]

@@ -1,0 +1,183 @@
+"""Who is in which group, by docs/reference/access.md."""
+
+from itertools import product
+
+from tests.sequences.access.state import (
+    BUILT_IN,
+    ENFORCING,
+    GROUPS,
+    HAND,
+    INCLUDED,
+    LOST,
+    NAMED,
+    RETAINED,
+    SPEC,
+    WRITTEN,
+    State,
+)
+
+
+class MembershipRules(State):
+    def __init__(self, settings):
+        super().__init__(settings)
+        self._members = set()  # when the last `settle` began
+
+    def _written(self, user, group):
+        """Of two memberships for one pair, the one that still asks counts."""
+        found = self.memberships(user, group)
+        return min(found, key=lambda each: each.deleted or self.expired(each), default=None)
+
+    def _takes_new(self, user, group):
+        if self.is_disabled(user) or self.awaits_password(user):
+            return False
+        return not (self.entries[user].foreign and group in BUILT_IN)
+
+    def awaits_password(self, user):
+        owner = self.owner(user)
+        enforces = owner and owner.spec["passwordPolicy"] in ENFORCING
+        return bool(enforces) and self.entries[user].trusted_by != owner.uid
+
+    def may_join(self, user, group):
+        target = self.owner(group)
+        if not (target and self.owner(user) and self.allows(group, user)):
+            return False
+        if not self.reasons[user, group] and not self._takes_new(user, group):
+            return False
+        return not target.resting or self.home(user) == self.home(group)
+
+    def follow_former_name(self, user, group, seen):
+        """A member by hand may pass for one that spec.groups has put there."""
+        person, why = self.owner(user), self.reasons[user, group]
+        if not person:
+            return
+        is_open = group in person.outdated
+        if not person.resting:
+            person.outdated.discard(group)
+            # The group may be heard to open before the name is heard to go.
+            is_dropped = group in person.admitted - set(person.spec.get("groups") or ())
+            is_open |= is_dropped and self.may_join(user, group)
+        if why == {HAND} and is_open and not self.either(f"{user} is in {group}", seen):
+            why.clear()
+
+    def follow_names(self, user, group, seen):
+        """spec.groups, written memberships and allowedNamespaces."""
+        why = self.reasons[user, group]
+        was_named, was_member = why & NAMED, bool(why)
+        asking = self._follow_spec(user, group, seen) | self._follow_membership(user, group)
+        if asking and self.may_join(user, group):
+            # A grant may or may not come before a deletion.
+            going = self.objects[user].deleted or self.objects[group].deleted
+            if was_member or not going or self.either(f"{user} is in {group}", seen):
+                why |= asking
+        elif was_named:
+            why |= asking  # one takes over from the other
+        if self.acting(group) and not self.allows(group, user):
+            self._take_namespace_off(user, group, was_named)
+        if (was_named or why & NAMED) and not self.owner(group):
+            why.discard(INCLUDED)
+        if SPEC in why and self.acting(user):
+            why.discard(LOST)
+        if why & NAMED:
+            why.discard(RETAINED)
+        elif was_named:
+            why.discard(HAND)
+
+    def _take_namespace_off(self, user, group, was_named):
+        why = self.reasons[user, group]
+        if was_named or RETAINED in why:  # a group that only keeps members does not step in
+            self._members.discard((user, group))
+        why -= {*NAMED, RETAINED}
+        if was_named and (person := self.owner(user)) and person.resting:
+            person.outdated.add(group)
+
+    def _follow_spec(self, user, group, seen):
+        """Take away what the LldapUser no longer asks for; return what it asks for."""
+        why, person = self.reasons[user, group], self.owner(user)
+        written = self._written(user, group)
+        if not person or person.resting:
+            return why & {SPEC} if person else set()
+        if person.is_new and not written:
+            why.discard(LOST)
+        named = group in (person.spec.get("groups") or ())
+        replaced = written and not (written.resting or written.deleted or self.expired(written))
+        if not named or replaced:
+            person.admitted.discard(group)
+            why.discard(SPEC)
+            return {SPEC} if named and person.deleted else set()
+        if group in person.misnamed:
+            return why & {SPEC}
+        if group not in self.denied:
+            person.admitted.add(group)
+            return {SPEC}
+        if group not in person.admitted or not (why or self.may_join(user, group)):
+            return set()
+        # It was admitted once and is denied now: is its membership still there?
+        return {SPEC} if why or self.either(f"{user} is in {group}", seen) else set()
+
+    def _follow_membership(self, user, group):
+        """The same for an LldapMembership."""
+        why, written = self.reasons[user, group], self._written(user, group)
+        if not written or written.resting:
+            return set()
+        if not (written.deleted or self.expired(written)):
+            return why & {WRITTEN} if group in written.misnamed else {WRITTEN}
+        retains = written.spec.get("deletionPolicy") == "Retain" and not self.expired(written)
+        if retains and WRITTEN in why:
+            why.add(RETAINED)
+        elif not retains and self.may_join(user, group):
+            why -= {HAND, RETAINED}
+        why -= {WRITTEN, LOST}
+        return set()
+
+    def leave_if_disabled(self, user):
+        """A protected account keeps its password, and the groups that it was given in lldap."""
+        if (obj := self.acting(user)) and self.locks_out(obj):
+            kept = [{HAND}, {RETAINED}] if self.protectors(user) else []
+            for group in GROUPS + BUILT_IN:
+                if self.reasons[user, group] not in kept:
+                    self.reasons[user, group].clear()
+
+    def follow_includes(self, user):
+        why = {group: self.reasons[user, group] for group in GROUPS + BUILT_IN}
+        acting = {group: obj for group in GROUPS if (obj := self.acting(group))}
+        for group in acting:
+            why[group].discard(INCLUDED)
+        for _, (group, obj) in product(GROUPS, acting.items()):
+            for other in obj.spec.get("includeGroups") or ():
+                if not why[other] or (self.owner(other) and not self.allows(group, other)):
+                    continue
+                if self.entries[other].binned:
+                    continue
+                if other in BUILT_IN and not self.allows(other, group):
+                    continue
+                adds = self.owner(other) and other not in obj.misnamed and not obj.deleted
+                adds = adds and self._takes_new(user, group)
+                if (user, group) in self._members or adds:
+                    why[group].add(INCLUDED)
+
+    def _is_stranger(self, user, group):
+        why, obj = self.reasons[user, group], self.acting(group)
+        written = self._written(user, group)
+        listed = written and written.resting != "dry-run" and not self.expired(written)
+        asked = WRITTEN in why or (SPEC in why and user in self.objects)
+        spared = listed and self.home(user) == self.home(group)
+        others = why if self.is_disabled(user) else why - {INCLUDED}
+        return others and obj and obj.spec.get("exactMembers") and not (asked or spared)
+
+    def keep_exact_members(self, user):
+        pairs = [(user, group) for group in GROUPS + BUILT_IN if self._is_stranger(user, group)]
+        before = {pair: self.reasons[pair] for pair in pairs}
+        self.reasons |= {pair: set() for pair in pairs}
+        self._members -= set(pairs)
+        self.follow_includes(user)
+        for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
+            self.reasons[pair] |= before[pair]
+
+    def join_through_going_groups(self, seen):
+        """Such a grant, too, may or may not come before the deletion."""
+        if not any(obj.deleted for obj in filter(None, map(self.acting, GROUPS))):
+            return
+        for (user, group), why in self.reasons.items():
+            is_new = INCLUDED in why and (user, group) not in self._members
+            if is_new and self.either(f"{user} is in {group}", seen):
+                self._members.add((user, group))

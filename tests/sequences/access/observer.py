@@ -1,0 +1,120 @@
+"""Reads what came of a history: from lldap's database, by logins, and from the API server."""
+
+import argparse
+import base64
+import json
+from contextlib import nullcontext
+
+from controller.api import API_VERSION, KINDS
+from controller.commands.access.command import add_access, run_access
+from tests.sequences.access.claims import Status
+from tests.sequences.access.state import BUILT_IN, GROUPS, OUTSIDER, USERS
+from tests.support.planning import sources_of
+
+PEOPLE = (*USERS, OUTSIDER)
+
+
+class Observer:
+    """`moments` has who was in which group after each write to lldap."""
+
+    def __init__(self, player):
+        self.moments = []
+        self._player, self._bed = player, player.bed
+        self._groups = {}  # uuid → name in the model; a group keeps that when it is renamed
+        self._uuids, self._former, self._logins = {}, {}, {}
+        player.on_write = lambda: self.moments.append(self._directory()[0])
+
+    def _directory(self):
+        """Return the facts about accounts and groups, and their uuids."""
+        called = {each: name for name, each in self._player.called.items()}
+        found, uuids = set(), {}
+        with self._bed.lldap.database() as store:
+            for name, row in store.state.users.rows.items():
+                if name in PEOPLE:
+                    uuids[name] = row.columns["uuid"]
+                    found.add(f"{name} exists")
+            for row in store.state.groups.rows.values():
+                uuid, shown = row.columns["uuid"], row.columns["display_name"]
+                if shown in called:
+                    self._groups[uuid] = called[shown]
+                if name := self._groups.get(uuid):
+                    uuids[name] = uuid
+                    is_visible = shown.rstrip("x") in GROUPS + BUILT_IN
+                    found.add(f"{name} exists" if is_visible else f"{name} has another name")
+                    # The model does not follow the second cluster's user into including groups.
+                    known = row.links.intersection(PEOPLE if name in BUILT_IN else USERS)
+                    found |= {f"{user} is in {name}" for user in known}
+        return found, uuids
+
+    def facts(self):
+        """Return the sentences of Model.facts. What is so now is "former" at the next call."""
+        secrets = {
+            each["metadata"]["name"]: base64.b64decode(each["data"].get("password", "")).decode()
+            for each in self._bed.admin.get("/api/v1/secrets")["items"]
+        }
+        found, uuids = self._directory()
+        found |= {f"{n} has another uuid" for n, u in uuids.items() if self._uuids.get(n, u) != u}
+        found |= {f"Secret {name} exists" for name in secrets}
+        self._uuids = uuids
+        for user in USERS:
+            known = {f"Secret {k}": value for k, value in secrets.items() if k.startswith(user)}
+            known["her own password"] = f"{user}'s own password"
+            known["her former password"] = self._former.pop(user, "")
+            for name, password in known.items():
+                if self._logs_in(user, password):
+                    found.add(f"{user} logs in with {name}")
+                    self._former[user] = password
+        return found
+
+    def _logs_in(self, user, password):
+        """A login is costly, so it is tried once for each stored password and key of lldap."""
+        with self._bed.lldap.database() as store:
+            key = (store.password(user), password, self._player.keys)
+        if all(key) and key not in self._logins:
+            self._logins[key] = self._bed.login(user, password) == 200
+        return self._logins.get(key, False)
+
+    def access(self):
+        """Return the rows of `lldap-operator access` by user and group."""
+        parser, lines = argparse.ArgumentParser(), []
+        add_access(parser)
+        sources = nullcontext(sources_of(self._bed)[0])
+        assert (
+            run_access(parser.parse_args(["--output=json"]), sources, lines.append, lines.append)
+            == 0
+        )
+        names = {f"recycle-bin-{uuid}": name for uuid, name in self._groups.items()}
+        names |= {called: name for name, called in self._player.called.items()}
+        rows = json.loads("".join(lines))
+        return {
+            (r["user"], names.get(r["group"], r["group"])): r
+            for r in rows
+            if r["user"] in USERS and r["group"]
+        }
+
+    def statuses(self):
+        """Return every object's status. A generated membership is called "ann-red-generated"."""
+        names = {self._player.address(name): name for name in self._player.names}
+        found = {}
+        for kind in KINDS:
+            for obj in self._bed.admin.get(f"/apis/{API_VERSION}/{kind.plural}")["items"]:
+                meta, spec = obj["metadata"], obj["spec"]
+                name = names.get((kind.kind, meta["name"], meta["namespace"]))
+                if not name and "userName" in spec:
+                    if spec["groupName"] not in self._player.called.values():
+                        continue  # The model does not know a group by its former name.
+                    name = f"{spec['userName']}-{spec['groupName'].rstrip('x')}-generated"
+                if name:
+                    found[name] = _status_of(obj)
+        return found
+
+
+def _status_of(obj):
+    conditions = {each["type"]: each for each in obj.get("status", {}).get("conditions", [])}
+    ready, groups = conditions.get("Ready", {}), conditions.get("GroupsReady", {})
+    return Status(
+        is_ready=ready.get("status") == "True",
+        reason=ready.get("reason", ""),
+        message=ready.get("message", ""),
+        groups_ready=groups.get("status") == "True",
+    )

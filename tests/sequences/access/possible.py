@@ -1,0 +1,188 @@
+"""Which steps a history may take: those that make sense, and whose outcome the manual fixes."""
+
+from tests.sequences.access.state import (
+    BUILT_IN,
+    GROUPS,
+    HAND,
+    LOST,
+    OWN_NAMESPACE,
+    RETAINED,
+    USERS,
+    WRITTEN,
+    pair_of,
+)
+
+OUTAGES = ("stop_operator", "stop_lldap")
+INTERRUPTIONS = ("crash_at_write", "lose_lldap_at_write", "reconcile")
+# These let the operator work between their parts, so nothing may be left to do before them.
+BEGIN_A_ROUND = (
+    "rename_object",
+    "rename_group",
+    "hand_over",
+    "adopt_elsewhere",
+    "revert",
+    "claim_in_second_cluster",
+    "back_up_lldap",
+    "restore_lldap",
+)
+END_A_ROUND = {
+    "delete_namespace",
+    "rename_object",
+    "rename_group",
+    "hand_over",
+    "adopt_elsewhere",
+    "restore_lldap",
+}
+
+
+def is_possible(model, step, earlier):
+    """Whether a step can be taken after those `earlier` ones since the last `settle`."""
+    verbs = {each[0] for each in earlier}
+    if step == ["settle"]:
+        return True
+    if step[0] in OUTAGES + INTERRUPTIONS:
+        return not verbs & set(INTERRUPTIONS)
+    if verbs & END_A_ROUND or (earlier and step[0] in BEGIN_A_ROUND):
+        return False
+    return bool(_fits(model, step, verbs))
+
+
+def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
+    objects, entries = model.objects, model.entries
+
+    def is_served(name):
+        return name in objects and objects[name].has_finalizer and not objects[name].deleted
+
+    def is_active(name):
+        return is_served(name) and not objects[name].resting
+
+    def is_visible(name):
+        return name in entries and not entries[name].binned
+
+    if _gives_a_protected_account_a_new_object(model, step):
+        return False
+    match step:
+        case ["create", name, spec]:
+            return name not in objects and _is_permitted(model, name, spec)
+        case ["edit", name, spec]:
+            there = name in objects and not objects[name].deleted
+            return there and _is_permitted(model, name, spec)
+        case ["rest", name, annotation]:
+            there = name in objects and objects[name].resting != annotation
+            return there and not (annotation and (objects[name].deleted or _has_twin(model, name)))
+        case ["delete", name, _]:
+            return is_served(name) and name not in BUILT_IN
+        case ["delete_all" | "delete_namespace" as verb, namespace, *_]:
+            uninstalls = (verb, namespace) == ("delete_namespace", OWN_NAMESPACE)
+            return not uninstalls and all(map(is_active, model.names_in(namespace)))
+        case ["force_delete", name]:
+            return is_served(name) and "erase_grants" not in verbs and not _has_twin(model, name)
+        case ["rename_object", name, *_]:
+            return is_active(name) and not objects[name].misnamed
+        case ["rename_group" | "claim_in_second_cluster", name, *_]:
+            return is_active(name)
+        case ["revert", name]:
+            delays = model.settings["recycle_bin"] and model.settings["deletion_delay"]
+            return delays and is_active(name) and not objects[name].misnamed
+        case ["hand_over", name]:
+            return is_active(name) and not objects[name].misnamed and _can_move(model, name)
+        case ["adopt_elsewhere", name, _]:
+            is_free = is_visible(name) and not entries[name].origin and name not in objects
+            trusted = model.settings["adoption"] == "Always"
+            return is_free and _can_move(model, name) and (trusted or not _is_linked(model, name))
+        case ["restore", _]:  # With record, status and memory all gone, nobody can know.
+            unfinished = any(each.deleted or each.wants_reset for each in objects.values())
+            # Until its object is back, includeGroups treats an account as one without an owner.
+            unfinished |= any(map(model.awaits_password, USERS))
+            return "erase_grants" not in verbs and not unfinished
+        case ["erase_grants", user]:
+            return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
+        case ["reset_password", user]:
+            policy = is_served(user) and model.policy(user)
+            is_blocked = policy == "GenerateOnce" and model.names_foreign_secret(user)
+            return policy in {"InitialOnly", "GenerateOnce"} and not is_blocked
+        case ["write_secret", name]:
+            user = name.partition("-")[0]
+            is_once = user in objects and model.policy(user) == "GenerateOnce"
+            return model.secrets.get(name) not in model.void and not is_once
+        case ["delete_secret", name]:
+            return name in model.secrets
+        case ["new_year"]:
+            return verbs <= set(OUTAGES)
+        case ["make_by_hand", name]:
+            return name not in entries and name not in objects
+        case ["add_by_hand", user, group]:
+            is_new = not (model.reasons[user, group] or model.protectors(user))
+            is_going = user in objects and objects[user].deleted and "stop_lldap" in verbs
+            return is_visible(user) and is_visible(group) and is_new and not is_going
+        case ["change_password", user]:
+            is_reset = user in objects and objects[user].wants_reset
+            return is_visible(user) and not entries[user].disabled and not is_reset
+        case ["restore_lldap"]:
+            return model.backup and _can_take_back(model)
+    return True
+
+
+def _is_guarded(model, name, reasons=None):
+    """Whether the account is in a built-in group that may protect it from its own object."""
+    if name not in USERS or model.is_trusted(name):
+        return False
+    return any(HAND in (reasons or model.reasons)[name, group] for group in BUILT_IN)
+
+
+def _gives_a_protected_account_a_new_object(model, step):
+    """Such an object says ProtectedAccount and owns nothing, which the model does not play."""
+    match step:
+        case ["restore", _]:
+            return any(_is_guarded(model, user) for user in USERS)
+        case ["create" | "rename_object" | "revert" | "hand_over", name, *_]:
+            return _is_guarded(model, name)
+        case ["add_by_hand", user, group] if group in BUILT_IN and not model.is_trusted(user):
+            return user in model.objects and model.objects[user].is_new
+    return False
+
+
+def _is_linked(model, name, reasons=None):
+    return any(why and name in pair for pair, why in (reasons or model.reasons).items())
+
+
+def _has_twin(model, name):
+    return "-" in name and len(model.memberships(*pair_of(name))) > 1
+
+
+def _can_move(model, name):
+    """The model keeps a membership in the namespace of its user."""
+    if model.protectors(name) or any(each.startswith(f"{name}-") for each in model.objects):
+        return False
+    return not any(why & {LOST, RETAINED} for pair, why in model.reasons.items() if pair[0] == name)
+
+
+def _can_take_back(model):
+    """Whether every object works, and may have what the backup of lldap holds under its name."""
+    entries, reasons = model.backup
+    if any(each.resting or each.deleted for each in model.objects.values()):
+        return False
+    if any(each.binned for each in model.entries.values()):
+        return False  # Only a process that remembers it puts the entry into the bin again.
+    written = [pair for pair, why in reasons.items() if why & {WRITTEN, LOST}]
+    if any(user not in model.objects for user, _ in written):
+        return False
+    if any(_is_guarded(model, user, reasons) for user in USERS):
+        return False
+    unowned = [n for n in model.objects if n in entries and not entries[n].origin]
+    return all(model.is_trusted(n) or not _is_linked(model, n, reasons) for n in unowned)
+
+
+def _is_permitted(model, name, spec):
+    """Histories avoid NotAdopted, and twins whose order would decide the outcome."""
+    if name not in USERS + GROUPS + BUILT_IN:
+        retains = spec.get("deletionPolicy") == "Retain"
+        others = [o for o in model.memberships(*pair_of(name)) if o is not model.objects.get(name)]
+        odd = [o for o in others if o.resting or o.spec.get("deletionPolicy") == "Retain"]
+        protects = pair_of(name)[1] in BUILT_IN and not model.is_trusted(name)
+        return not odd and not (retains and (others or protects))
+    entry = model.entries.get(name)
+    was_ours = entry and (entry.origin or model.home(name) in entry.left_by)
+    return (
+        was_ours or model.is_trusted(name) or name in model.objects or not _is_linked(model, name)
+    )

@@ -1,0 +1,131 @@
+"""What the model knows of objects, lldap and Secrets. It imports nothing of the product.
+
+An object is known by what it is for: "ann", "red", and the memberships "ann-red" and "ann-red-2".
+"""
+
+from dataclasses import dataclass, field
+from itertools import product
+
+USERS = ("ann", "bob", "cyd")
+GROUPS = ("red", "green", "blue")
+BUILT_IN = ("lldap_admin", "lldap_strict_readonly")
+OUTSIDER = "dan"  # The user of the second cluster.
+OWN_NAMESPACE = "lldap-system"
+ENFORCING = ("Manage", "Generate")
+# Why somebody is in a group. LOST is a membership that went without its finalizer.
+HAND, SPEC, WRITTEN, LOST, INCLUDED = "hand", "spec", "written", "lost", "included"
+RETAINED = "retained"  # It is like HAND, but ends with allowedNamespaces.
+NAMED = frozenset({SPEC, WRITTEN, LOST})
+
+
+@dataclass
+class Object:
+    spec: dict
+    uid: int = 0
+    resting: str = ""  # "paused" or "dry-run"
+    deleted: bool = False
+    owns: bool = False  # its account or group
+    is_new: bool = True  # the operator has not worked on it yet
+    has_finalizer: bool = False
+    wants_reset: bool = False  # reset-password-at has a value that was not acted on
+    admitted: set = field(default_factory=set)  # names of spec.groups, at some time
+    outdated: set = field(default_factory=set)  # groups that were revoked while it rested
+    misnamed: set = field(default_factory=set)  # groups that it names as before their renaming
+
+
+@dataclass
+class Entry:
+    """An account or group in lldap."""
+
+    uuid: int
+    origin: str = ""  # "created" or "adopted" while lldap names an owner
+    left_by: tuple = ()  # the namespace that retained it, and its origin there
+    password: object = None
+    secret: str = ""  # the name of the generated one
+    disabled: bool = False
+    password_state: str = ""  # "set" by the operator, "changed" in lldap, or "revoked"
+    last_set: object = None  # by the operator
+    never_had_password: bool = False
+    trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
+    foreign: bool = False  # it came from another namespace without a hand-over
+    binned: int = 0  # the year in which it went into the recycle bin
+    remembered: set = field(default_factory=set)  # its groups by hand, while in the recycle bin
+
+
+def pair_of(membership):
+    """The user and the group that a membership's name stands for."""
+    return tuple(membership.split("-")[:2])
+
+
+class State:
+    def __init__(self, settings):
+        self.settings = settings
+        self.year = 2030
+        self.objects = {name: Object({}, owns=True) for name in BUILT_IN}
+        self.entries = {name: Entry(0, "adopted") for name in BUILT_IN}
+        self.reasons = {pair: set() for pair in product(USERS, GROUPS + BUILT_IN)}
+        self.moved = set()  # users and groups that are not in their first namespace
+        self.secrets = {}  # name → password, which is a number
+        self.generated = set()  # names of Secrets
+        self.void = set()  # passwords
+        self.typed = set()  # passwords that people wrote into Secrets
+        self.denied = set()
+        self.open = set()  # facts that the manual left open in the last `settle`
+        self.numbers = 0
+
+    def new_number(self):
+        """Return a password or uuid that nothing has had before."""
+        self.numbers += 1
+        return self.numbers
+
+    def home(self, name):
+        """The namespace of an object or Secret."""
+        if name in BUILT_IN:
+            return OWN_NAMESPACE
+        subject = name.partition("-")[0]
+        return self.settings["namespaces"][(subject in {"cyd", "blue"}) ^ (subject in self.moved)]
+
+    def names_in(self, namespace):
+        return [n for n in self.objects if self.home(n) == namespace and n not in BUILT_IN]
+
+    def memberships(self, user, group):
+        names = (f"{user}-{group}", f"{user}-{group}-2")
+        return [self.objects[name] for name in names if name in self.objects]
+
+    def either(self, fact, seen):
+        """Take the operator's answer, where the manual allows both."""
+        self.open.add(fact)
+        return fact in seen
+
+    def owner(self, name):
+        found = self.objects.get(name)
+        return found if found and found.owns else None
+
+    def acting(self, name):
+        found = self.owner(name)
+        return found if found and not found.resting else None
+
+    def expired(self, obj):
+        return int((obj.spec.get("expiresAt") or "9999")[:4]) <= self.year
+
+    def locks_out(self, obj):
+        return bool(obj.spec.get("disabled") or self.expired(obj))
+
+    def is_disabled(self, user):
+        obj = self.acting(user)
+        return self.locks_out(obj) if obj else self.entries[user].disabled
+
+    def allows(self, group, other):
+        allowed = {self.home(group), *(self.objects[group].spec.get("allowedNamespaces") or ())}
+        return bool(allowed & {"*", self.home(other)})
+
+    def is_trusted(self, name):
+        """Whether its object may adopt and change anything."""
+        return self.settings["adoption"] == "Always" or self.home(name) == OWN_NAMESPACE
+
+    def protectors(self, name):
+        """The built-in groups that keep an account's object from changing the account."""
+        if name not in USERS or self.is_trusted(name):
+            return []
+        by_hand = [group for group in BUILT_IN if self.reasons[name, group] == {HAND}]
+        return [group for group in by_hand if not (self.acting(group) and self.allows(group, name))]
