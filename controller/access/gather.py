@@ -184,6 +184,9 @@ def _inclusions(
     declared: Declarations, owner: Resource, reasons: list[Grant]
 ) -> Iterator[Inclusion]:
     recorded = next((each for each in reasons if each.source is Source.INCLUDE), None)
+    # Only reasons that 0.2 stored have no author. It stored one for each group, of any source.
+    stored = [recorded] if recorded else reasons
+    is_from_release = bool(stored) and all(each.author is None for each in stored)
     for name in included_groups(owner):
         group = declared.mirror.group_by_name(name)
         adds = not owner.deleting
@@ -199,7 +202,7 @@ def _inclusions(
         elif not is_built_in(name) or declared.may_join(owner.namespace, group):
             yield Inclusion(group, name, adds)
         # The rest is a built-in group that does not allow the namespace of the including one.
-        elif (recorded is None or recorded.author is None) and _keeps_old_members(owner):
+        elif is_from_release and _keeps_old_members(owner):
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(declared, child)) or not declared.is_active(child):
             yield Inclusion(group, name, adds=False, valid_seconds=seconds or None)

@@ -140,7 +140,8 @@ class GroupReconciler:
             )
         other = self.directory.named_by(task.resource)
         self.adoption.refuse_if_claimed(task.resource, other)
-        if other is not None:
+        # A group in the recycle bin is found by its former name too.
+        if other is not None and other.id != task.entry.id:
             mark = mark_of(other.attributes)
             whose = f" of {mark.key}" if isinstance(mark, Mark) else ""
             raise fail(

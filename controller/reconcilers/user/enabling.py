@@ -7,7 +7,7 @@ from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
 from controller.ownership.passwordrecord import Stage, is_locked_out, password_date, read_record
 from controller.ownership.passwordverdict import DATE, HASH, REVOKED, awaited_first_password
-from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.changes import Change, SetPassword
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
@@ -28,14 +28,18 @@ class Enabling:
     events: EventRecorder
 
     def plan(self, task: UserPass) -> list[Change]:
-        """Return one change if the account is enabled and was not before."""
+        """Return what happens if the account is enabled and was not before."""
         if task.disabled:
             return []
         if _is_still_disabled(task):
             is_generated = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
             renews = is_generated and _next_stage(task) in {Stage.DUE, Stage.RESET}
             more = ", and make a first password and its Secret" if renews else ""
-            return [Change(f"enable {task.words}{more}")]
+            changes = [Change(f"enable {task.words}{more}")]
+            is_initial = task.spec.password_policy is PasswordPolicy.INITIAL_ONLY
+            if is_initial and _next_stage(task) is Stage.DUE:
+                changes.append(SetPassword("set the first password from the Secret"))
+            return changes
         record = read_record(task.user)
         return [Change("")] if record is not None and record.stage is Stage.REVOKED else []
 
