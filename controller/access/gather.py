@@ -19,6 +19,7 @@ from controller.access.specs import (
     KEPT_AT_GENERATION,
     allows,
     group_name_of,
+    has_disabled_address,
     has_expired,
     included_groups,
     is_exact,
@@ -306,6 +307,7 @@ def _implied_reasons(
     known = {(each.namespace, each.by) for each in recorded}
     is_current = any(each.author for each in recorded)
     wants_name = not is_current and all(each.source is not Source.GROUPS for each in recorded)
+    wants_name &= not has_disabled_address(user)  # A disabled account was given no group.
     edge = Edge.between(user, group)
     proofs = [
         each

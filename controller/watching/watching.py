@@ -125,6 +125,16 @@ class KindHandler:
             name = group_key(str((obj.get("spec") or {}).get("groupName")))
             for group in self._cache.rivals(LLDAP_GROUP, name):
                 queue_recount(self._queues, group)
+        if self._kind is LLDAP_GROUP:
+            self._tell_users_naming(obj)
+
+    def _tell_users_naming(self, group: Object) -> None:
+        """Queue the group's users: a membership that was unready before passes no news on."""
+        for claim in self._targets(group):
+            for membership in self._cache.memberships_of_group(claim):
+                for owner in user_owners(membership.metadata):
+                    key = f"{membership.namespace}/{owner['name']}"
+                    self._queues.add(LLDAP_USER.kind, key, PRIORITY_LISTED)
 
     def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Queue the user's rivals, and written memberships, whose messages may name its spec."""

@@ -74,7 +74,17 @@ class MembershipReconciler:
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe the changes for a dry run."""
-        return describe_changes(self.changes(resource))
+        words = describe_changes(self.changes(resource))
+        declared = self.declarations().of(resource)
+        if resource.deleting or _resting(declared, resource):
+            return words
+        user, group = _claim(declared, resource)
+        if not declared.mirror.member(user.id, group.id):
+            plan = plan_access(declared, user, [group, *_groups(declared, resource)])
+            if all(each.group.id != group.id for each in plan.join):
+                why = _why_not_granted(resource, plan, group)
+                words.append(f"report {Reason.DEPENDENCY_NOT_READY}: {why}")
+        return words
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a pass would change."""
@@ -108,13 +118,7 @@ class MembershipReconciler:
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
             if plan:
                 raise StaleObject  # lldap has changed meanwhile.
-            cause = next(plan.holding_back(e) for e in plan.decisions if e.group.id == group.id)
-            why = "check whether its LldapUser is paused, in dry-run or being deleted"
-            raise fail(
-                Reason.DEPENDENCY_NOT_READY,
-                f"{_words(resource)} is not granted yet: "
-                f"{why if cause in {Cause.NONE, Cause.UNADMITTED} else cause}",
-            )
+            raise fail(Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group))
         return _verified(declared, resource, Edge.between(user, group))
 
     def _with_expiry_warning(
@@ -214,6 +218,13 @@ class MembershipReconciler:
                 f"{_words(resource)} was handed over from {resource.key} to {decision.source.key}"
             )
             self.publisher.events.normal(resource, EventReason.HANDED_OVER, note)
+
+
+def _why_not_granted(resource: Resource, plan: AccessPlan, group: Group) -> str:
+    cause = next(plan.holding_back(each) for each in plan.decisions if each.group.id == group.id)
+    why = "check whether its LldapUser is paused, in dry-run or being deleted"
+    is_unknown = cause in {Cause.NONE, Cause.UNADMITTED}
+    return f"{_words(resource)} is not granted yet: {why if is_unknown else cause}"
 
 
 def _words(resource: Resource) -> str:
