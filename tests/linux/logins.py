@@ -26,17 +26,16 @@ def service(request):
 
 
 @pytest.fixture(params=VERSIONS)
-def site(request, service, tmp_path, monkeypatch):
+def site(request, service, tmp_path):
     """A real lldap with LDAPS that holds the guide's objects, and a machine."""
     authority, certificate, key = Authority("home"), tmp_path / "cert.pem", tmp_path / "key.pem"
     authority.issue(certificate, key, host=HOST)
     ldaps = {"ENABLED": "true", "PORT": 6360, "CERT_FILE": certificate, "KEY_FILE": key}
-    for name, value in ldaps.items():
-        monkeypatch.setenv(f"LLDAP_LDAPS_OPTIONS__{name}", str(value))
+    settings = {f"LDAPS_OPTIONS__{name}": value for name, value in ldaps.items()}
     with ExitStack() as stack:
         machine = Machine(stack, tmp_path / "machine", service)
         server = stack.enter_context(ExitStack())
-        url, _ = server.enter_context(running_lldap(request.param))
+        url, _ = server.enter_context(running_lldap(request.param, **settings))
         bed = stack.enter_context(real_bed(url, None))
         bed.start(rules={"group_object_classes": ("posixGroup",)})
         people = (DOCS / "examples/posix/posix.yaml").read_text()

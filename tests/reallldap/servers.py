@@ -34,7 +34,7 @@ needs_servers = pytest.mark.skipif(not VERSIONS, reason="needs real lldap server
 class LldapProcess:
     """One of SERVERS with an empty database. Both end with `stack`."""
 
-    def __init__(self, name, stack):
+    def __init__(self, name, stack, **settings):
         self.version, _, database = name.partition("+")
         http_port, self.ldap_port = free_ports(2)
         self.url = f"http://127.0.0.1:{http_port}"
@@ -51,6 +51,7 @@ class LldapProcess:
             "KEY_FILE": "",
             "ASSETS_PATH": self._folder,
             "DATABASE_URL": stack.enter_context(DATABASES[database or "sqlite"](self._folder)),
+            **settings,
         }
         self._running = stack.enter_context(ExitStack())
         self.restart()
@@ -93,10 +94,10 @@ def _new_folder(stack):
 
 
 @contextmanager
-def running_lldap(name):
+def running_lldap(name, **settings):
     """Run one of SERVERS, and yield its URL and its LDAP port."""
     with ExitStack() as stack:
-        server = LldapProcess(name, stack)
+        server = LldapProcess(name, stack, **settings)
         yield server.url, server.ldap_port
 
 
