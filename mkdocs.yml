@@ -35,22 +35,19 @@ nav:
   - Everyday tasks:
       - Connect an application: guides/applications.md
       - Users: guides/users.md
-      - Groups: guides/groups.md
-      - Memberships: guides/memberships.md
+      - Groups and memberships: guides/groups.md
       - See who has access: guides/access.md
       - Passwords: guides/passwords.md
       - Joining and leaving: guides/joining-and-leaving.md
       - Admins: guides/admins.md
       - GitOps: guides/gitops.md
-      - Validate and plan: guides/validate-and-plan.md
-      - Preview and pause: guides/dry-run.md
+      - Validate, plan and dry-run: guides/validate-and-plan.md
       - Recycle bin: guides/recycle-bin.md
   - Advanced topics:
       - Attributes: guides/attributes.md
       - Linux and NAS accounts: guides/posix.md
       - Ownership: guides/ownership.md
-      - Tenants: guides/tenants.md
-      - Kyverno: guides/kyverno.md
+      - Tenants and Kyverno: guides/tenants.md
       - Several lldaps: guides/instances.md
   - Operations:
       - Troubleshooting: run/troubleshooting.md

@@ -76,7 +76,7 @@ def run_release(
             if environ.get("LLDAP_URL") or arguments.lldap_url:
                 _remove_marks(release, load(environ, flags, detected), rest, say)
             else:
-                say("LLDAP_URL is not set: marks in lldap stay as they are")
+                say("LLDAP_URL is not set: the owner attributes in lldap stay as they are")
             release.release_objects()
             held = 0 if arguments.dry_run else release.count_held()
         except ApiFailure as error:
@@ -85,11 +85,14 @@ def run_release(
         if not (release.done or release.failed) and _is_missing(rest, arguments.namespace):
             say(f"there is no namespace {arguments.namespace}: nothing was released")
             return MISTAKE
-    say(f"objects and marks {'to release' if arguments.dry_run else 'released'}: {release.done}")
+    say(
+        f"objects and owner attributes {'to release' if arguments.dry_run else 'released'}: "
+        f"{release.done}"
+    )
     if held:
         say(
-            f"objects that have the finalizer all the same: {held}. If an operator still serves "
-            "them, scale it to 0 (suspend Argo CD or Flux first), or take the namespace out of its "
+            f"objects that still have the finalizer: {held}. If an operator still serves them, "
+            "scale it to 0 (suspend Argo CD or Flux first), or take the namespace out of its "
             "WATCH_NAMESPACES, and run this once more"
         )
     return FAILED if held or release.failed else 0
@@ -99,7 +102,7 @@ def _remove_marks(release: "Release", config: Config, rest: RestClient, say: Say
     cluster = ClusterId(config.lldap_cluster_id, rest)
     cluster.step()
     if cluster.value is None:
-        say(f"marks in lldap stay: {cluster.mistake or cluster.check()}")
+        say(f"the owner attributes in lldap stay: {cluster.mistake or cluster.check()}")
         return
     with lldap_server(config, SystemClock()) as (session, _):
         release.remove_marks(Client(session, ids_first=True), cluster.value)
@@ -162,7 +165,7 @@ class Release:
                 ):
                     self._remove_mark(client, target, mark)
         except (LldapError, CredentialsError) as error:
-            self._say(f"the other marks in lldap stay: {explain_probe(error).message}")
+            self._say(f"the other owner attributes in lldap stay: {explain_probe(error).message}")
 
     def _remove_mark(self, client: Client, target: User | Group, mark: Mark) -> None:
         words = f"{words_of(target)} in lldap"
@@ -171,9 +174,9 @@ class Release:
             words = f"{describe_binned(target, state)} (it leaves the recycle bin{locked})"
         try:
             if self._dry_run:
-                self._say(f"{words} would lose the mark of {mark.key}")
+                self._say(f"{words} would no longer be owned by {mark.key}")
             elif _unmarked(client, target, mark):
-                self._say(f"{words} lost the mark of {mark.key}")
+                self._say(f"{words} is no longer owned by {mark.key}")
             else:
                 return
             self.done += 1
@@ -181,7 +184,7 @@ class Release:
             raise
         except LldapError as error:
             self.failed += 1
-            self._say(f"{words} keeps its mark: {explain_probe(error).message}")
+            self._say(f"{words} keeps its owner attribute: {explain_probe(error).message}")
 
     # --- objects -----------------------------------------------------------------------------
 

@@ -55,7 +55,8 @@ class GroupMembers:
         with failures.deferred():
             if waiting := self.exact.enforce(declared, resource, group):
                 note = (
-                    f". In it without an LldapMembership, and soon taken out: {list_names(waiting)}"
+                    ". No object declares these members, so they will be removed soon: "
+                    f"{list_names(waiting)}"
                 )
         note += self._report_kept_members(declared, resource, group)
         resource.status[MEMBER_COUNT] = len(declared.mirror.members(group.id))

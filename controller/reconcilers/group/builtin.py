@@ -100,7 +100,8 @@ class VirtualGroupReconciler:
         self.publisher.events.warning(
             resource,
             EventReason.SPEC_RESTORED,
-            f"the built-in group {group} belongs to the operator here; a change was undone",
+            f"the operator manages the object of the built-in group {group}, and undid a change "
+            "to it",
         )
 
     def plan(self, resource: Resource, _client: object) -> list[str]:

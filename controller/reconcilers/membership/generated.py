@@ -134,9 +134,9 @@ class Views:
                 raise
             raise fail(
                 Reason.FORBIDDEN,
-                f"the API server refuses the operator an LldapMembership for {group}: "
-                f"{quoted(error.message)}. Take the group out of spec.groups, or look at the "
-                "operator's Roles and at your policies",
+                f"the API server does not let the operator create an LldapMembership for {group}: "
+                f"{quoted(error.message)}. Remove the group from spec.groups, or check the "
+                "operator's Roles and your admission policies",
             ) from error
         return user
 
@@ -157,7 +157,7 @@ class Views:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"LldapMembership {there.key} is from when {user.key} was of instance "
-                f"{instance_of(there.raw)}: it is deleted there, then there is a new one",
+                f"{instance_of(there.raw)}: a new one is created once that instance has deleted it",
                 after=_NAME_TAKEN_SECONDS,
             )
         return there

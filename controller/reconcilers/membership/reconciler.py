@@ -130,7 +130,10 @@ class MembershipReconciler:
             return outcome
         if is_view(resource):
             reason = EventReason.FIELD_IGNORED
-            note = "expiresAt has no effect here: write your own in place of spec.groups"
+            note = (
+                "expiresAt has no effect here: write an LldapMembership of your own, and remove "
+                "the group from spec.groups"
+            )
         elif cause := _outlasting_cause(replace(declared, now=max(expiry, declared.now)), resource):
             reason = EventReason.EXPIRY_BLOCKED
             stays = "stays" if expiry <= declared.now else "will stay after that"
@@ -156,8 +159,8 @@ class MembershipReconciler:
             self.publisher.events.warning(
                 resource,
                 EventReason.RECORD_LOST,
-                f"{_words(resource)}: the status names another membership of lldap, but not under "
-                "this operator's signature: that one is left as it is",
+                f"{_words(resource)}: the status names another membership of lldap, but has no "
+                "valid signature: that membership is left as it is",
             )
 
     # --- deletion --------------------------------------------------------------------------

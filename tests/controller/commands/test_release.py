@@ -107,8 +107,8 @@ def test_every_object_loses_finalizer_and_status_and_stays(bed, release):
         assert obj["status"] == UNTOUCHED
         assert f"{kind} {namespace}/{name} released" in lines
     # The three objects of the built-in groups had a status too.
-    assert lines[-1] == f"objects and marks released: {len(OBJECTS) + 1 + 3}"
-    assert "LLDAP_URL is not set: marks in lldap stay as they are" in lines
+    assert lines[-1] == f"objects and owner attributes released: {len(OBJECTS) + 1 + 3}"
+    assert "LLDAP_URL is not set: the owner attributes in lldap stay as they are" in lines
     assert mutations(bed) == []
 
 
@@ -125,7 +125,7 @@ def test_of_one_namespace_the_others_stay_as_they_are(bed, release):
     before = bed.get("LldapUser", "alice")
     _, lines = release("--namespace", "team-b", marks=True)
     assert lines[:2] == [
-        "user bob in lldap lost the mark of team-b/bob",
+        "user bob in lldap is no longer owned by team-b/bob",
         "LldapUser team-b/bob released",
     ]
     assert bed.get("LldapUser", "alice") == before
@@ -137,8 +137,8 @@ def test_a_dry_run_says_the_same_and_writes_nothing(bed, release):
     code, lines = release("--all", "--dry-run", marks=True)
     assert code == 0
     assert "LldapUser team-a/alice would be released" in lines
-    assert "user alice in lldap would lose the mark of team-a/alice" in lines
-    assert lines[-1] == f"objects and marks to release: {len(OBJECTS) + 4 + 3}"
+    assert "user alice in lldap would no longer be owned by team-a/alice" in lines
+    assert lines[-1] == f"objects and owner attributes to release: {len(OBJECTS) + 4 + 3}"
     assert bed.get("LldapUser", "alice") == before
     assert mutations(bed) == []
 
@@ -195,8 +195,8 @@ def test_what_the_api_server_refuses_shows_in_the_exit_code_and_the_rest_goes_on
     code, lines = release()
     assert code == 1
     assert [line for line in lines if line.startswith("LldapUser team-a/alice is not released")]
-    assert f"objects and marks released: {len(OBJECTS) + 3}" in lines
-    assert lines[-1].startswith("objects that have the finalizer all the same: 1")
+    assert f"objects and owner attributes released: {len(OBJECTS) + 3}" in lines
+    assert lines[-1].startswith("objects that still have the finalizer: 1")
 
 
 def test_an_object_that_changes_meanwhile_is_left_for_the_next_time(bed, release):
@@ -221,7 +221,7 @@ def test_a_namespace_that_is_none_is_a_mistake_and_one_without_objects_is_not(re
     code, lines = release("--namespace", "nosuch")
     assert (code, lines[-1]) == (2, "there is no namespace nosuch: nothing was released")
     code, lines = release("--namespace", "team-b", "--moved")
-    assert (code, lines[-1]) == (0, "objects and marks released: 0")
+    assert (code, lines[-1]) == (0, "objects and owner attributes released: 0")
 
 
 # --- lldap -----------------------------------------------------------------------------------
@@ -233,9 +233,9 @@ def test_marks_go_and_nothing_else_changes_in_lldap(bed, release):
     assert code == 0
     assert marked(bed) == set()
     assert lines[:3] == [
-        "user alice in lldap lost the mark of team-a/alice",
-        "user bob in lldap lost the mark of team-b/bob",
-        "group staff in lldap lost the mark of team-a/staff",
+        "user alice in lldap is no longer owned by team-a/alice",
+        "user bob in lldap is no longer owned by team-b/bob",
+        "group staff in lldap is no longer owned by team-a/staff",
     ]
     after = bed.lldap.snapshot()
     for table in ("users", "groups"):
@@ -270,8 +270,8 @@ def test_an_lldap_that_is_gone_holds_nothing_up(bed, release):
     bed.lldap.hooks.append(refuse)
     code, lines = release(marks=True)
     assert code == 0
-    assert lines[0].startswith("the other marks in lldap stay: ")
-    assert lines[-1] == f"objects and marks released: {len(OBJECTS) + 4}"
+    assert lines[0].startswith("the other owner attributes in lldap stay: ")
+    assert lines[-1] == f"objects and owner attributes released: {len(OBJECTS) + 4}"
 
 
 def test_what_is_released_can_be_taken_up_again(bed, release):
@@ -305,7 +305,10 @@ def test_only_what_moved_is_released_and_its_mark_goes_also_afterwards(moved, re
     assert staff["status"]["instance"] == "default"
     assert release(*MOVED, marks=True) == (
         0,
-        ["user alice in lldap lost the mark of team-a/alice", "objects and marks released: 1"],
+        [
+            "user alice in lldap is no longer owned by team-a/alice",
+            "objects and owner attributes released: 1",
+        ],
     )
 
 

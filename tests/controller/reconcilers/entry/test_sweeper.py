@@ -219,7 +219,7 @@ def test_release_takes_entries_out_of_the_bin_and_deletes_nothing(bed):
     said = []
     release = Release(bed.admin, "default", "team-a", said.append)
     release.remove_marks(bed.operator.directory.client, CLUSTER)
-    assert "user dana (it leaves the recycle bin) lost the mark of team-a/dana" in said
+    assert "user dana (it leaves the recycle bin) is no longer owned by team-a/dana" in said
     bed.start()
     bed.run(2000, step=1000)
     assert is_untouched(bed)
