@@ -207,7 +207,7 @@ _SPEC: Final = Object(
             holds=lambda spec: not re.search(r"^[.]+$|^ | $|[,=/\\]", spec["username"]),
             message=(
                 "username must not contain , = / or \\, begin or end with a space, or be dots "
-                "only: logins by LDAP would fail, or programs take it for a path"
+                "only: logins by LDAP would fail, or applications would take it for a path"
             ),
         ),
         Rule(
@@ -228,7 +228,7 @@ _SPEC: Final = Object(
             field="email",
             expression=r"!self.email.matches('[\\p{Z}\\p{Cc}\\p{Cf}]')",
             holds=lambda spec: not _has(spec["email"], _INVISIBLE),
-            message="email must not contain spaces or invisible characters: type it anew",
+            message="email must not contain spaces or invisible characters: type it again",
         ),
         Rule(
             field="passwordSecretRef",

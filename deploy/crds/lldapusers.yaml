@@ -267,7 +267,7 @@ spec:
               fieldPath: .username
               reason: FieldValueInvalid
               message: 'username must not contain , = / or \, begin or end with a space, or be dots only:
-                logins by LDAP would fail, or programs take it for a path'
+                logins by LDAP would fail, or applications would take it for a path'
             - rule: '!self.username.lowerAscii().replace('' '', '''').matches(''[\\p{Lu}\\p{Lt}\\p{Z}\\p{Cc}\\p{Cf}]'')'
               fieldPath: .username
               reason: FieldValueInvalid
@@ -276,7 +276,7 @@ spec:
             - rule: '!self.email.matches(''[\\p{Z}\\p{Cc}\\p{Cf}]'')'
               fieldPath: .email
               reason: FieldValueInvalid
-              message: 'email must not contain spaces or invisible characters: type it anew'
+              message: 'email must not contain spaces or invisible characters: type it again'
             - rule: self.passwordPolicy == 'Ignore' || has(self.passwordSecretRef)
               fieldPath: .passwordSecretRef
               reason: FieldValueRequired

@@ -44,7 +44,7 @@ spec:
         "<stdin>:13:… spec.userName: unknown field: write username",
         (
             "<stdin>:14:… spec.email: email must not contain spaces or invisible characters: "
-            "type it anew"
+            "type it again"
         ),
         "<stdin>:15:… spec.lastName: must be text: put it in quotes",
         (
