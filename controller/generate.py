@@ -1,4 +1,4 @@
-"""`python -m controller.generate` is `python -m controller.commands.generate`."""
+"""The path that `controller.commands.generate` had in 0.1.0."""
 
 import sys
 
