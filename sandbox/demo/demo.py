@@ -162,6 +162,7 @@ class Demo:
             "KUBECONFIG": str(self._folder / ADMIN_CONFIG),
             "LLDAP_URL": self._lldap.url,
             "LLDAP_ADMIN_PASSWORD_FILE": str(self._folder / "lldap-password"),
+            "LLDAP_PASSWORD_HASH_KEY_FILE": str(self._folder / "hash-key"),
             "LLDAP_VIRTUAL_GROUP_NAMESPACE": OPERATOR_NAMESPACE,
         }
 
