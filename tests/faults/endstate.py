@@ -234,7 +234,6 @@ _TOLD = {
     "grantsSeal": _Meaning._grants_seal,
     "passwordRevokedDate": _Meaning._password_date,
     "passwordInvalidDate": _Meaning._password_date,
-    "passwordServerKey": lambda _meaning, _value, _obj: "a key",
     "passwordHash": _Meaning._password_hash,
     "passwordSecret": _Meaning._password_secret,
     "passwordModifiedDate": _Meaning._password_date,

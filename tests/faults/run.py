@@ -8,7 +8,7 @@ from tests.faults.endstate import EndState, access, differences, end_state
 from tests.faults.plan import Plan
 from tests.faults.points import Point
 from tests.faults.safety import Complaints
-from tests.faults.tolerated import not_tolerated
+from tests.faults.tolerated import LATE, not_tolerated
 from tests.faults.workloads import REGISTRY
 
 BETWEEN_SECONDS = 6.0  # between two things that people do
@@ -126,10 +126,15 @@ def _unrest(bed, faults):
     """What is not as it must be once all is well: nothing is written any more."""
     before = end_state(bed)
     bed.injector.points.armed = False
-    unseen = any(fault.do in UNSEEN for fault in faults)
+    unseen = any(map(_is_unseen_until_resync, faults))
     bed.work(UNSEEN_SECONDS if unseen else SETTLE_SECONDS, pace=QUIET_PACE)
     bed.clear_logs()
     bed.work(QUIET_SECONDS, pace=QUIET_PACE)
     writes = [*bed.mutations(), *(f"{m} {p}" for m, p in bed.api_writes())]
     unrest = [f"written for no reason: {write}" for write in writes]
     return unrest + differences(before, end_state(bed))
+
+
+def _is_unseen_until_resync(fault):
+    """lldap has no watch, so only the next resync finds and repairs a write that landed late."""
+    return fault.do in UNSEEN or (fault.do in LATE and fault.at.startswith("lldap "))

@@ -46,7 +46,7 @@ _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
 # Without the right to delete it, its password is revoked and the event SecretLeft says so.
 _LEFT_SECRET = (r"Secret .*: \{.*/password-revoked': 'true'.*\} instead of None",)
 
-_LATE = frozenset({"late", "crash-late"})
+LATE = frozenset({"late", "crash-late"})
 _CRASHES = frozenset({"crash-before", "crash-after"})
 
 
@@ -59,11 +59,11 @@ def not_tolerated(plan, differences):
 
 def _excused(fault):
     server, _, call = fault.at.partition(" ")
-    if fault.do in _LATE and re.fullmatch(r"POST \S+/secrets#\d+", call):
+    if fault.do in LATE and re.fullmatch(r"POST \S+/secrets#\d+", call):
         return _ORPHANED_SECRET
     if fault.do == "status-403" and re.fullmatch(r"DELETE \S+/secrets/\S+", call):
         return _LEFT_SECRET
     if server != "lldap" or fault.do in _CRASHES:
         return ()
-    landed = _LANDED.get(re.split("[ #]", call)[0], ()) if fault.do in _LATE else ()
+    landed = _LANDED.get(re.split("[ #]", call)[0], ()) if fault.do in LATE else ()
     return (*_STALE_MARK, *landed)

@@ -6,6 +6,7 @@ from typing import Any, Protocol, Self, TypeVar
 from controller.api import RECONCILE_AT_ANNOTATION, InvalidSpec
 from controller.api.reasons import Reason
 from controller.harness import fail
+from controller.harness.conditions import ready_of
 from controller.kubernetes.resource import Resource
 
 
@@ -29,3 +30,10 @@ def full_pass_asked(resource: Resource) -> bool:
     """Whether somebody has set a new value of the annotation reconcile-at."""
     asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)
     return asked is not None and asked != resource.status.get("reconcileAt")
+
+
+def is_repeated_dry_run(resource: Resource) -> bool:
+    """Return whether a dry run has reported on this spec already, so that the cache will do."""
+    ready = ready_of(resource.recorded)
+    is_reported = ready.get("observedGeneration") == resource.generation
+    return is_reported and ready.get("reason") == Reason.DRY_RUN and not full_pass_asked(resource)

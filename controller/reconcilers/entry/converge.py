@@ -22,7 +22,7 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
-from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.common.reading import full_pass_asked, is_repeated_dry_run
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.entry.passes import EntryPass
@@ -113,7 +113,11 @@ class Entries:
                 return self._apply(task, kind)
 
     def changes(self, task: P, kind: EntryKind[P]) -> list[Change]:
-        """Return what `converge` would apply. It reads from lldap whatever `converge` reads."""
+        """Return what `converge` would apply.
+
+        The first dry run of a spec reads from lldap whatever `converge` reads. Later ones use the
+        cache, so that a resync costs no request for each object in dry-run.
+        """
         task.live = self._look_up(task.resource)
         if not self._is_settled(task, kind):
             self._observe(task)
@@ -166,6 +170,8 @@ class Entries:
         with self.directory.reading(task.resource, locks):
             if self.dependencies.may_have_appeared(task.wanted):
                 self._read_schema(task)
+            if is_repeated_dry_run(task.resource):
+                return
             if task.live is None or self.directory.reread(task.live) is None:
                 self.directory.read_named_by(task.resource)
         task.live = self._look_up(task.resource)

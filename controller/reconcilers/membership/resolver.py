@@ -9,7 +9,6 @@ from controller.harness import ReasonedError, fail
 from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import Resource
 from controller.ownership.entries import is_built_in
-from controller.ownership.mark import mark_of
 from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
@@ -108,8 +107,9 @@ def _missing_dependency_error(
         )
         if (
             entry is not None
-            and mark_of(entry.attributes) is None
             and not declared.rules.allow_unmanaged_references
+            and declared.ownership.is_unowned(entry)
+            and not declared.cache.claimants(kind, claim)
         ):
             advice += (
                 ". To name users and groups that were made in lldap and have no object, set "

@@ -29,7 +29,7 @@ from controller.reconcilers.common.changes import (
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import Drift
-from controller.reconcilers.common.reading import read_spec
+from controller.reconcilers.common.reading import is_repeated_dry_run, read_spec
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
@@ -266,6 +266,9 @@ class UserReconciler:
 
     def foresee_refusal(self, task: UserPass) -> None:
         """Raise EmailConflict if the spec sets an e-mail address that another account has."""
+        is_free = self.directory.mirror.email_owner(task.spec.email) in {None, task.claim}
+        if is_free and is_repeated_dry_run(task.resource):
+            return
         sets_email = task.created or task.user.email != task.spec.email
         if sets_email and not task.disabled and (conflict := self._find_email_conflict(task)):
             raise conflict

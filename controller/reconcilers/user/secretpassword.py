@@ -122,6 +122,8 @@ class SecretPasswords:
         refuse_protected(task.declarations, resource.namespace, task.user)
         outcome = "ok"
         try:
+            # The key may have changed since the last resync, and the status must name this one.
+            self.directory.server_key.refresh()
             self.passwords.set_password(
                 task.claim,
                 secret.value,

@@ -68,6 +68,20 @@ def test_other_users_get_one_warning_and_a_message_until_it_is_mended(policy, re
     assert bed.exists("Secret", "pw") is (policy != "GenerateOnce" or remedy == "the former key")
 
 
+@pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce"])
+def test_a_password_set_under_a_key_that_no_resync_has_seen_brings_no_warning(policy):
+    bed = Bed()
+    if policy == "InitialOnly":
+        bed.secret("pw", FIRST)
+    bed.settle()
+    bed.lldap.change_key()
+    with_password(bed, policy=policy)
+    bed.run(3)
+    forget_the_past(bed)
+    resync(bed)
+    assert (bed.events.reasons(), can_log_in(bed, secret(bed))) == ([], True)
+
+
 def test_an_upgrade_of_the_protocol_keeps_the_passwords_and_brings_no_warning():
     bed = Bed()
     settled_user(bed, policy="InitialOnly")
