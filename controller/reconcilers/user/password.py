@@ -263,7 +263,5 @@ def _status_of(task: UserPass) -> Object:
     is_open = is_first_password_due(resource, user) or stage in {Stage.NONE, Stage.DUE}
     if is_setting_once and policy is PasswordPolicy.INITIAL_ONLY and not is_open:
         # By this date an earlier release knows, after a rollback, that it has nothing to set.
-        record = read_record(user)
-        date = record.date if record and record.stage is Stage.FIRST else status.get(DATE)
-        fields |= {DATE: date or password_date(user), HASH: None, SECRET: None}
+        fields |= {DATE: password_date(user), HASH: None, SECRET: None}
     return fields
