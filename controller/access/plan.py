@@ -74,6 +74,13 @@ class AccessPlan:
         is_held = is_asked and decision.verdict is Verdict.KEEP
         return decision.cause if is_held or decision.cause is Cause.UNADMITTED else Cause.NONE
 
+    def stays_once_unblocked(self, decision: Decision) -> bool:
+        """Tell whether the account would stay in the group if it could join other groups."""
+        if self.facts.joining_blocked is None or decision.group.id not in self.account.group_ids:
+            return False
+        facts = replace(self.facts, joining_blocked=None)
+        return decide(facts, facts.groups[decision.group.id]).verdict is not Verdict.LEAVE
+
     def __bool__(self) -> bool:
         return bool(self.leave or self.join) or self.changes_record
 

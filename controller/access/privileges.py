@@ -58,10 +58,13 @@ def protecting_groups(declared: Declarations, namespace: str, entry: Entry) -> l
 def refuse_protected(declared: Declarations, namespace: str, entry: Entry) -> None:
     """Raise ProtectedAccount unless an object there may change it."""
     if groups := protecting_groups(declared, namespace, entry):
+        owner = declared.ownership.owner(entry)
+        is_owned = owner is not None and declared.ownership.marked_ours(owner, entry)
+        refused = "change or disable it" if is_owned else "take it over or change its groups"
         raise fail(
             Reason.PROTECTED_ACCOUNT,
             f"user {entry.id} is in a built-in group of lldap ({', '.join(groups)}), so this "
-            "object cannot change or disable it, and its login stays as it is. Remove it from "
+            f"object cannot {refused}, and its login stays as it is. Remove it from "
             f"the group in lldap; or, if all of {namespace} may have those privileges, add "
             f"{namespace} to spec.allowedNamespaces of the group's object in the namespace "
             f"{declared.rules.virtual_group_namespace}",

@@ -24,6 +24,7 @@ from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
 from controller.access.verdict import Cause, Decision
 from controller.access.views import is_view
+from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import fail
@@ -127,9 +128,9 @@ class Members:
     ) -> None:
         """Apply all that is planned. Neither kind of change waits for the other."""
         failures, plan = Failures(), plan_access(declared, user, groups, overdue=overdue)
-        if plan.leave:
+        if changes := [c for c in revocations(plan) if not _is_left_to_user(declared, plan, c)]:
             with failures.deferred():
-                self.revoke(declared, user, revocations(plan))
+                self.revoke(declared, user, changes)
             user = self.latest(user)
             plan = plan_access(declared, user, groups)
         with failures.deferred():
@@ -354,6 +355,18 @@ class Members:
 def _subject(declared: Declarations) -> Resource:
     assert declared.subject is not None
     return declared.subject
+
+
+def _is_left_to_user(declared: Declarations, plan: AccessPlan, change: Leave) -> bool:
+    """Tell whether a generated membership lets its LldapUser try to set the password first."""
+    subject, owner = _subject(declared), plan.account.active_owner
+    return (
+        subject.kind == LLDAP_MEMBERSHIP.kind
+        and is_view(subject)
+        and owner is not None
+        and declared.ownership.marked_ours(owner, plan.account.user)
+        and plan.stays_once_unblocked(change.decision)
+    )
 
 
 def _noted(record: GrantRecord, account: Account, groups: list[Group], by: str = "") -> GrantRecord:

@@ -174,8 +174,11 @@ class UserDeletion:
         declared = self.declarations()
         if declared.mirror.loaded:
             user = self.entries.entry_of(resource)
+            # A disabled account must leave even a group that the cache does not show yet.
             return isinstance(user, User) and (
-                _was_locked_out_for_deletion(user) or bool(self.changes(resource, user))
+                _was_locked_out_for_deletion(user)
+                or self._disabling_task(declared, resource, user) is not None
+                or bool(self.changes(resource, user))
             )
         status, named = resource.recorded, named_groups(resource).keys()
         if "uuid" not in status or disabled_reason(resource, declared.now):

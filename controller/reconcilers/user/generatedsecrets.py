@@ -60,7 +60,7 @@ class GeneratedSecrets:
 
     def may_exist(self, user: Resource) -> bool:
         """Return whether the status or the cache shows a generated Secret of the user."""
-        return "binding" in user.status or _secret_name(user) in self._annotated(user)
+        return "binding" in user.status or bool(self._annotated(user))
 
     def forget(self, uid: str) -> None:
         """Drop what is kept in memory for an object that is gone."""

@@ -17,7 +17,7 @@ from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
-from controller.ownership.passwordrecord import GENERATING
+from controller.ownership.passwordrecord import GENERATING, awaits_new_password
 from controller.reconcilers.common.changes import (
     Change,
     CreateView,
@@ -40,7 +40,7 @@ from controller.reconcilers.membership.generated import (
     plan_existing_views,
     plan_missing_views,
 )
-from controller.reconcilers.membership.writer import Members, grants, plan_revocations
+from controller.reconcilers.membership.writer import Members, grants, plan_revocations, revocations
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.disabling import Disabling
@@ -117,11 +117,12 @@ class UserReconciler:
         """Return the steps of a reconcile. Those that take access away come first."""
         return [
             Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
-            Step(self._plan_revocations, self._revoke, independent=True),
+            Step(self._plan_revocations_before_password, self._revoke, independent=True),
             Step(self.disabling.plan, self.disabling.apply, independent=True),
             Step(self.enabling.plan, self.enabling.apply),
             self.fields.step(_refuse_protected, self.explain_refusal),
             Step(self.passwords.plan, self.passwords.apply, runs_after_failure=True),
+            Step(self._plan_revocations_after_password, self._revoke, independent=True),
             Step(self._plan_logout, self._revoke),
             Step(_plan_missing_views, self._create_views, independent=True),
             Step(self._plan_grants, self._grant, independent=True),
@@ -188,6 +189,19 @@ class UserReconciler:
 
     def _plan_revocations(self, task: UserPass) -> list[Leave]:
         return plan_revocations(task.declarations, self.members.latest(task.user))
+
+    def _plan_revocations_before_password(self, task: UserPass) -> list[Leave]:
+        """Leave out the groups that the account keeps if this pass can set its password."""
+        changes = self._plan_revocations(task)
+        later = self._plan_revocations_after_password(task) if changes else []
+        return [each for each in changes if each not in later]
+
+    def _plan_revocations_after_password(self, task: UserPass) -> list[Leave]:
+        """Return the groups that the account leaves only because its password is still not set."""
+        if task.created or not awaits_new_password(task.resource, self.members.latest(task.user)):
+            return []
+        plan = self._plan_access(task)
+        return [each for each in revocations(plan) if plan.stays_once_unblocked(each.decision)]
 
     def _plan_logout(self, task: UserPass) -> list[Leave]:
         """Sessions that outlived their rights end as soon as lldap has the Secret's password."""

@@ -3,6 +3,8 @@
 import pytest
 
 from controller.configuration.values import Adoption
+from tests.support import backups
+from tests.support.accounts import resync
 from tests.support.bed import Bed
 from tests.support.directory import BUILT_IN, Directory, mark
 
@@ -83,6 +85,23 @@ def test_a_privileged_account_is_not_taken_back_from_a_tenants_namespace(bed, di
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "ProtectedAccount")
     assert directory.user("alice") == before
+
+
+def test_a_restored_user_changes_no_group_until_its_account_is_no_longer_protected(bed, directory):
+    bed.group("wiki")
+    bed.user("alice", groups=["wiki"])
+    bed.settle()
+    directory.add("alice", "lldap_admin")
+    backups.restore(bed, ["team-a"])
+    bed.start()
+    bed.merge("LldapUser", "alice", {"spec": {"groups": []}})
+    resync(bed)
+    assert "cannot take it over or change its groups" in bed.message("LldapUser", "alice")
+    assert directory.members("wiki") == {"alice"}
+    directory.remove("alice", "lldap_admin")
+    resync(bed)
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")
+    assert directory.members("wiki") == set()
 
 
 def test_privilege_is_seen_in_a_group_that_nobody_had_read_yet():

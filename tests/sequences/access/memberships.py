@@ -100,7 +100,7 @@ class MembershipRules(State):
             why.discard(LOST)
         named = group in (person.spec.get("groups") or ())
         replaced = written and not (written.resting or written.deleted or self.expired(written))
-        if not named or replaced:
+        if not named or (replaced and group not in person.misnamed - written.misnamed):
             person.admitted.discard(group)
             why.discard(SPEC)
             return {SPEC} if named and person.deleted else set()

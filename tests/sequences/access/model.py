@@ -94,7 +94,6 @@ class Model(MembershipRules, PasswordRules):
 
     def write_secret(self, name):
         self.secrets[name] = self.new_number()
-        self.typed.add(self.secrets[name])
 
     def delete_secret(self, name):
         self.forget_secret(name)

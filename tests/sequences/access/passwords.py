@@ -20,6 +20,7 @@ class PasswordRules(State):
 
     def forget_secret(self, name):
         self.generated.discard(name)
+        self.released.discard(name)
         return self.secrets.pop(name)
 
     def follow_password_policy(self, user):
@@ -27,6 +28,8 @@ class PasswordRules(State):
         if not obj:
             return
         account, policy = self.entries[user], self.policy(user)
+        if policy not in GENERATING:
+            self.released |= {name for name in self.generated if name.startswith(user)}
         if self.protectors(user):
             for name in self._outdated_secrets(user) if policy == "GenerateOnce" else ():
                 self.forget_secret(name)
@@ -92,14 +95,14 @@ class PasswordRules(State):
         # A new object has no status that vouches for the password, so it tries it.
         is_void = self.objects[user].is_new and account.password != account.last_set
         is_in_use = account.password_state != "changed" and not is_void
-        kept = self.typed | {account.last_set} if is_in_use else self.typed - {account.last_set}
-        return [name for name in self.generated_for(user) if self.secrets[name] not in kept]
+        kept = {account.last_set} if is_in_use else set()
+        return [name for name in self._first_secrets(user) if self.secrets[name] not in kept]
+
+    def _first_secrets(self, user):
+        return [name for name in self.generated_for(user) if name not in self.released]
 
     def _generate_once(self, user):
         is_due = self.needs_first_password(user)
-        if self.objects[user].is_new and not is_due:  # Only the status names a former Secret.
-            is_generated = self.secret_of(user) in self.generated
-            self.entries[user].secret = self.secret_of(user) if is_generated else ""
         if is_due and self.names_foreign_secret(user):
             return
         account = self.entries[user]
@@ -107,7 +110,7 @@ class PasswordRules(State):
             self.forget_secret(name)
         if is_due:
             self._write(user, self.new_number())
-        elif self.generated_for(user) and self.secret_of(user) not in self.secrets:
+        elif self._first_secrets(user) and self.secret_of(user) not in self.secrets:
             name = self.secret_of(user)
             self.secrets[name], account.secret = self.forget_secret(account.secret), name
             self.generated.add(name)

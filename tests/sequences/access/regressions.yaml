@@ -226,3 +226,108 @@ a membership's dry-run foresees that the account waits for its password:
     - [settle]
     - [rest, ann-red, '']
     - [settle]
+the deletion of a disabled user waits for lldap, which may have a group that is not cached:
+  steps:
+    - [make_by_hand, blue]
+    - [create, ann, {deletionPolicy: Retain, disabled: true}]
+    - [settle]
+    - [stop_lldap]
+    - [add_by_hand, ann, blue]
+    - [delete, ann, background]
+    - [settle]
+a member does not leave a group that includes it as soon as its password is set:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red, green], passwordPolicy: Manage}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+    - [edit, ann, {passwordPolicy: Generate}]
+    - [edit, ann, {groups: [red]}]
+    - [settle]
+the generated membership does not take that member out either:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red, green], passwordPolicy: Manage}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+    - [rest, ann, dry-run]
+    - [edit, ann, {groups: [red], passwordPolicy: Generate}]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
+that member leaves if its password cannot be set:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, ann, {groups: [red, green], passwordPolicy: Manage}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+    - [edit, ann, {groups: [red]}]
+    - [settle]
+a user's dry-run names no group that the account cannot join without its password:
+  steps:
+    - [make_by_hand, ann]
+    - [write_secret, ann-1]
+    - [create, green, {}]
+    - [create, ann, {groups: [green], passwordPolicy: Generate}]
+    - [rest, ann, dry-run]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
+a membership with a group's new name does not replace the old name in spec.groups:
+  steps:
+    - [create, red, {}]
+    - [create, bob, {groups: [red]}]
+    - [settle]
+    - [rename_group, red, '']
+    - [settle]
+    - [create, bob-red, {}]
+    - [settle]
+    - [delete, bob-red, background]
+    - [settle]
+the old name in spec.groups also outlasts the expiry of such a membership:
+  steps:
+    - [create, red, {}]
+    - [create, bob, {groups: [red]}]
+    - [settle]
+    - [rename_group, red, '']
+    - [settle]
+    - [create, bob-red, {expiresAt: '2031-01-01'}]
+    - [settle]
+    - [new_year]
+    - [settle]
+GenerateOnce does not delete a Secret that Manage has left to people:
+  steps:
+    - [create, cyd, {passwordPolicy: Generate}]
+    - [settle]
+    - [edit, cyd, {passwordPolicy: Manage}]
+    - [settle]
+    - [edit, cyd, {passwordPolicy: GenerateOnce}]
+    - [change_password, cyd]
+    - [settle]
+a policy that came and went during a pause leaves no Secret to people:
+  steps:
+    - [create, ann, {passwordPolicy: Generate}]
+    - [settle]
+    - [rest, ann, paused]
+    - [edit, ann, {passwordPolicy: Manage}]
+    - [write_secret, ann-1]
+    - [edit, ann, {passwordPolicy: GenerateOnce}]
+    - [rest, ann, '']
+    - [settle]
+a new object with GenerateOnce moves the first password to its own Secret:
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce, deletionPolicy: Retain}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [create, ann, {passwordPolicy: GenerateOnce, passwordSecretRef: {name: ann-2}}]
+    - [settle]

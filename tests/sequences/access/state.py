@@ -68,7 +68,7 @@ class State:
         self.secrets = {}  # name → password, which is a number
         self.generated = set()  # names of Secrets
         self.void = set()  # passwords
-        self.typed = set()  # passwords that people wrote into Secrets
+        self.released = set()  # generated Secrets that a change of policy has left to people
         self.denied = set()
         self.open = set()  # facts that the manual left open in the last `settle`
         self.numbers = 0
