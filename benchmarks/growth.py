@@ -33,7 +33,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     bed.clean_lldap()
     namespace, there = bed.namespace(), 0
     with contestants.operator(bed, namespace, "users") as process:
-        settled.wait_until_settled(bed, process, 0)  # what only a first start does
+        settled.wait_until_settled(bed, process, 3)  # A first start creates three built-in groups.
     for count in (size // 5, size):
         seed_users(bed, namespace, bed.names(count - there))
         there = count

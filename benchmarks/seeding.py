@@ -3,11 +3,15 @@
 A restart shows that they are the same: it writes nothing.
 """
 
+from contextlib import closing
+
 from benchmarks import objects
 from benchmarks.bare import APPLY, Connection
 from benchmarks.bed import BATCH, MARK, Bed
 from benchmarks.floor import GROUPS
 from benchmarks.objects import Object
+from lldap import Credentials, HttpTransport, Session, SystemClock
+from lldap.serverkey import ServerKey
 
 
 def seed_users(bed: Bed, namespace: str, names: list[str]) -> None:
@@ -16,6 +20,7 @@ def seed_users(bed: Bed, namespace: str, names: list[str]) -> None:
     with bed.directory() as lldap:
         groups = lldap.graphql(GROUPS)["groups"]
     server = next(group["uuid"] for group in groups if group["displayName"] == "lldap_admin")
+    known = {"server": server, "passwordServerKey": _server_key(bed), "passwordState": "NotSet"}
 
     def seed(api: Connection, start: int) -> None:
         users = objects.users(names[start : start + BATCH])
@@ -28,9 +33,17 @@ def seed_users(bed: Bed, namespace: str, names: list[str]) -> None:
             )
         for user, account in zip(users, made, strict=True):
             status = f"{path}/{user['metadata']['name']}/status?fieldManager=lldap-operator"
-            api.call("PATCH", status, _with_status(user, account["uuid"], server), APPLY)
+            api.call("PATCH", status, _with_status(user, account["uuid"], known), APPLY)
 
     objects.in_parallel(bed.api, range(0, len(names), BATCH), seed, threads=4)
+
+
+def _server_key(bed: Bed) -> str | None:
+    clock, nobody = SystemClock(), Credentials("unused", "unused")  # The request needs no login.
+    with closing(HttpTransport(bed.lldap, clock=clock)) as transport:
+        key = ServerKey(Session(transport, lambda: nobody, clock=clock, call_seconds=60.0))
+        key.refresh()
+    return key.current
 
 
 def _account(user: Object) -> Object:
@@ -43,10 +56,14 @@ def _account(user: Object) -> Object:
     }
 
 
-def _with_status(user: Object, uuid: str, server: str) -> Object:
+def _with_status(user: Object, uuid: str, known: Object) -> Object:
     name = user["metadata"]["name"]
-    status = objects.ready_status(user, userId=name, uuid=uuid, server=server, origin="Created")
+    status = objects.ready_status(user, userId=name, uuid=uuid, origin="Created", **known)
     status["managed"] = ["displayName", "email"]
-    status["conditions"][0]["message"] = f"user {name} is in lldap as declared"
+    status["conditions"][0]["message"] = (
+        f"user {name} is in lldap as declared. It has no password yet. For a first one, use "
+        '"Forgot password" in lldap, have an lldap admin set it, or change passwordPolicy to '
+        "GenerateOnce"
+    )
     head = {key: user[key] for key in ("apiVersion", "kind")}
     return head | {"metadata": {"name": name}, "status": status}

@@ -96,8 +96,8 @@ def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
         assert {"seconds", "CPU s", "peak MiB"} <= set(run.values)
         assert run.values["API server and etcd CPU s"] > 0
     if contestant == "operator":
-        # 10 users, 2 groups, the attribute of grants, and 8 grants, each recorded first.
-        assert 20 <= round(run.values["lldap writes an object"] * 20) <= 10 + 2 + 1 + 8 * 2
+        # 10 users, 2 groups, two attributes for the records, and 8 grants, each recorded first.
+        assert 20 <= round(run.values["lldap writes an object"] * 20) <= 10 + 2 + 2 + 8 * 2
         # Reads depend on which pass comes first, and those of a start are in it.
         assert run.values["lldap calls an object"] < 4
         assert run.values["API calls an object"] < 8

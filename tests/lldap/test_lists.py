@@ -5,8 +5,8 @@ import pytest
 
 from lldap import AttributeSchema, AttributeType, BadAnswer, NotFound, Target, bulk
 from sandbox.lldap.faults import garble, on
-from tests.lldap.test_bulk import Bed
-from tests.support.bed import Bed as OperatorBed
+from tests.lldap.test_bulk import RecordingTransport
+from tests.support.bed import Bed
 
 STORED = {"first_name", "last_name", "room", "kubernetes-owner", "kubernetes-grants"}
 
@@ -39,7 +39,7 @@ def creating_users(lldap, ids):
 
 
 def with_rooms(users, **options):
-    bed = Bed(users, **options)
+    bed = RecordingTransport(users, **options)
     for target in Target:
         bed.client.add_attribute(target, AttributeSchema("room", AttributeType.STRING))
     with bed.lldap.database() as store:
@@ -135,7 +135,7 @@ def test_a_group_without_attributes_behind_a_deleted_one_is_confirmed_by_one_req
 
 
 def test_an_attribute_in_use_is_not_deleted_while_users_are_created():
-    bed = OperatorBed()
+    bed = Bed()
     bed.schema("room", deletionPolicy="Delete")
     bed.user("yves")
     bed.settle()
@@ -152,7 +152,7 @@ def test_an_attribute_in_use_is_not_deleted_while_users_are_created():
     ("answered", "error"), [("josé", NotFound), ("jose ", NotFound), ("bob", BadAnswer)]
 )
 def test_an_answer_with_another_user_is_never_that_user(answered, error):
-    bed = Bed(0)
+    bed = RecordingTransport(0)
     bed.client.create_user("jose", "jose@example.org")
     another = garble(lambda body: body.replace(b'"jose"', orjson.dumps(answered)))
     bed.lldap.hooks.append(on("user", another))
