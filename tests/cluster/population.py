@@ -2,6 +2,7 @@
 
 import base64
 import time
+from collections import Counter
 from contextlib import contextmanager
 
 import yaml
@@ -122,10 +123,20 @@ class Population:
     @contextmanager
     def nothing_is_written(self):
         """No object is written again during the block."""
+        wait(self._are_members_counted, "each group's status counts its members", pause=2.0)
         before = self._versions()
         yield
         written = [name for name, _ in before - self._versions()]
         assert not written, f"written again: {written[:5]}"
+
+    def _are_members_counted(self):
+        """The operator writes the count some seconds after a member has joined or left."""
+        members = Counter(name for each in self._lldap.content().values() for name in each.groups)
+        return all(
+            each["status"].get("memberCount") == members[each["spec"]["displayName"]]
+            for each in self._place.get("lldapgroups", "-n", PEOPLE)["items"]
+            if each["status"].get("instance") == "default"
+        )
 
     def _versions(self):
         found = (each["metadata"] for each in self._place.get("lldap", "-n", PEOPLE)["items"])
