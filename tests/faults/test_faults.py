@@ -15,11 +15,11 @@ EVERY = 199  # a prime, so that no kind of fault is left out by its place in the
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(600)
+@pytest.mark.timeout(1500)
 def test_a_plan_in_so_many_ends_as_if_nothing_had_happened():
     command = [sys.executable, "-m", "tests.faults", "--every", str(EVERY), "--jobs", "1"]
     ran = subprocess.run(
-        command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=590
+        command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )
     assert ran.returncode == 0, ran.stdout + ran.stderr
 

@@ -57,8 +57,10 @@ class Enabling:
             "change made with kubectl: set spec.disabled in Git",
         )
         stage = _next_stage(task)
-        # The recycle bin locks an account out without marking its Secret as void.
-        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE or stage is Stage.LOST:
+        # The recycle bin locks an account out without marking its Secret as void. The replaced
+        # address shows a lock-out that was not confirmed yet.
+        is_void = stage is Stage.LOST or has_disabled_address(user)
+        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE or is_void:
             self.generated.revoke_password(resource)
         if stage in {Stage.NONE, Stage.DUE}:
             resource.status.pop(DATE, None)

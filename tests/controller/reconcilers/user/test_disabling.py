@@ -6,6 +6,7 @@ import datetime
 import pytest
 
 from sandbox.lldap.faults import refuse
+from tests.behaviour.access import generate, password_in
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 
@@ -215,3 +216,16 @@ def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in
     bed.annotate("LldapUser", "alice", "reconcile-at", "seen")
     bed.settle()
     assert "lostGroups" not in bed.get("LldapUser", "alice")["status"]
+
+
+def test_an_account_restored_before_its_lock_out_is_confirmed_gets_a_new_password():
+    bed = Bed(whole_seconds=True, recycle_bin_seconds=3600)
+    bed.user("wiki", **generate("wiki"))
+    bed.run(3)
+    old = password_in(bed, "wiki")
+    bed.delete("LldapUser", "wiki")
+    bed.until(lambda: bed.login("wiki", old) != 200)  # MariaDB confirms it a second later.
+    bed.user("wiki", **generate("wiki"))
+    bed.run(5)
+    assert bed.login("wiki", old) != 200
+    assert bed.login("wiki", password_in(bed, "wiki")) == 200
