@@ -11,7 +11,7 @@ from sandbox.lldap.server import Lldap
 from tests.reallldap.__main__ import differences, play, real_bed
 from tests.reallldap.cases import CASES
 from tests.reallldap.servers import SERVERS, needs_servers, running_lldap
-from tests.support.accounts import refused
+from tests.support.accounts import refused, without_dates
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.clock import FakeClock
 from tests.support.live import LiveLldap
@@ -19,14 +19,18 @@ from tests.support.migration import picture
 
 
 @functools.cache
-def expected(name):
-    return play(CASES[name], Bed())
+def expected(name, has_dates):
+    bed = Bed()
+    if not has_dates:
+        bed.lldap.hooks.append(without_dates)
+        bed.start()
+    return play(CASES[name], bed)
 
 
-def on_http(name, url):
+def on_http(name, url, *, has_dates=True):
     """What a case shows there that it does not show on the sandbox."""
     with real_bed(url, None) as bed:
-        return list(differences(expected(name), play(CASES[name], bed)))
+        return list(differences(expected(name, has_dates), play(CASES[name], bed)))
 
 
 @pytest.fixture(scope="module")
@@ -47,9 +51,12 @@ def on_real_servers(test):
 
 @on_real_servers
 @pytest.mark.parametrize("name", CASES)
-def test_a_case_shows_the_same_on_a_real_server(real_server, name, on_mariadb):
+def test_a_case_shows_the_same_on_a_real_server(real_server, name, on_mariadb, request):
+    # Without the date of a password, the operator claims less about it.
+    has_dates = not request.node.callspec.params["real_server"].startswith("0.6.2")
+    found = on_http(name, real_server, has_dates=has_dates)
     refused_there = ["  step 1 group istanbul:\n    sandbox True\n    real    False"]
-    assert on_http(name, real_server) == (refused_there if on_mariadb and name == "accents" else [])
+    assert found == (refused_there if on_mariadb and name == "accents" else [])
 
 
 @on_real_servers
