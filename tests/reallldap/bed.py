@@ -6,7 +6,7 @@ from http.cookiejar import DefaultCookiePolicy
 import orjson
 import requests
 
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import FORMER_OWNER_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE
 from lldap.opaque import Argon2
 from sandbox.lldap.exchange import Call, Entry, Response
 from sandbox.lldap.faults import ConnectionLostError
@@ -179,6 +179,8 @@ def _varies(attribute):
 
 
 def _without_ids(attribute):
+    if attribute["name"] in {PASSWORD_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE}:
+        return [each.split()[0] for each in attribute["value"]]  # A uid and a date follow.
     if attribute["name"] != GRANTS_ATTRIBUTE:
         return attribute["value"]
     return without_ids(attribute["value"])
