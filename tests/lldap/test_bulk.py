@@ -99,6 +99,8 @@ def test_account_states_take_one_request_unless_there_are_photos():
 
 def test_an_account_that_is_too_large_by_itself_is_named(monkeypatch):
     monkeypatch.setattr(documents, "DIRECTORY_MAX_BYTES", PHOTO)
+    # A document that an earlier test has cached would have the usual limit.
+    monkeypatch.setattr(documents, "_directory", documents._directory.__wrapped__)
     with pytest.raises(AnswerTooLarge, match=r"account u00000 has more than .* photos"):
         RecordingTransport(1, slice(None)).client.account_states(["u00000"])
 

@@ -218,7 +218,7 @@ def test_an_attribute_without_a_schema_is_noted_once(folder):
     run = folder.run()
     assert run.left_out == []
     (note,) = run.notes
-    assert "waits for an LldapAttributeSchema" in note
+    assert "wait for an LldapAttributeSchema" in note
 
 
 # --- anything at all ----------------------------------------------------------------------------

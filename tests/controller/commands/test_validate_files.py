@@ -46,7 +46,7 @@ LAUGHS = "a0: &a0 ha\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n 
 UNREADABLE = {
     ":2: this is no valid YAML": 'a: 1\npassword: "S3cr3t\nb: 2\n',
     "plain spaces for tabs": "a:\n\tb: S3cr3t",
-    "other blanks": "a:\u00a0b\nc: S3cr3t",
+    "other whitespace": "a:\u00a0b\nc: S3cr3t",
     "this is a template": "a: {{ .Values.S3cr3t }}",
     ":2: a letter is not UTF-8": b"a: 1\nb: S3cr3t\xff",
     ":2: a control character": "a: ö\nb: S3cr3t\0",

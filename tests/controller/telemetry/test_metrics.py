@@ -1,5 +1,6 @@
 """What a scrape gets: names, types and labels that were released, and the counts behind them."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -19,12 +20,8 @@ PAGE = ROOT / "docs" / "reference" / "metrics.md"
 
 def documented():
     """Type and labels of each metric, as the page has them."""
-    rows = [line.strip("| ").split(" | ") for line in PAGE.read_text().splitlines()]
-    return {
-        row[0].strip("`"): (row[1], set(filter(None, row[2].split(", "))))
-        for row in rows
-        if row[0].startswith("`")
-    }
+    rows = re.findall(r"^\| `(\w+)`<br>(\w+)(?: by ([^|]+))? \|", PAGE.read_text(), re.MULTILINE)
+    return {name: (kind, set(filter(None, labels.split(", ")))) for name, kind, labels in rows}
 
 
 @pytest.fixture
