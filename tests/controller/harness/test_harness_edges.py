@@ -113,6 +113,7 @@ def test_nothing_is_written_once_the_term_is_over_and_the_next_one_goes_on(
     def fall(call, forward):
         if call.operation == last_call:
             fence.fallen = True
+            transport.calls.clear()  # What was written within the term does not count.
         return forward(call)
 
     bed.lldap.hooks.append(fall)
