@@ -5,11 +5,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from sandbox.apiserver.http import url_with_token
 from tests.failover.bed import LEASE, RETRY, FailoverBed
 from tests.support.envtest import wait_until
 from tests.support.proxy import Way
 
-RENEWALS = b"PUT /apis/coordination.k8s.io/"
+LEASES = "/apis/coordination.k8s.io/"
 WORST_PAUSE = 2.2 * RETRY
 STEP = 3600  # seconds that a wall clock jumps
 
@@ -58,7 +59,8 @@ def _cut(bed, leader):
 
 
 def _hang(bed, leader):
-    bed.proxies[leader].turn(Way.HANGS, only=RENEWALS)
+    renewals = f"PUT {url_with_token('', leader)}{LEASES}"
+    bed.proxies[leader].turn(Way.HANGS, only=renewals.encode())
     return time.monotonic()
 
 
