@@ -13,6 +13,7 @@ from controller.access.facts import (
     SpecName,
     Written,
 )
+from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Author, Grant, Source
 from controller.access.privileges import may_write
 from controller.access.specs import (
@@ -26,7 +27,6 @@ from controller.access.specs import (
     says_retain,
 )
 from controller.access.verdict import Cause
-from controller.access.views import digest, is_owned_by, is_view
 from controller.api import LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.kubernetes.cache import pair
@@ -125,7 +125,7 @@ def _group_facts(
             declared.may_name(each.namespace, account),
         )
         for each in memberships
-        if not is_view(each)
+        if not is_generated(each)
     )
     return GroupFacts(
         group=group,
@@ -174,7 +174,9 @@ def _spec_name(
         is_live = each.is_active and not (each.has_expired or each.resource.deleting)
         if is_live and is_for_name(each.resource):
             return SpecName(name, Admission.REPLACED)
-    generated = next((each for each in memberships if is_for_name(each) and is_view(each)), None)
+    generated = next(
+        (each for each in memberships if is_for_name(each) and is_generated(each)), None
+    )
     claim = pair(account.user.id, name)
     if generated := generated or declared.admissions.get(claim):
         return SpecName(name, Admission.ADMITTED, generated)
@@ -312,7 +314,7 @@ def _implied_reasons(
     proofs = [
         each
         for each in declared.cache.memberships_with_edge(user.id, group.id)
-        if (wants_name if is_view(each) else (each.namespace, digest(each.name)) not in known)
+        if (wants_name if is_generated(each) else (each.namespace, digest(each.name)) not in known)
         and not is_finalized(each)
         # The status of a membership that has ended still names the member if something else holds.
         and not (is_current and (each.deleting or has_expired(each, declared.now)))
@@ -336,7 +338,7 @@ def _implied_reasons(
             name=group_name_of(each),
             author=like.author if like else None,
         )
-        if not is_view(each):
+        if not is_generated(each):
             uid = "" if owner is None or says_retain(each) else owner.uid
             reason = replace(reason, source=Source.MEMBERSHIP, by=digest(each.name), owner_uid=uid)
         found.setdefault(reason.key, reason)
@@ -350,7 +352,7 @@ def _was_generated(
     owner, mark = account.owner, mark_of(account.user.attributes)
     is_owned = owner is not None and is_owned_by(membership, owner)
     return (
-        (is_owned or (USER_LABEL not in membership.labels and is_view(membership)))
+        (is_owned or (USER_LABEL not in membership.labels and is_generated(membership)))
         and isinstance(mark, Mark)
         and mark.namespace == membership.namespace
         and declared.may_join(membership.namespace, group)

@@ -1,9 +1,9 @@
 """Finds the accounts and groups that give access which a namespace could not give itself."""
 
 from controller.access.declarations import Account, Declarations
+from controller.access.generated import digest
 from controller.access.grants import Grant, Source
 from controller.access.specs import allows
-from controller.access.views import digest
 from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.ownership.entries import Entry, is_reserved, kind_of, name_of

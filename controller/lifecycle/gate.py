@@ -20,7 +20,7 @@ WorkKey = tuple[str, str]  # kind, namespace/name
 
 
 class Gate:
-    """Open or closed, and who waits. Any thread.
+    """Open or closed, and who waits. It is thread-safe.
 
     It starts closed: the first good probe opens it. `probe` logs in, checks the operator's own
     rights and reads the mirror anew; `check`, every few seconds while it is open, looks whether it
@@ -136,7 +136,7 @@ class Gate:
 class Connection:
     """What a gate asks of lldap: whether it can be worked with, and what is in it.
 
-    Any thread; one bulk read at a time.
+    It is thread-safe, and makes one bulk read at a time.
 
     `expected` gives ids of users that are probably in lldap: with them the bulk read of many users
     is quicker. `compare` has every object compared with lldap: every `period` seconds, and when

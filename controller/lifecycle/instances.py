@@ -13,7 +13,7 @@ from controller.telemetry.metrics import Metrics
 
 @dataclass(frozen=True, kw_only=True)
 class LabelledInstances:
-    """The harness's `Instances`, by the instance label and `status.instance`. Any thread."""
+    """The harness's `Instances`, by the instance label and `status.instance`. It is thread-safe."""
 
     name: str
     built_in_groups: Collection[str]
@@ -38,7 +38,7 @@ class LabelledInstances:
         return (LLDAP_GROUP.finalizer,) if self.is_ours_by_name(resource) else ()
 
     def service(self, resource: Resource) -> Service:
-        """See Instances."""
+        """Say whether this instance serves the object, or leaves it to another."""
         found = Service.SERVED if self.is_ours_by_name(resource) else service(resource, self.name)
         if found is Service.HELD and self.has_mark(resource):
             found = Service.SERVED  # a status can be forged, or restored from a backup
@@ -56,7 +56,7 @@ class LabelledInstances:
         return found
 
     def held_error(self, resource: Resource) -> ReasonedError:
-        """See Instances."""
+        """Return the error that names the instance which holds the object."""
         holder = str(resource.recorded.get("instance"))
         return fail(
             Reason.HELD_BY_OTHER_INSTANCE,
@@ -66,7 +66,7 @@ class LabelledInstances:
         )
 
     def on_deleted_while_held(self, resource: Resource) -> None:
-        """See Instances."""
+        """Count and report an entry that stays in lldap because another instance holds it."""
         self.metrics.left_in_lldap.labels(resource.kind, Reason.HELD_BY_OTHER_INSTANCE.value).inc()
         self.events.warning(
             resource,
@@ -76,7 +76,7 @@ class LabelledInstances:
         )
 
     def on_released(self, resource: Resource) -> None:
-        """See Instances."""
+        """Report that this instance has let go of the object."""
         self.events.normal(
             resource,
             EventReason.RELEASED,

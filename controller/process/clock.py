@@ -35,7 +35,7 @@ class Clock(Protocol):
 
 
 class SystemClock:
-    """The machine's clock. Any thread."""
+    """The machine's clock. It is thread-safe."""
 
     __slots__ = ()
 

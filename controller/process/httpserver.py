@@ -79,7 +79,7 @@ def _run(name: str, check: Check) -> str | None:
 
 
 class TokenGuard:
-    """Stands in front of an application. Any thread.
+    """Stands in front of an application. It is thread-safe.
 
     TokenReview, then SubjectAccessReview, for each request: a revoked right counts at once.
     Without an answer of the API server nothing passes (503). The token is neither kept nor logged.
@@ -133,7 +133,7 @@ class TokenGuard:
 
 
 class CertificateFiles:
-    """A certificate and its key, read again for each connection. Any thread.
+    """A certificate and its key, read again for each connection. It is thread-safe.
 
     The kubelet replaces the files of a mounted Secret one after the other: while the two do not
     fit, or one is missing, the last good pair stays in use.

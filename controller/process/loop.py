@@ -101,7 +101,7 @@ class Loop:
 
 
 class Loops:
-    """Starts loops one by one and stops them together, the last one first. Any thread."""
+    """Starts loops one by one and stops them together, the last one first. It is thread-safe."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock

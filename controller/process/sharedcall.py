@@ -9,7 +9,7 @@ T = TypeVar("T")
 
 
 class SharedCall(Generic[T]):
-    """Makes one call at a time. Any thread.
+    """Makes one call at a time. It is thread-safe.
 
     A caller gets the result or error of a call that began after it asked, never an older one.
     """

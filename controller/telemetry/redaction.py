@@ -26,7 +26,8 @@ class Redactor:
 
     As they are, as Python and JSON quote them, URL-encoded, in base64 (also in the middle of
     something longer, as in a Basic header). It cannot see values that it was not told, nor a part
-    of one: messages must be made without secrets; this is for the one that was not. Any thread.
+    of one: messages must be made without secrets; this is for the one that was not. It is
+    thread-safe.
     """
 
     def __init__(self) -> None:
@@ -95,22 +96,22 @@ class RedactedPasswords(Passwords):
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
     ) -> Version:
-        """See Passwords."""
+        """Set the password in lldap, and keep it out of the logs."""
         register_password(password)
         return super().set_password(username, password, registered=registered)
 
     def has_password(self, username: str, password: bytes) -> bool:
-        """See Passwords."""
+        """Tell whether the password logs in, and keep it out of the logs."""
         register_password(password)
         return super().has_password(username, password)
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
-        """See Passwords."""
+        """End the account's sessions, and keep the password out of the logs."""
         register_password(password)
         return super().end_sessions(user_id, password)
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """See Passwords."""
+        """Tell whether lldap stored the password wrongly, and keep it out of the logs."""
         register_password(password)
         return super().is_misregistered(username, password)
 

@@ -8,7 +8,7 @@ KEPT = 4  # versions an object: a pass makes at most three writes
 
 
 class OwnWrites:
-    """Remembers a written version until its event comes. Any thread.
+    """Remembers a written version until its event comes. It is thread-safe.
 
     An event that is faster than the answer to its write is not recognized: one pass too many,
     which finds nothing to do.

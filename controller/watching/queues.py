@@ -53,7 +53,7 @@ class Work:
 
 
 class Queues:
-    """A work queue for each kind, and which key comes next. Any thread.
+    """A work queue for each kind, and which key comes next. It is thread-safe.
 
     The highest priority of all comes first. Of equal keys that somebody waits for, the kinds take
     turns. Of others the kind comes first that is named by those after it.

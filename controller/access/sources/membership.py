@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 from controller.access.facts import AccountFacts, GroupFacts, Written
+from controller.access.generated import digest
 from controller.access.grants import ENDED, Grant, Source
 from controller.access.specs import group_name_of, says_retain
 from controller.access.verdict import Answer, Cause, State
-from controller.access.views import digest
 from controller.api import LLDAP_MEMBERSHIP
 from controller.kubernetes.resource import Resource
 from lldap.names import group_key

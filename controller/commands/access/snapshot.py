@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from controller.access.declarations import Declarations
+from controller.access.generated import is_generated
 from controller.access.recovery import GrantRecords
 from controller.access.specs import group_name_of, named_groups, user_id_of
-from controller.access.views import is_view
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
 from controller.commands.connections import pages
 from controller.commands.plan.simulation import PlanClock, Sources
@@ -71,4 +71,4 @@ def _generated_for(cache: Cache, membership: Resource) -> Resource | None:
     if len(users) != 1 or users[0].namespace != membership.namespace or is_suspended(users[0]):
         return None
     is_named = group_key(group_name_of(membership)) in named_groups(users[0])
-    return users[0] if is_named and is_view(membership) else None
+    return users[0] if is_named and is_generated(membership) else None

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Final
 
+from controller.access.generated import is_generated
 from controller.access.specs import group_name_of, user_id_of
-from controller.access.views import is_view
 from controller.api import (
     DRY_RUN_ANNOTATION,
     KINDS,
@@ -91,7 +91,7 @@ def find_blocked(staging: Staging) -> Iterator[Blocked]:
                 continue
             old = staging.before.get(object_id)
             is_new = old is None or state_of(old)[0] != reason or staging.is_changed(object_id)
-            if kind is LLDAP_MEMBERSHIP and is_view(resource) and resource.owners:
+            if kind is LLDAP_MEMBERSHIP and is_generated(resource) and resource.owners:
                 object_id = LLDAP_USER.kind, f"{resource.namespace}/{resource.owners[0]['name']}"
                 message = message.replace(key, "spec.groups")
             if is_new or object_id in staging.declared:

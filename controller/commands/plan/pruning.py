@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
-from controller.access.views import is_view
+from controller.access.generated import is_generated
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_MEMBERSHIP
 from controller.commands.plan.managers import (
     TOOL_LABELS,
@@ -90,7 +90,7 @@ class Pruning:
 def _is_from_a_manifest(live: Resource) -> bool:
     if BUILT_IN_ANNOTATION in live.annotations:
         return bool(find_appliers(live.raw))
-    return not (live.kind == LLDAP_MEMBERSHIP.kind and is_view(live))
+    return not (live.kind == LLDAP_MEMBERSHIP.kind and is_generated(live))
 
 
 def _origin(live: Object) -> tuple[str, frozenset[str]]:

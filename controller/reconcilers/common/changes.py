@@ -93,24 +93,24 @@ class RecordGrants(Change):
 
 
 @dataclass(frozen=True, slots=True)
-class CreateView(Change):
+class CreateMembership(Change):
     """Create the LldapMembership for a name in spec.groups."""
 
     group: str
 
 
 @dataclass(frozen=True, slots=True)
-class OwnView(Change):
+class OwnMembership(Change):
     """Give such a membership its owner reference and label back."""
 
-    view: Resource
+    membership: Resource
 
 
 @dataclass(frozen=True, slots=True)
-class DeleteView(Change):
+class DeleteMembership(Change):
     """Delete such a membership."""
 
-    view: Resource
+    membership: Resource
 
 
 def describe_changes(changes: list[Change]) -> list[str]:

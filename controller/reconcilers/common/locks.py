@@ -14,7 +14,7 @@ Key = tuple[str, str]
 
 
 class KeyedLocks:
-    """Lets one thread at a time change a user or group of lldap. Any thread; not reentrant.
+    """Lets one thread at a time change a user or group of lldap. It is not reentrant.
 
     MariaDB reports deadlocks when one group is changed by two calls. And a difference between spec
     and lldap only counts while nobody else changes lldap. So a lock is held from the last read

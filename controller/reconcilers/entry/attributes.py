@@ -118,7 +118,7 @@ class Wanted:
 
 
 class AttributeDependencies:
-    """Which custom attributes may be set. Any thread; calls nothing.
+    """Says which custom attributes may be set. It is thread-safe, and makes no call.
 
     With `required`, lldap must have the attribute as an LldapAttributeSchema of this instance
     declares it. Without, it is enough that lldap has it.

@@ -134,7 +134,7 @@ class UserPass(EntryPass[UserSpec]):
 
     @property
     def user(self) -> User:
-        """See `entry`."""
+        """Return the account of this pass, which must exist by now."""
         assert isinstance(self.live, User)
         return self.live
 

@@ -4,9 +4,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
 from controller.access.declarations import Declarations
+from controller.access.generated import is_generated
 from controller.access.plan import decide_one
 from controller.access.specs import has_expired, is_exact, spares, user_id_of
-from controller.access.views import is_view
 from controller.api import LLDAP_MEMBERSHIP
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import Resource, instance_of, is_suspended
@@ -93,7 +93,7 @@ class ExactMembers:
     def _spared(self, declared: Declarations, resource: Resource, group: Group) -> Iterator[str]:
         """Yield the users of memberships next to the group, which the cache may still lack."""
         for each in map(Resource, self.kube.objects(LLDAP_MEMBERSHIP.kind, resource.namespace)):
-            counts = not (is_view(each) or has_expired(each, declared.now))
+            counts = not (is_generated(each) or has_expired(each, declared.now))
             is_ours = instance_of(each.raw) == declared.rules.instance
             if counts and is_ours and spares(each, resource, group):
                 yield user_id_of(each)

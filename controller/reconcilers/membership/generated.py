@@ -4,8 +4,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
+from controller.access.generated import (
+    generated_name,
+    is_generated,
+    is_owned_by,
+    new_generated,
+    user_label,
+)
 from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
-from controller.access.views import is_owned_by, is_view, new_view, user_label, view_name
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
@@ -17,7 +23,7 @@ from controller.kubernetes.resource import Object, Resource, instance_of
 from controller.kubernetes.updates import StaleObject
 from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.entries import claim_of
-from controller.reconcilers.common.changes import CreateView, DeleteView, OwnView
+from controller.reconcilers.common.changes import CreateMembership, DeleteMembership, OwnMembership
 from controller.reconcilers.common.failures import DENIED, Failures
 from informers import StatusError, StatusKind
 from lldap.names import group_key
@@ -30,48 +36,56 @@ def _survey(declared: Declarations, user: Resource) -> tuple[dict[str, str], lis
 
     A membership that a person wrote for the same user and group replaces the generated one.
     """
-    groups, views = named_groups(user), []
+    groups, generated = named_groups(user), []
     for each in declared.cache.memberships_of_user(claim_of(user)):
         if each.namespace != user.namespace:
             continue
-        if is_view(each):
-            views.append(each)
+        if is_generated(each):
+            generated.append(each)
         elif declared.is_active(each) and not (each.deleting or has_expired(each, declared.now)):
             groups.pop(group_key(group_name_of(each)), None)
-    return {view_name(user, group): group for group in groups.values()}, views
+    return {generated_name(user, group): group for group in groups.values()}, generated
 
 
-def plan_missing_views(declared: Declarations, user: Resource) -> list[CreateView]:
+def plan_missing_memberships(declared: Declarations, user: Resource) -> list[CreateMembership]:
     """Return the generated memberships to create."""
-    needed, views = _survey(declared, user)
-    there = {view.name for view in views}
+    needed, generated = _survey(declared, user)
+    there = {membership.name for membership in generated}
     return [
-        CreateView(f"create an LldapMembership for {group}", group)
+        CreateMembership(f"create an LldapMembership for {group}", group)
         for name, group in needed.items()
         if name not in there
     ]
 
 
-def plan_existing_views(declared: Declarations, user: Resource) -> list[OwnView | DeleteView]:
+def plan_existing_memberships(
+    declared: Declarations, user: Resource
+) -> list[OwnMembership | DeleteMembership]:
     """Return the generated memberships to own again or to delete."""
-    needed, views = _survey(declared, user)
-    changes: list[OwnView | DeleteView] = []
-    for view in (each for each in views if not each.deleting):
-        if view.name not in needed:
-            changes.append(DeleteView(f"delete LldapMembership {view.name}", view))
-        elif not is_owned_by(view, user) or view.labels.get(USER_LABEL) != user_label(user):
-            changes.append(OwnView("", view))
+    needed, generated = _survey(declared, user)
+    changes: list[OwnMembership | DeleteMembership] = []
+    for membership in (each for each in generated if not each.deleting):
+        if membership.name not in needed:
+            changes.append(
+                DeleteMembership(f"delete LldapMembership {membership.name}", membership)
+            )
+        elif not is_owned_by(membership, user) or membership.labels.get(USER_LABEL) != user_label(
+            user
+        ):
+            changes.append(OwnMembership("", membership))
     return changes
 
 
 def assume_admitted(declared: Declarations, user: Resource) -> Declarations:
     """Count all names as admitted, because a preview cannot know what admission will say."""
-    views = {pair(claim_of(user), each.group): user for each in plan_missing_views(declared, user)}
-    return replace(declared, admissions=views)
+    generated = {
+        pair(claim_of(user), each.group): user for each in plan_missing_memberships(declared, user)
+    }
+    return replace(declared, admissions=generated)
 
 
 @dataclass(frozen=True)
-class Views:
+class GeneratedMemberships:
     """Creates, repairs and deletes generated memberships. It is thread-safe."""
 
     kube: Kube
@@ -81,7 +95,7 @@ class Views:
         self,
         declared: Declarations,
         user: Resource,
-        changes: Sequence[CreateView],
+        changes: Sequence[CreateMembership],
         failures: Failures,
     ) -> Declarations:
         """Create the memberships, and return the declarations with admission's answers."""
@@ -90,35 +104,35 @@ class Views:
             claim = pair(claim_of(user), change.group)
             with failures.deferred():
                 try:
-                    if (view := self._create(user, change.group)) is not None:
-                        admissions[claim] = view
+                    if (membership := self._create(user, change.group)) is not None:
+                        admissions[claim] = membership
                 except ReasonedError:
                     admissions[claim] = None
                     raise
         return replace(declared, admissions=admissions)
 
-    def update(self, user: Resource, changes: Sequence[OwnView | DeleteView]) -> None:
+    def update(self, user: Resource, changes: Sequence[OwnMembership | DeleteMembership]) -> None:
         """Give each membership its owner reference back, or delete it."""
         failures = Failures()
         for change in changes:
             with failures.deferred():
-                if isinstance(change, OwnView):
-                    self._own(user, change.view)
+                if isinstance(change, OwnMembership):
+                    self._own(user, change.membership)
                 else:
-                    self.delete(change.view)
+                    self.delete(change.membership)
         failures.raise_first()
 
-    def delete(self, view: Resource) -> None:
+    def delete(self, membership: Resource) -> None:
         """Delete this very membership, and not a later one of the same name."""
         try:
-            self.kube.delete(view)
+            self.kube.delete(membership)
         except StatusError as error:
             if error.kind not in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:  # gone, or another
                 raise
 
     def _create(self, user: Resource, group: str) -> Resource | None:
         """Return what stands for the admitted name, or None if nothing can be created any more."""
-        kind, body = LLDAP_MEMBERSHIP.kind, new_view(user, group)
+        kind, body = LLDAP_MEMBERSHIP.kind, new_generated(user, group)
         try:
             if not user.deleting:
                 return Resource(self.kube.create(kind, user.namespace, body))
@@ -143,7 +157,7 @@ class Views:
     def _existing(self, user: Resource, group: str) -> Resource:
         """Return the existing membership. Mostly it is so new that the cache lacks it."""
         there = Resource(
-            self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, view_name(user, group))
+            self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, generated_name(user, group))
         )
         if pair(user_id_of(there), group_name_of(there)) != pair(claim_of(user), group):
             raise fail(
@@ -162,16 +176,23 @@ class Views:
             )
         return there
 
-    def _own(self, user: Resource, view: Resource) -> None:
-        owners = [*(each for each in view.owners if not each.get("controller")), user.as_owner]
-        labels = {**view.labels, USER_LABEL: user_label(user)}
+    def _own(self, user: Resource, membership: Resource) -> None:
+        owners = [
+            *(each for each in membership.owners if not each.get("controller")),
+            user.as_owner,
+        ]
+        labels = {**membership.labels, USER_LABEL: user_label(user)}
         operations: list[Object] = [
-            {"op": "replace", "path": "/metadata/resourceVersion", "value": view.resource_version},
+            {
+                "op": "replace",
+                "path": "/metadata/resourceVersion",
+                "value": membership.resource_version,
+            },
             {"op": "add", "path": "/metadata/ownerReferences", "value": owners},
             {"op": "add", "path": "/metadata/labels", "value": labels},
         ]
         try:
-            self.kube.json_patch(view, operations)
+            self.kube.json_patch(membership, operations)
         except StatusError as error:
             if error.kind in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:
                 raise StaleObject from None

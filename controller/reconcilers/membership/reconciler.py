@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.edge import EDGE_FIELDS, Edge
+from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, decide_one, plan_access
 from controller.access.specs import (
@@ -17,7 +18,6 @@ from controller.access.specs import (
     user_id_of,
 )
 from controller.access.verdict import Cause, Decision, Verdict
-from controller.access.views import digest, is_owned_by, is_view
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
@@ -33,7 +33,10 @@ from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked, read_spec
 from controller.reconcilers.matcher import MembershipValidationError
-from controller.reconcilers.membership.generated import Views, plan_missing_views
+from controller.reconcilers.membership.generated import (
+    GeneratedMemberships,
+    plan_missing_memberships,
+)
 from controller.reconcilers.membership.resolver import resolve
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.telemetry.events import EventReason
@@ -50,7 +53,7 @@ class MembershipReconciler:
 
     declarations: Callable[[], Declarations]
     members: Members
-    views: Views
+    generated: GeneratedMemberships
     queues: Queues
     publisher: Publisher
 
@@ -64,8 +67,8 @@ class MembershipReconciler:
             outcome = _verified(declared, resource, edge)
         else:
             declared = self._apply(resource, reread=full_pass_asked(resource))
-            if is_view(resource) and not _shows_a_spec(declared, resource):
-                self.views.delete(resource)
+            if is_generated(resource) and not _shows_a_spec(declared, resource):
+                self.generated.delete(resource)
                 raise ObjectGone
             self._check_recorded_edge(declared, resource)
             outcome = _resting(declared, resource) or self._verify(declared, resource)
@@ -98,12 +101,14 @@ class MembershipReconciler:
 
     def _apply(self, resource: Resource, *, reread: bool = False) -> Declarations:
         declared, failures = self.declarations().of(resource), Failures()
-        ends = not is_view(resource) and (resource.deleting or has_expired(resource, declared.now))
+        ends = not is_generated(resource) and (
+            resource.deleting or has_expired(resource, declared.now)
+        )
         for decision in _decisions(declared, resource) if ends else ():
             if decision.cause is Cause.UNADMITTED and (user := decision.source) is not None:
                 # spec.groups takes over if admission agrees. A refusal is the user's to report.
-                missing = plan_missing_views(declared, user)
-                declared = self.views.create(declared, user, missing, failures)
+                missing = plan_missing_memberships(declared, user)
+                declared = self.generated.create(declared, user, missing, failures)
         groups = _groups(declared, resource)
         self.members.converge(declared, user_id_of(resource), groups, reread=reread)
         if not isinstance(failures.first, ReasonedError):
@@ -128,7 +133,7 @@ class MembershipReconciler:
         expiry = parse_expiry(resource.spec.get("expiresAt"))
         if expiry is None:
             return outcome
-        if is_view(resource):
+        if is_generated(resource):
             reason = EventReason.FIELD_IGNORED
             note = (
                 "expiresAt has no effect here: write an LldapMembership of your own, and remove "
@@ -169,7 +174,7 @@ class MembershipReconciler:
         """Wait for lldap if the user may have to leave the group."""
         declared = self.declarations()
         retain = says_retain(resource)
-        if is_view(resource):
+        if is_generated(resource):
             is_done = declared.mirror.loaded and not _plan(declared, resource)
             if retain or is_done or not _users_beside(declared, resource):
                 return Effect.NONE
@@ -179,7 +184,7 @@ class MembershipReconciler:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List the groups that the user would leave."""
-        plan = None if is_view(resource) else _plan(self.declarations().of(resource), resource)
+        plan = None if is_generated(resource) else _plan(self.declarations().of(resource), resource)
         return [] if plan is None else [*revocations(plan)]
 
     def finalize(self, resource: Resource) -> None:
@@ -188,10 +193,10 @@ class MembershipReconciler:
             self._apply(resource)
             self.warn_of_remaining_access(resource)
             return
-        held = [] if is_view(resource) else _held_groups(self.declarations(), resource)
+        held = [] if is_generated(resource) else _held_groups(self.declarations(), resource)
         # What the mirror does not show, such as an addition that landed late, goes too.
         declared = self._apply(
-            resource, reread=_resolves(self.declarations(), resource) and not is_view(resource)
+            resource, reread=_resolves(self.declarations(), resource) and not is_generated(resource)
         )
         self._check_recorded_edge(declared, resource)
         for decision in _decisions(declared, resource):
@@ -323,11 +328,11 @@ def _claim(declared: Declarations, resource: Resource) -> tuple[User, Group]:
         each
         for each in declared.memberships(user.id, group.display_name)
         if each is not resource
-        and not (each.deleting or in_dry_run(each) or is_view(each))
+        and not (each.deleting or in_dry_run(each) or is_generated(each))
         and not has_expired(each, declared.now)
         and _resolves(declared, each)
     ]
-    if rivals and not is_view(resource):
+    if rivals and not is_generated(resource):
         edge = Edge.between(user, group)
         first = rank_claimants([resource, *rivals], lambda m: declared.sealed_edge(m) == edge)[0]
         if first is not resource:
@@ -348,7 +353,7 @@ def _set_pending(declared: Declarations, resource: Resource, reason: str, messag
 def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
     """Return the outcome of a membership that asks for nothing now, or None."""
     user = declared.mirror.user(user_id_of(resource))
-    if has_expired(resource, declared.now) and not is_view(resource):
+    if has_expired(resource, declared.now) and not is_generated(resource):
         words = f"{_words(resource)} expired at {resource.spec['expiresAt']}"
         cause = _outlasting_cause(declared, resource)
         if cause is Cause.PROTECTED:
@@ -390,7 +395,7 @@ def _outlasting_cause(declared: Declarations, resource: Resource) -> Cause | Non
 def _sparing(declared: Declarations, resource: Resource, user: User) -> Outcome | None:
     """Return the outcome of a membership that only protects a member from exactMembers."""
     group = declared.mirror.group_by_name(group_name_of(resource))
-    if group is None or is_view(resource) or not declared.mirror.member(user.id, group.id):
+    if group is None or is_generated(resource) or not declared.mirror.member(user.id, group.id):
         return None
     owner = declared.owner(group)
     if owner is None or not is_exact(owner) or not spares(resource, owner, group):
@@ -402,14 +407,14 @@ def _sparing(declared: Declarations, resource: Resource, user: User) -> Outcome 
     )
 
 
-def _users_beside(declared: Declarations, view: Resource) -> list[Resource]:
-    users = declared.cache.rivals(LLDAP_USER, user_id_of(view))
-    return [user for user in users if user.namespace == view.namespace]
+def _users_beside(declared: Declarations, membership: Resource) -> list[Resource]:
+    users = declared.cache.rivals(LLDAP_USER, user_id_of(membership))
+    return [user for user in users if user.namespace == membership.namespace]
 
 
-def _shows_a_spec(declared: Declarations, view: Resource) -> bool:
+def _shows_a_spec(declared: Declarations, membership: Resource) -> bool:
     """Tell whether a user names the group, or may have before it was paused or put into dry-run."""
     return any(
-        not declared.is_active(user) or group_key(group_name_of(view)) in named_groups(user)
-        for user in _users_beside(declared, view)
+        not declared.is_active(user) or group_key(group_name_of(membership)) in named_groups(user)
+        for user in _users_beside(declared, membership)
     )

@@ -9,7 +9,7 @@ from controller.access.recovery import GrantRecords
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.membership.confirmation import Confirmation
-from controller.reconcilers.membership.generated import Views
+from controller.reconcilers.membership.generated import GeneratedMemberships
 from controller.reconcilers.membership.reconciler import MembershipReconciler
 from controller.reconcilers.membership.writer import Members
 from controller.reconcilers.user.sessions import Sessions
@@ -24,7 +24,7 @@ class AccessParts:
     confirmation: Confirmation
     sessions: Sessions
     members: Members
-    views: Views
+    generated: GeneratedMemberships
 
 
 def build_access_parts(parts: SharedParts) -> AccessParts:
@@ -66,7 +66,7 @@ def build_access_parts(parts: SharedParts) -> AccessParts:
         confirmation=confirmation,
         sessions=sessions,
         members=members,
-        views=Views(parts.kube, parts.guard),
+        generated=GeneratedMemberships(parts.kube, parts.guard),
     )
 
 
@@ -75,7 +75,7 @@ def build_membership_reconciler(parts: SharedParts, access: AccessParts) -> Memb
     return MembershipReconciler(
         declarations=access.declarations,
         members=access.members,
-        views=access.views,
+        generated=access.generated,
         queues=parts.queues,
         publisher=parts.publisher,
     )

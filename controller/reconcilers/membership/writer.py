@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
+from controller.access.generated import is_generated
 from controller.access.grants import (
     LOGOUT_DUE,
     Grant,
@@ -23,7 +24,6 @@ from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
 from controller.access.verdict import Cause, Decision
-from controller.access.views import is_view
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
@@ -344,7 +344,7 @@ class Members:
         group = decision.group
         memberships = declared.memberships(account.user.id, group.display_name)
         if decision.cause is Cause.NOT_NAMED:  # The generated one is about to be deleted.
-            memberships = [each for each in memberships if not is_view(each)]
+            memberships = [each for each in memberships if not is_generated(each)]
         for each in (account.owner, *memberships):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
@@ -362,7 +362,7 @@ def _is_left_to_user(declared: Declarations, plan: AccessPlan, change: Leave) ->
     subject, owner = _subject(declared), plan.account.active_owner
     return (
         subject.kind == LLDAP_MEMBERSHIP.kind
-        and is_view(subject)
+        and is_generated(subject)
         and owner is not None
         and declared.ownership.marked_ours(owner, plan.account.user)
         and plan.stays_once_unblocked(change.decision)

@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
+from controller.access.generated import is_generated
 from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
 from controller.access.privileges import may_write
@@ -14,7 +15,6 @@ from controller.access.specs import (
     has_disabled_address,
     named_groups,
 )
-from controller.access.views import is_view
 from controller.api import DeletionPolicy
 from controller.harness import ReasonedError
 from controller.kubernetes.resource import Resource
@@ -28,7 +28,11 @@ from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.deletion import Action, EntryDeletion
 from controller.reconcilers.entry.passes import UserPass
-from controller.reconcilers.membership.generated import Views, assume_admitted, plan_missing_views
+from controller.reconcilers.membership.generated import (
+    GeneratedMemberships,
+    assume_admitted,
+    plan_missing_memberships,
+)
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
@@ -52,7 +56,7 @@ class UserDeletion:
     entries: EntryDeletion
     queues: Queues
     members: Members
-    views: Views
+    memberships: GeneratedMemberships
     disabling: Disabling
     sessions: Sessions
     passwords: UserPasswords
@@ -149,8 +153,8 @@ class UserDeletion:
         if task and (changes := self.disabling.plan(task)) and self.disabling.apply(task, changes):
             raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
-        declared = self.views.create(
-            declared, resource, plan_missing_views(declared, resource), failures
+        declared = self.memberships.create(
+            declared, resource, plan_missing_memberships(declared, resource), failures
         )
         self.members.revoke_and_grant(declared, self.members.latest(user))
         if not isinstance(failures.first, ReasonedError):  # A refused group holds up nothing.
@@ -188,7 +192,7 @@ class UserDeletion:
         shown = {
             group_key(group_name_of(each))
             for each in declared.cache.memberships_of_user(claim_of(resource))
-            if each.namespace == resource.namespace and is_view(each)
+            if each.namespace == resource.namespace and is_generated(each)
         }
         keeps_groups = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
         return granted != named or not shown <= named or (bool(named) and not keeps_groups)

@@ -20,10 +20,10 @@ from controller.ownership.ownership import Ownership
 from controller.ownership.passwordrecord import GENERATING, awaits_new_password
 from controller.reconcilers.common.changes import (
     Change,
-    CreateView,
-    DeleteView,
+    CreateMembership,
+    DeleteMembership,
     Leave,
-    OwnView,
+    OwnMembership,
     describe_changes,
 )
 from controller.reconcilers.common.directory import LiveDirectory
@@ -35,10 +35,10 @@ from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.generated import (
-    Views,
+    GeneratedMemberships,
     assume_admitted,
-    plan_existing_views,
-    plan_missing_views,
+    plan_existing_memberships,
+    plan_missing_memberships,
 )
 from controller.reconcilers.membership.writer import Members, grants, plan_revocations, revocations
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
@@ -101,7 +101,7 @@ class UserReconciler:
     ownership: Ownership
     entries: Entries
     members: Members
-    views: Views
+    memberships: GeneratedMemberships
     disabling: Disabling
     enabling: Enabling
     lost_groups: LostGroups
@@ -124,9 +124,9 @@ class UserReconciler:
             Step(self.passwords.plan, self.passwords.apply, runs_after_failure=True),
             Step(self._plan_revocations_after_password, self._revoke, independent=True),
             Step(self._plan_logout, self._revoke),
-            Step(_plan_missing_views, self._create_views, independent=True),
+            Step(_plan_missing_memberships, self._create_memberships, independent=True),
             Step(self._plan_grants, self._grant, independent=True),
-            Step(_plan_existing_views, self._update_views, independent=True),
+            Step(_plan_existing_memberships, self._update_memberships, independent=True),
         ]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
@@ -220,15 +220,19 @@ class UserReconciler:
     def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
         self.members.grant(task.declarations, self.members.latest(task.user), changes)
 
-    def _create_views(self, task: UserPass, changes: Sequence[CreateView]) -> None:
+    def _create_memberships(self, task: UserPass, changes: Sequence[CreateMembership]) -> None:
         failures = Failures()
-        task.declarations = self.views.create(task.declarations, task.resource, changes, failures)
+        task.declarations = self.memberships.create(
+            task.declarations, task.resource, changes, failures
+        )
         if failures.first is not None:  # Admission denied one: revoke what was kept meanwhile.
             self._revoke(task, self._plan_revocations(task))
         failures.raise_first()
 
-    def _update_views(self, task: UserPass, changes: Sequence[OwnView | DeleteView]) -> None:
-        self.views.update(task.resource, changes)
+    def _update_memberships(
+        self, task: UserPass, changes: Sequence[OwnMembership | DeleteMembership]
+    ) -> None:
+        self.memberships.update(task.resource, changes)
 
     def _compare(self, task: UserPass) -> UserDifferences | None:
         """Compare the account with the spec. Return None if the object has no account."""
@@ -312,9 +316,9 @@ def _refuse_protected(task: UserPass) -> None:
     refuse_protected(task.declarations, task.resource.namespace, task.user)
 
 
-def _plan_missing_views(task: UserPass) -> list[CreateView]:
-    return plan_missing_views(task.declarations, task.resource)
+def _plan_missing_memberships(task: UserPass) -> list[CreateMembership]:
+    return plan_missing_memberships(task.declarations, task.resource)
 
 
-def _plan_existing_views(task: UserPass) -> list[OwnView | DeleteView]:
-    return plan_existing_views(task.declarations, task.resource)
+def _plan_existing_memberships(task: UserPass) -> list[OwnMembership | DeleteMembership]:
+    return plan_existing_memberships(task.declarations, task.resource)

@@ -22,7 +22,7 @@ def _with_digest(stem: str, text: str, longest: int) -> str:
     return stem[: longest - len(suffix)].rstrip("-.") + suffix
 
 
-def view_name(user: Resource, group: str) -> str:
+def generated_name(user: Resource, group: str) -> str:
     """Return the name of the membership for a name in spec.groups."""
     return _with_digest(user.name, pair(str(user.spec["username"]), group), _LONGEST_NAME)
 
@@ -33,14 +33,14 @@ def user_label(user: Resource) -> str:
     return user.name if fits else _with_digest(user.name, user.name, _LONGEST_LABEL)
 
 
-def new_view(user: Resource, group: str) -> Object:
+def new_generated(user: Resource, group: str) -> Object:
     """Return the membership for a name in spec.groups."""
     labels = {name: value for name, value in user.labels.items() if name == INSTANCE_LABEL}
     return {
         "apiVersion": API_VERSION,
         "kind": LLDAP_MEMBERSHIP.kind,
         "metadata": {
-            "name": view_name(user, group),
+            "name": generated_name(user, group),
             "namespace": user.namespace,
             "labels": {**labels, USER_LABEL: user_label(user)},
             "ownerReferences": [user.as_owner],
@@ -50,13 +50,13 @@ def new_view(user: Resource, group: str) -> Object:
     }
 
 
-def is_view(membership: Resource) -> bool:
+def is_generated(membership: Resource) -> bool:
     """Tell whether the operator generated it. Its name says so, whatever a restore has stripped."""
     return bool(user_owners(membership.metadata)) or membership.name.endswith(
         f"-{digest(pair(user_id_of(membership), group_name_of(membership)))}"
     )
 
 
-def is_owned_by(view: Resource, user: Resource) -> bool:
+def is_owned_by(membership: Resource, user: Resource) -> bool:
     """Tell whether its owner reference names this very object."""
-    return any(owner["uid"] == user.uid for owner in user_owners(view.metadata))
+    return any(owner["uid"] == user.uid for owner in user_owners(membership.metadata))
