@@ -5,6 +5,7 @@
 
 import os
 import shutil
+import signal
 import socket
 import subprocess
 from contextlib import contextmanager
@@ -32,7 +33,8 @@ def _data_folder(*levels):
 
 
 @contextmanager
-def _serving(command, folder, is_ready):
+def _serving(command, folder, is_ready, stop=signal.SIGKILL):
+    """Run a server whose data nobody needs afterwards. Its orderly shutdown may hang."""
     log = folder / "database.log"
     with (
         log.open("wb") as output,
@@ -43,7 +45,7 @@ def _serving(command, folder, is_ready):
             assert server.poll() is None, log.read_text()
             yield
         finally:
-            server.terminate()
+            server.send_signal(stop)
 
 
 @contextmanager
@@ -61,7 +63,11 @@ def postgresql(folder):
     address = ["-h", "127.0.0.1", "-p", str(port)]
     ready = [_program("pg_isready"), "--quiet", "--username=lldap", *address]
     command = [_program("postgres"), "-D", data, "-F", "-k", "", *address]
-    with _serving(command, folder, lambda: subprocess.run(ready, check=False).returncode == 0):
+
+    def is_ready():
+        return subprocess.run(ready, check=False).returncode == 0
+
+    with _serving(command, folder, is_ready, signal.SIGQUIT):  # This ends its children too.
         yield f"postgres://lldap@127.0.0.1:{port}/postgres"
 
 

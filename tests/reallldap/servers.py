@@ -75,7 +75,7 @@ class LldapProcess:
         command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
         self._running.enter_context(server)
-        self._running.callback(server.terminate)
+        self._running.callback(server.kill)  # An orderly end waits for open connections.
         return server
 
 
