@@ -10,8 +10,8 @@ from benchmarks.floor import GROUPS
 from benchmarks.objects import Object, collection
 from benchmarks.photos import run_command
 from benchmarks.results import Run
+from controller.access.generated import new_generated
 from controller.access.grants import Author, Grant, GrantRecord, Source, format_record
-from controller.access.views import new_view
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.kubernetes.resource import Resource
 
@@ -61,7 +61,7 @@ def _seed_users(bed: Bed, namespace: str, names: list[str], groups: list[Object]
             user = api.call("POST", collection(namespace, "LldapUser"), wanted)
             for group in group_names:
                 path = collection(namespace, "LldapMembership")
-                api.call("POST", path, new_view(Resource(user), group))
+                api.call("POST", path, new_generated(Resource(user), group))
             account = {"id": user["spec"]["username"], "email": user["spec"]["email"]}
             accounts.append(account | {"attributes": [_mark(user), record]})
         bed.change_each("createUser(user: $it) { id }", "CreateUserInput!", accounts)

@@ -17,9 +17,9 @@ from controller.access.facts import (
     SpecName,
     Written,
 )
+from controller.access.generated import digest
 from controller.access.grants import ENDED, Author, Grant, Source
 from controller.access.verdict import Cause
-from controller.access.views import digest
 from controller.api import LLDAP_MEMBERSHIP
 from controller.kubernetes.resource import Resource
 from lldap import Group
