@@ -165,6 +165,21 @@ def test_a_group_that_a_policy_refuses_holds_up_no_other(bed):
     bed.until(lambda: Directory(bed).members("media") == {"alice"})
 
 
+def test_a_dry_run_names_the_group_that_a_policy_would_refuse(bed):
+    bed.group("media")
+    bed.group("payroll")
+    becomes(bed, "LldapGroup", "media")
+    becomes(bed, "LldapGroup", "payroll")
+    bed.api_transport.before = refuse_payroll
+    bed.user("alice", groups=["payroll", "media"], annotations={DRY_RUN_ANNOTATION: "true"})
+    becomes(bed, "LldapUser", "alice", ("True", "DryRun"))
+    does, _, reports = bed.message("LldapUser", "alice").partition("report Forbidden")
+    assert "add alice to media" in does
+    assert "payroll" not in does
+    assert "not payroll" in reports
+    assert not memberships(bed)
+
+
 def test_a_name_that_a_policy_refuses_keeps_nobody_in_the_group(bed):
     bed.group("payroll")
     bed.user("alice")

@@ -38,7 +38,7 @@ class KindDeletion(Protocol):
         """Classify the deletion without any call, even if lldap has never been read."""
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List what `finalize` would change, without any call. A dry run shows the list."""
+        """List what `finalize` would change, and write nothing. A dry run shows the list."""
 
     def finalize(self, resource: Resource) -> None:
         """Change lldap as the deletion policy says. An error keeps the finalizer."""

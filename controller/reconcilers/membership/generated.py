@@ -77,7 +77,7 @@ def plan_existing_memberships(
 
 
 def assume_admitted(declared: Declarations, user: Resource) -> Declarations:
-    """Count all names as admitted, because a preview cannot know what admission will say."""
+    """Count all names as admitted, to tell without a request whether anything may change."""
     generated = {
         pair(claim_of(user), each.group): user for each in plan_missing_memberships(declared, user)
     }
@@ -97,6 +97,8 @@ class GeneratedMemberships:
         user: Resource,
         changes: Sequence[CreateMembership],
         failures: Failures,
+        *,
+        dry_run: bool = False,
     ) -> Declarations:
         """Create the memberships, and return the declarations with admission's answers."""
         admissions = dict(declared.admissions)
@@ -104,12 +106,24 @@ class GeneratedMemberships:
             claim = pair(claim_of(user), change.group)
             with failures.deferred():
                 try:
-                    if (membership := self._create(user, change.group)) is not None:
+                    membership = self._create(user, change.group, dry_run=dry_run)
+                    if membership is not None:
                         admissions[claim] = membership
                 except ReasonedError:
                     admissions[claim] = None
                     raise
         return replace(declared, admissions=admissions)
+
+    def ask_admission(
+        self, declared: Declarations, user: Resource
+    ) -> tuple[Declarations, ReasonedError | None]:
+        """Return admission's answers for a dry run, and its first refusal. Nothing is stored."""
+        failures, missing = Failures(), plan_missing_memberships(declared, user)
+        declared = self.create(declared, user, missing, failures, dry_run=True)
+        if isinstance(failures.first, ReasonedError):
+            return declared, failures.first
+        failures.raise_first()
+        return declared, None
 
     def update(self, user: Resource, changes: Sequence[OwnMembership | DeleteMembership]) -> None:
         """Give each membership its owner reference back, or delete it."""
@@ -130,16 +144,17 @@ class GeneratedMemberships:
             if error.kind not in {StatusKind.NOT_FOUND, StatusKind.CONFLICT}:  # gone, or another
                 raise
 
-    def _create(self, user: Resource, group: str) -> Resource | None:
+    def _create(self, user: Resource, group: str, *, dry_run: bool) -> Resource | None:
         """Return what stands for the admitted name, or None if nothing can be created any more."""
         kind, body = LLDAP_MEMBERSHIP.kind, new_generated(user, group)
         try:
-            if not user.deleting:
+            # The garbage collector would delete the membership of a user that is being deleted.
+            if not (dry_run or user.deleting):
                 return Resource(self.kube.create(kind, user.namespace, body))
-            self.kube.admit(kind, user.namespace, body)  # the garbage collector would take it
+            self.kube.admit(kind, user.namespace, body)
         except StatusError as error:
             if error.kind is StatusKind.ALREADY_EXISTS:
-                return self._existing(user, group)
+                return self._existing(user, group, dry_run=dry_run)
             if error.kind is StatusKind.NAMESPACE_TERMINATING or self.guard.seems_uninstalling(
                 LLDAP_MEMBERSHIP
             ):
@@ -154,7 +169,7 @@ class GeneratedMemberships:
             ) from error
         return user
 
-    def _existing(self, user: Resource, group: str) -> Resource:
+    def _existing(self, user: Resource, group: str, *, dry_run: bool) -> Resource:
         """Return the existing membership. Mostly it is so new that the cache lacks it."""
         there = Resource(
             self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, generated_name(user, group))
@@ -167,7 +182,8 @@ class GeneratedMemberships:
                 after=_NAME_TAKEN_SECONDS,
             )
         if instance_of(there.raw) != instance_of(user.raw):
-            self.delete(there)
+            if not dry_run:
+                self.delete(there)
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"LldapMembership {there.key} is from when {user.key} was of instance "

@@ -72,7 +72,9 @@ class UserDeletion:
         """List what would become of the account, and the groups that it would leave if it stays."""
         user, changes = self.entries.entry_of(resource), self.entries.preview(resource)
         if isinstance(user, User) and self.entries.retains(resource):
-            return [*self.changes(resource, user), *changes]
+            declared = self._declared(resource, user, retaining=True)
+            declared, _ = self.memberships.ask_admission(declared, resource)
+            return [*self._plan_last_spec(declared, resource, user), *changes]
         return changes
 
     def finalize(self, resource: Resource) -> None:
@@ -106,6 +108,11 @@ class UserDeletion:
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
         """List what still changes for an account that stays or, without `retaining`, that waits."""
         declared = assume_admitted(self._declared(resource, user, retaining), resource)
+        return self._plan_last_spec(declared, resource, user)
+
+    def _plan_last_spec(
+        self, declared: Declarations, resource: Resource, user: User
+    ) -> list[Change]:
         plan = plan_access(declared, user)
         task = self._disabling_task(declared, resource, user)
         return [*revocations(plan), *grants(plan), *(self.disabling.plan(task) if task else ())]

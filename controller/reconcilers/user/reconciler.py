@@ -12,6 +12,7 @@ from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, fail
+from controller.kubernetes.cache import pair
 from controller.kubernetes.conditions import remove_condition
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
@@ -36,7 +37,6 @@ from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
-    assume_admitted,
     plan_existing_memberships,
     plan_missing_memberships,
 )
@@ -167,8 +167,12 @@ class UserReconciler:
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a reconcile would change."""
         task = self.begin(resource)
-        task.declarations = assume_admitted(task.declarations, resource)
-        return self.passwords.foresee(task, self.entries.changes(task, self))
+        task.declarations, refusal = self.memberships.ask_admission(task.declarations, resource)
+        changes = self.entries.changes(task, self)
+        if refusal is not None:
+            changes = [each for each in changes if not _is_denied(task, each)]
+            changes.append(Change(f"report {refusal.reason}: {refusal.message}"))
+        return self.passwords.foresee(task, changes)
 
     def migrate(self, resource: Resource) -> None:
         """Remove the owner reference that an older release put on the generated Secret.
@@ -314,6 +318,13 @@ class UserReconciler:
 
 def _refuse_protected(task: UserPass) -> None:
     refuse_protected(task.declarations, task.resource.namespace, task.user)
+
+
+def _is_denied(task: UserPass, change: Change) -> bool:
+    admissions = task.declarations.admissions
+    return isinstance(change, CreateMembership) and not admissions.get(
+        pair(task.claim, change.group)
+    )
 
 
 def _plan_missing_memberships(task: UserPass) -> list[CreateMembership]:

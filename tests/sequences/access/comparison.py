@@ -73,9 +73,6 @@ class Comparison:
         """If the round only ended a dry-run, compare what that had said with what happened."""
         match self._round:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
-                obj = model.objects.get(name)
-                if obj and model.denied.intersection(obj.spec.get("groups") or ()):
-                    return []  # docs/guides/dry-run.md: a dry-run does not ask admission.
                 self.counts["previews"] += 1
                 said, now = self._statuses[name], statuses.get(name, claims.NONE)
                 change = claims.Change(self._wanted[0], seen, reasons, model.reasons)

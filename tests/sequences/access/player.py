@@ -270,7 +270,7 @@ class Player:
     def deny(self, group, code):
         """A webhook answers so to the operator's new memberships in the group; 0 admits them."""
         self._denied[group] = code
-        self._needs_resync |= not code
+        self._needs_resync = True  # No event tells of a new policy.
 
     # --- what people do in a second cluster with the same lldap --------------------------------
 
