@@ -2,7 +2,7 @@
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from controller.access.grants import Author, Grant, Source
@@ -100,6 +100,19 @@ class GroupFacts:
         """Return a recorded reason by which the namespace itself has put the account here."""
         direct = (each for each in self.reasons if each.source is not Source.INCLUDE)
         return next((each for each in direct if each.namespace == namespace), None)
+
+    def replaceable_by(self, namespace: str) -> Grant | None:
+        """Return a recorded reason that a name or a membership of the namespace may take over.
+
+        That is its own, or an inclusion whose LldapGroup is gone and so could never end it.
+        """
+        granted = self.granted_to(namespace)
+        if granted is None and self.owner is None and self.is_member:
+            included = self.reason_of(Source.INCLUDE)
+            return included and replace(
+                included, namespace=namespace, shared=included.namespace != namespace
+            )
+        return granted
 
     @property
     def was_given(self) -> bool:

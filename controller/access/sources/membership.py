@@ -57,7 +57,7 @@ def _answer_for_object(
         return Answer(State.ASKS, Cause.MEMBERSHIP, membership, reason, namespace)
     if not (resolves or recorded):
         # The user or group has lost its object, so this one can only replace an earlier reason.
-        granted = group.granted_to(namespace)
+        granted = group.replaceable_by(namespace)
         if granted is None:
             return None
         if has_finalizer:

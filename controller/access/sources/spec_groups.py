@@ -50,7 +50,7 @@ def _answer_for_name(
         return Answer(State.HOLDS, Cause.GROUPS, user, recorded, namespace, gives_way=is_replaced)
     if admission is Admission.DENIED:
         return None
-    granted = group.granted_to(namespace)
+    granted = group.replaceable_by(namespace)
     # In a namespace that is being deleted, admission cannot be asked before the LldapUser goes.
     if granted and (is_admitted or (is_retained and account.is_finalizing)):
         reason = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)

@@ -69,7 +69,7 @@ class MembershipRules(State):
             going = self.objects[user].deleted or self.objects[group].deleted
             if was_member or not going or self.either(f"{user} is in {group}", seen):
                 why |= asking
-        elif was_named:
+        elif was_named or (why == {INCLUDED} and not self.owner(group)):
             why |= asking  # one takes over from the other
         if self.acting(group) and not self.allows(group, user):
             self._take_namespace_off(user, group, was_named)

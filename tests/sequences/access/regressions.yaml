@@ -331,3 +331,15 @@ a new object with GenerateOnce moves the first password to its own Secret:
     - [settle]
     - [create, ann, {passwordPolicy: GenerateOnce, passwordSecretRef: {name: ann-2}}]
     - [settle]
+a name takes over from the inclusion of a group that is retained in an outage:
+  steps:
+    - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
+    - [create, green, {}]
+    - [create, bob, {groups: [green]}]
+    - [settle]
+    - [edit, bob, {groups: [red]}]
+    - [delete, red, background]
+    - [lose_lldap_at_write, 2]
+    - [settle]
+    - [edit, bob, {groups: []}]
+    - [settle]
