@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from controller.access.privileges import refuse_protected
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from controller.harness import Outcome
+from controller.harness import Outcome, ReasonedError
 from controller.ownership.passwordrecord import (
     PasswordRecord,
     Stage,
@@ -187,7 +187,7 @@ class FirstPasswords:
     def _check_generated(self, task: UserPass) -> Outcome | None:
         """Keep the Secret as long as its password works, and delete it then."""
         status = task.resource.status
-        if self.generated.ensure(task, create=False):
+        if self._keep_secret(task):
             secret = self.secret.read(task)
             if self.secret.is_already_proved(task, secret) or self.secret.prove(task, secret):
                 return self._note_first(task, secret, registered=False)
@@ -199,6 +199,19 @@ class FirstPasswords:
         for name in (HASH, SECRET, BINDING):
             status.pop(name, None)
         return None
+
+    def _keep_secret(self, task: UserPass) -> bool:
+        """Bring the Secret up to date, and return whether it has a password.
+
+        A Secret that cannot get its new name goes all the same once its password does not work.
+        """
+        try:
+            return self.generated.ensure(task, create=False)
+        except ReasonedError:
+            former = self.generated.former_password(task)
+            if former is None or self.secret.works(task, former):
+                raise
+            return False
 
 
 def _is_generated(task: UserPass) -> bool:

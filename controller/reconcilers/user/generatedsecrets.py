@@ -1,5 +1,6 @@
 """Writes and deletes the Secrets of the password policies Generate and GenerateOnce."""
 
+import base64
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
@@ -61,6 +62,11 @@ class GeneratedSecrets:
     def may_exist(self, user: Resource) -> bool:
         """Return whether the status or the cache shows a generated Secret of the user."""
         return "binding" in user.status or bool(self._annotated(user))
+
+    def former_password(self, task: UserPass) -> bytes | None:
+        """Return the password in the account's Secret under an earlier name, if there is one."""
+        encoded = _password(next(iter(self._former(task.resource)), None), task.secret.key)
+        return base64.b64decode(encoded) if encoded else None
 
     def forget(self, uid: str) -> None:
         """Drop what is kept in memory for an object that is gone."""

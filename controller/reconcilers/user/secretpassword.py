@@ -113,6 +113,11 @@ class SecretPasswords:
             self.publisher.metrics.password_proofs.labels(result).inc()
         return holds
 
+    def works(self, task: UserPass, value: bytes) -> bool:
+        """Return whether a password logs in. lldap is asked only if the status has no proof."""
+        secret = SecretPassword(value, self.signer.password_hash(task.resource.uid, value), {})
+        return self.is_already_proved(task, secret) or self.prove(task, secret)
+
     def register(self, task: UserPass, secret: SecretPassword) -> None:
         """Set and prove the password. After an error it may or may not be set.
 

@@ -343,3 +343,12 @@ a name takes over from the inclusion of a group that is retained in an outage:
     - [settle]
     - [edit, bob, {groups: []}]
     - [settle]
+a first password that was changed goes, although its Secret cannot get its new name:
+  steps:
+    - [write_secret, ann-2]
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [edit, ann, {passwordSecretRef: {name: ann-2}}]
+    - [settle]
+    - [change_password, ann]
+    - [settle]
