@@ -10,6 +10,9 @@ LOCKS := requirements/run.lock requirements/sandbox.lock
 # The locks are complete: pip resolves nothing, whichever pip it is and whatever came out since.
 INSTALL := -m pip install --quiet --disable-pip-version-check --no-compile --no-deps
 
+# The tests start hundreds of Python processes, and each would compile all that it imports.
+unexport PYTHONDONTWRITEBYTECODE
+
 # No target of a plain name makes a file of it.
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))
 
@@ -141,7 +144,7 @@ bench-targets: $(BENCH)/.set-up ## only the tables of docs/benchmarks.md and doc
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute
 	$(BIN)/python -m benchmarks.validating
 
-bench-plan: $(STAMP) ## CPU time of plan for 1,000 new users; AGAINST= a checkout of another version
+bench-plan: $(STAMP) ## CPU time of plan for 1,000 new users; AGAINST= a checkout instead of the last release
 	$(BIN)/python -m benchmarks.planning $(if $(AGAINST),--against $(AGAINST))
 
 bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 objects: hours

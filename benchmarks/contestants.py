@@ -12,6 +12,7 @@ from types import MappingProxyType
 from typing import Self
 from urllib.parse import urlsplit
 
+from benchmarks import release
 from benchmarks.bare import Connection
 from benchmarks.bed import THREADS, Bed
 from benchmarks.lldap_server import ROOT
@@ -43,7 +44,11 @@ class Process:
     """One contestant's process. Ends with its context."""
 
     def __init__(
-        self, command: Sequence[str], log: Path, environment: Mapping[str, str] | None = None
+        self,
+        command: Sequence[str],
+        log: Path,
+        environment: Mapping[str, str] | None = None,
+        folder: Path = ROOT,
     ) -> None:
         self.log = log
         self.started = time.monotonic()
@@ -52,6 +57,7 @@ class Process:
                 command,
                 stdout=output,
                 stderr=output,
+                cwd=folder,
                 env={**os.environ, **BYTE_CODE, **(environment or {})},
             )
         self.pid = self._process.pid
@@ -130,7 +136,9 @@ _NOTHING: Mapping[str, str] = MappingProxyType({})
 _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
 
 
-def operator(bed: Bed, namespace: str, _work: str, options: Sequence[str] = ()) -> Process:
+def operator(
+    bed: Bed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
+) -> Process:
     """The product, as it is shipped but for leader election and limits on deletions."""
     command = [
         sys.executable,
@@ -149,8 +157,13 @@ def operator(bed: Bed, namespace: str, _work: str, options: Sequence[str] = ()) 
         f"--workers={THREADS}",
         *options,
     ]
-    environment = {"LLDAP_ADMIN_PASSWORD": bed.password, "PYTHONPATH": str(ROOT), **IMAGE}
-    return Process(command, bed.log("operator"), environment | _mount_service_account(bed))
+    environment = {"LLDAP_ADMIN_PASSWORD": bed.password, "PYTHONPATH": str(tree), **IMAGE}
+    return Process(command, bed.log("operator"), environment | _mount_service_account(bed), tree)
+
+
+def released_operator(bed: Bed, namespace: str, work: str) -> Process:
+    """The last release, with the same options and the same service account."""
+    return operator(bed, namespace, work, tree=release.checkout())
 
 
 def _mount_service_account(bed: Bed) -> dict[str, str]:

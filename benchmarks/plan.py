@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from benchmarks import access, growth, isolation, photos, settled, throughput
+from benchmarks import access, growth, isolation, photos, release, settled, throughput
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -51,6 +51,7 @@ def _targets(count: int) -> list[Contest]:
         _contest(throughput.WITH_GROUPS, count, 4),
         _contest(throughput.WITH_PASSWORDS, max(1, count // 5), 1, "operator"),
         Contest({"one change": settled.one_change}, count),
+        Contest({each: partial(release.run_option, each) for each in release.OPTIONS}, 1, 9),
         *_growth(count, commands=False),
     ]
 

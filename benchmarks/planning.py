@@ -1,7 +1,7 @@
 """`lldap-operator plan` of new users as a process: `python -m benchmarks.planning`.
 
 The cluster and lldap are empty, so `plan` only reads a few short lists from them; the sandbox
-serves both. `--against` names a checkout of another version, which takes turns with this one.
+serves both. The last release, or the checkout that `--against` names, takes turns with this one.
 """
 
 import argparse
@@ -13,6 +13,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from benchmarks import release
 from benchmarks.validating import documents
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
@@ -50,9 +51,8 @@ def main() -> int:
     parser.add_argument("--repetitions", type=int, default=3)
     parser.add_argument("--against", type=Path)
     arguments = parser.parse_args()
-    runs: dict[Path, list[tuple[float, float]]] = {
-        each: [] for each in (ROOT, arguments.against) if each
-    }
+    against = arguments.against or release.checkout()
+    runs: dict[Path, list[tuple[float, float]]] = {ROOT: [], against: []}
     bed = Bed()
     with (
         tempfile.TemporaryDirectory() as folder,
@@ -79,9 +79,8 @@ def main() -> int:
     seconds = [statistics.median(cpu for cpu, _ in results) for results in runs.values()]
     for cpu, (checkout, results) in zip(seconds, runs.items(), strict=True):
         print(f"{checkout}: CPU {cpu:.2f} s, {max(memory for _, memory in results):.0f} MiB")
-    if arguments.against:
-        print(f"ratio: {seconds[0] / seconds[1]:.2f}")
-    return int(bool(arguments.against) and seconds[0] > MAX_RATIO * seconds[1])
+    print(f"ratio: {seconds[0] / seconds[1]:.2f}")
+    return int(seconds[0] > MAX_RATIO * seconds[1])
 
 
 if __name__ == "__main__":

@@ -16,6 +16,7 @@ from benchmarks.results import Run, percentile
 from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
 from benchmarks.watch import Sample, Watch
 
+QUIET = "one change, quiet"
 CHANGES = 200  # the 99th percentile of fewer is the slowest one
 REST_SECONDS = 0.02  # between two changes, whoever carries them out
 LISTING_SECONDS = 900.0
@@ -141,7 +142,7 @@ def _resync(bed: Bed, process: Process) -> dict[str, float]:
 
 def one_change(bed: Bed, size: int) -> Iterator[Run]:
     """One display name, again and again: beside its bare calls, quiet and under load."""
-    quiet, loaded = "one change, quiet", f"one change, under {size:,} others"
+    quiet, loaded = QUIET, f"one change, under {size:,} others"
     with settled(bed, CHANGES) as (made, _), made.watch() as seen:
         yield Run(quiet, "operator", CHANGES, _changes(made, seen, quiet))
     yield Run(quiet, "its bare calls", CHANGES, _bare_changes(made))

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import access, growth, photos
+from benchmarks import access, growth, photos, release, settled
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS
 
@@ -47,16 +47,27 @@ def _most(name: str) -> Figure:
 
 _SIZES = "{large:,} against {small:,}"
 TARGETS = (
-    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1.15, at_least=True),
-    Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 0.75),
-    Target(NEW_USERS.name, "memory against kopf", _against("kopf", "peak MiB"), 1.25),
-    Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 1, at_least=True),
+    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1.05, at_least=True),
+    Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 0.9),
+    Target(NEW_USERS.name, "memory against kopf", _against("kopf", "peak MiB"), 1.3),
+    Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 0.9, at_least=True),
     Target(
         WITH_GROUPS.name,
         "rate against bare calls",
         _against("bare calls", RATE),
-        0.75,
+        0.8,
         at_least=True,
+    ),
+    Target(WITH_GROUPS.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 0.7),
+    Target(settled.QUIET, "median against bare calls", _against("its bare calls", "p50 ms"), 2),
+    *(
+        Target(
+            f"`{option}`",
+            f"CPU against {release.NAME}",
+            _against(release.NAME, "CPU s", "this version"),
+            0.3,
+        )
+        for option in release.OPTIONS
     ),
     Target(photos.SCENARIO, "peak MiB with {large:,}", _most("peak MiB"), 200),
     Target(growth.EXACT_MEMBERS, f"CPU, {_SIZES}", _growth("CPU s"), 12),

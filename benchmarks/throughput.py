@@ -6,7 +6,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from functools import partial
 
-from benchmarks import contestants, objects, watch
+from benchmarks import contestants, objects, release, watch
 from benchmarks.bed import Bed
 from benchmarks.contestants import CALLS, Process, Start, cpu_seconds
 from benchmarks.results import Run
@@ -88,7 +88,11 @@ WITH_GROUPS = Work(
     "users with three groups",
     "mixed",
     _users_in_groups,
-    {"operator": contestants.operator, "bare calls": contestants.floor},
+    {
+        "operator": contestants.operator,
+        release.NAME: contestants.released_operator,
+        "bare calls": contestants.floor,
+    },
 )
 WITHOUT_PASSWORDS = (
     NEW_USERS,
@@ -119,7 +123,7 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
         process = stack.enter_context(work.contestants[contestant](bed, namespace, work.job))
         values = _measured(process, watches, size)
         values |= {name: cpu - servers_began[name] for name, cpu in _servers_cpu(bed).items()}
-        values |= _calls(bed, size) if contestant == "operator" else {}
+        values |= _calls(bed, size) if contestant in {"operator", release.NAME} else {}
     return Run(work.name, contestant, size, values)
 
 

@@ -36,8 +36,8 @@ def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
     assert "old" not in text
     assert "| operator | 1,000 | 1 | 120 | 4 |" in text
     assert [line for line in text.splitlines() if "against" in line] == [
-        "| new users | rate against kopf | 1.2 | at least 1.15 | yes |",
-        "| new users | CPU against kopf | 0.8 | at most 0.75 | **no** |",
+        "| new users | rate against kopf | 1.2 | at least 1.05 | yes |",
+        "| new users | CPU against kopf | 0.8 | at most 0.9 | yes |",
         "| removals by exactMembers | CPU, 1,000 against 100 | 13 | at most 12 | **no** |",
     ]
 

@@ -1,0 +1,45 @@
+"""The last release as a baseline, taken from the Git history."""
+
+import compileall
+import functools
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from benchmarks.lldap_server import ROOT
+from benchmarks.results import Run
+
+COMMIT = "84e69db"
+NAME = "version 0.2"
+OPTIONS = ("--version", "--help")
+
+
+@functools.cache
+def checkout() -> Path:
+    """Unpack and compile the release, and return its folder. Raises RuntimeError."""
+    archive = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True, check=False)
+    if archive.returncode:
+        raise RuntimeError(f"the Git history lacks {COMMIT}: run `git fetch --unshallow`")
+    folder = ROOT / "build" / "benchmarks" / COMMIT
+    folder.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["tar", "-x", "--exclude=tests"], cwd=folder, input=archive.stdout, check=True)
+    compileall.compile_dir(folder, quiet=1)
+    return folder
+
+
+def run_option(option: str, _bed: object, _size: int) -> Iterator[Run]:
+    """Run `lldap-operator` with an option that only prints, in this version and in the release."""
+    for contestant, folder in (("this version", ROOT), (NAME, checkout())):
+        command = [sys.executable, "-m", "controller", option]
+        environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
+        with subprocess.Popen(
+            command, cwd=folder, env=environment, stdout=subprocess.PIPE
+        ) as child:
+            assert child.stdout is not None
+            child.stdout.read()
+            _, status, usage = os.wait4(child.pid, 0)
+        if status:
+            raise RuntimeError(f"{option} failed in {folder}")
+        yield Run(f"`{option}`", contestant, 1, {"CPU s": usage.ru_utime + usage.ru_stime})
