@@ -1,9 +1,13 @@
 """Every command and every manifest of every page is run and applied, in the page's order."""
 
-import pytest
+from dataclasses import replace
 
+import pytest
+import yaml
+
+from controller.api import API_VERSION
 from tests.support.docpages import DOCS, ROOT, blocks, pages
-from tests.support.docwalk import walk
+from tests.support.docwalk import Walk, walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
 # Pages that need Deployments and service accounts: test_cluster_walks.py.
@@ -21,6 +25,7 @@ ON_A_CLUSTER = {
 }
 OF_A_LIVE_LLDAP = {DOCS / name for name in ("move/from-lldap.md", "move/from-terraform.md")}
 RUN = {"sh", "yaml"}
+INSTANCE_LABEL = "lldap-operator.lukidoescode.com/lldap-instance"
 
 
 def has_something_to_run(page):
@@ -38,11 +43,44 @@ def all_blocks():
     return [block for page in pages() for block in blocks(page)]
 
 
+def our_objects(block):
+    documents = yaml.safe_load_all(block.text)
+    return [each for each in documents if each and each.get("apiVersion") == API_VERSION]
+
+
+class Reader(Walk):
+    """Also checks the reason of each object in a saved file, after the block that applies it."""
+
+    def __init__(self, bed, shell):
+        super().__init__(bed, shell)
+        self._saved = {}
+
+    def _manifest(self, block):
+        super()._manifest(block)
+        if block.file:
+            self._saved[block.file] = block
+
+    def _command(self, block):
+        super()._command(block)
+        for name, saved in self._saved.items():
+            if f"apply --server-side -f {name}\n" in block.text:
+                for document in our_objects(saved):
+                    self._check_saved(saved, document)
+
+    def _check_saved(self, block, document):
+        metadata = document["metadata"]
+        if metadata["name"].startswith("default--lldap-"):
+            block = replace(block, remark="becomes: BuiltIn")
+        if INSTANCE_LABEL not in metadata.get("labels", {}):  # no second operator runs here
+            self._check(block, document)
+
+
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("page", HERE, ids=lambda page: str(page.relative_to(ROOT)))
 def test_a_reader_gets_through_the_page(page, tmp_path):
-    with walk(tmp_path, peopled=page in OF_A_LIVE_LLDAP) as reader:
+    with walk(tmp_path, peopled=page in OF_A_LIVE_LLDAP) as started:
+        reader = Reader(started.bed, started.shell)
         reader.go(page)
         assert reader.ran
 
@@ -64,3 +102,11 @@ def test_a_file_that_readers_save_is_used_by_a_command_that_follows():
                 name = block.file.removesuffix("/kustomization.yaml")
                 later = [each.text for each in found[number + 1 :] if each.language == "sh"]
                 assert any(f" {name}" in text for text in later), str(block)
+
+
+def test_a_manifest_of_a_guide_has_a_file_name_and_a_namespace():
+    for block in all_blocks():
+        if block.language == "yaml" and block.page.parent.name in {"guides", "move", "run"}:
+            for document in our_objects(block):
+                assert block.file, str(block)
+                assert "namespace" in document["metadata"], str(block)
