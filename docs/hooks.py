@@ -1,9 +1,18 @@
-"""Puts CHANGELOG.md on the site. It stays at the top of the repository, where people look."""
+"""Puts CHANGELOG.md on the site, and joins the runbooks into one page.
 
+The changelog stays at the top of the repository, where people look. Each runbook stays a file,
+because installed alerts link to its path in the repository.
+"""
+
+import re
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
+from mkdocs.structure.pages import Page
+
+RUNBOOKS = "run/runbooks"
+ALERT_LINK = re.compile(r"\]\((LldapOperator\w+)\.md\)")
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
@@ -11,3 +20,26 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     text = (Path(config.docs_dir).parent / "CHANGELOG.md").read_text(encoding="utf-8")
     files.append(File.generated(config, "changelog.md", content=text.replace("](docs/", "](")))
     return files
+
+
+def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, **_: Files) -> str:
+    """Put all runbooks below their table, and send the page of each to its anchor there."""
+    folder, _slash, name = page.file.src_uri.rpartition("/")
+    if folder != RUNBOOKS:
+        return markdown
+    if name != "README.md":
+        anchor = page.file.name.lower()
+        return (
+            f'<meta http-equiv="refresh" content="0; url=index.html#{anchor}">\n\n'
+            f"See [Runbooks](README.md#{anchor})."
+        )
+    runbooks = Path(config.docs_dir, RUNBOOKS)
+    sections = [_section(runbooks / f"{alert}.md") for alert in ALERT_LINK.findall(markdown)]
+    joined = "\n".join([markdown, *sections])
+    return ALERT_LINK.sub(lambda link: f"](#{link[1].lower()})", joined)
+
+
+def _section(runbook: Path) -> str:
+    """Return a runbook one level down. Its three parts get no anchors, as all have the same."""
+    text = runbook.read_text(encoding="utf-8")
+    return "#" + re.sub(r"^## (.*)", r"**\1**", text, flags=re.MULTILINE)

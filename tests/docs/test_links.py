@@ -56,6 +56,16 @@ def test_a_browser_loads_nothing_of_the_site_from_elsewhere(tmp_path):
         loaded = LOADED.findall(page.read_text())
         assert loaded
         assert not [each for each in loaded if re.match(r"(https?:)?//", each)], page.name
+    assert_runbooks_are_one_page(tmp_path / "run/runbooks")
+
+
+def assert_runbooks_are_one_page(built):
+    joined = (built / "index.html").read_text()
+    alerts = [page.stem for page in (DOCS / "run/runbooks").glob("Lldap*.md")]
+    assert joined.count("<strong>What to do</strong>") == len(alerts)
+    for alert in alerts:
+        assert f'<h2 id="{alert.lower()}">' in joined
+        assert f'url=index.html#{alert.lower()}"' in (built / f"{alert}.html").read_text()
 
 
 @pytest.mark.parametrize("page", [*pages(), *BESIDE], ids=lambda page: str(page.relative_to(ROOT)))
