@@ -3,16 +3,26 @@
 #
 #   kubectl --namespace lldap-operator get lldapgroups
 #
-# This role account of the help desk may set other people's passwords. It is in the operator's
-# namespace, where a user can join a built-in group without further steps.
-#
-# People and applications belong in other namespaces. They can join a built-in group once its
-# LldapGroup lists their namespace in spec.allowedNamespaces: see docs/guides/admins.md.
+# A user can join a built-in group once that LldapGroup allows the user's namespace: see
+# docs/guides/admins.md. Apply this file with `kubectl apply --server-side`.
+apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapGroup
+metadata:
+  name: default--lldap-password-manager
+  namespace: lldap-operator
+spec:
+  displayName: lldap_password_manager
+  # Whoever may write LldapUsers in these namespaces can set the password of everybody who is not
+  # an admin. Replace default, here and below, with your namespace for people. Keep the namespaces
+  # that the list in your cluster has already, or their accounts leave the group.
+  allowedNamespaces: [default]
+---
+# The help desk's account may set other people's passwords.
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
   name: helpdesk
-  namespace: lldap-operator
+  namespace: default
 spec:
   username: helpdesk
   email: helpdesk@example.org
