@@ -99,9 +99,7 @@ def assert_shown(text):
     assert re.search(r"\ndefault +alice +alice +alice@example.org +True +Verified", text)
     assert re.search(r"\ndefault +alice-\w+ +alice +family +True +Verified", text)
     assert re.search(r"\ndefault +developers +developers +\d +True +Verified", text)
-    assert re.search(
-        r"\nlldap-operator +helpdesk-\w+ +helpdesk +lldap_password_manager +True", text
-    )
+    assert re.search(r"\ndefault +helpdesk-\w+ +helpdesk +lldap_password_manager +True", text)
     assert re.search(r"\ndefault +user-cost-center +cost-center +Integer +User +True", text)
 
 
