@@ -70,7 +70,7 @@ class Publisher:
         """
         self.metrics.left_in_lldap.labels(resource.kind, reason.value).inc()
         self.events.warning(
-            resource, EventReason.LEFT_ALONE, f"{what} stays in lldap as it is: {why}"
+            resource, EventReason.LEFT_ALONE, f"{what} stays in lldap: {why}"
         )
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.privileges import refuse_protected
-from controller.access.specs import has_disabled_address
+from controller.access.specs import has_disabled_address, user_id_of
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.configuration.config import CredentialsError
@@ -200,10 +200,13 @@ class BinSweeper:
             name = f"recycle-bin-{secrets.token_hex(16)}"
             self.bin.write(group, state, name)
         self._report(group, state, EventReason.UPDATED, f"was renamed to {name}")
-        self._enqueue_including_groups(state)
+        self._enqueue_dependents(group_key(state.name))
 
-    def _enqueue_including_groups(self, state: Binned) -> None:
-        for each in self.cache.groups_above([group_key(state.name)]):
+    def _enqueue_dependents(self, name: str) -> None:
+        """Queue the groups that include the group, and the users whose status counts on it."""
+        user_ids = dict.fromkeys(map(user_id_of, self.cache.memberships_of_group(name)))
+        users = (user for each in user_ids for user in self.cache.rivals(LLDAP_USER, each))
+        for each in (*self.cache.groups_above([name]), *users):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
     def _delete(self, entry: Entry, state: Binned) -> None:

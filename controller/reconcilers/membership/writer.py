@@ -286,6 +286,8 @@ class Members:
                 with suppress(NotFound):
                     self.directory.client.remove_user_from_group(user.id, group_id)
                 mirror.remove_edge(user.id, group_id)
+            if (group := mirror.group(group_id)) and (owner := declared.owner(group)):
+                queue_recount(self.queues, owner)
         failures.raise_first()
         record = declared.account(user).record
         self._write_record(declared, user, record.without(record.group_ids))

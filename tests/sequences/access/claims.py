@@ -23,6 +23,7 @@ class Status(NamedTuple):
     reason: str = ""
     message: str = ""
     groups_ready: bool = False
+    miscounted: int = 0  # status.memberCount less the members in lldap
 
 
 NONE = Status()
@@ -49,7 +50,7 @@ def false_statuses(model, statuses):
 def _user(model, user, status):
     obj, account = model.objects[user], model.entries[user]
     named = obj.spec.get("groups") or ()
-    missing = [group for group in named if not model.reasons[user, group]]
+    missing = [g for g in named if not model.reasons[user, g] or model.entries[g].binned]
     if status.groups_ready and missing and not model.locks_out(obj):
         yield f"GroupsReady is True without {missing[0]}"
     problem = _password_problem(model, user)
@@ -79,6 +80,8 @@ def _password_problem(model, user):
         if policy == "Generate" and model.names_foreign_secret(user):
             return "the Secret is somebody else's"
         return "" if works else "the Secret is not its password"
+    if policy == "GenerateOnce" and model.names_foreign_secret(user) and model.generated_for(user):
+        return "the Secret is somebody else's"
     is_due = model.needs_first_password(user)
     return "its first password is not set" if is_due else ""
 
@@ -102,6 +105,8 @@ def _membership(model, name, status):
 def _group(model, group, status):
     obj = model.objects[group]
     included = obj.spec.get("includeGroups") or ()
+    if status.is_ready and status.miscounted and group in GROUPS:
+        yield f"its memberCount is off by {status.miscounted}"
     if not status.is_ready and not included:
         yield "nothing is in its way"
     for other in included if status.is_ready else ():

@@ -294,7 +294,7 @@ class Model(MembershipRules, PasswordRules):
             for each in self.generated_for(name) if name in USERS else ():
                 self.forget_secret(each)
             self._delete_entry(name)
-        elif name in USERS and not policy:
+        elif name in USERS and policy != "Retain":
             for group in GROUPS + BUILT_IN:
                 if HAND not in self.reasons[name, group]:  # It keeps what it had before.
                     self.reasons[name, group].discard(SPEC)

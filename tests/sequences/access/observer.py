@@ -105,8 +105,14 @@ class Observer:
                         continue  # The model does not know a group by its former name.
                     name = f"{spec['userName']}-{spec['groupName'].rstrip('x')}-generated"
                 if name:
-                    found[name] = _status_of(obj)
+                    found[name] = _status_of(obj)._replace(miscounted=self._miscounted(obj))
         return found
+
+    def _miscounted(self, obj):
+        status = obj.get("status", {})
+        with self._bed.lldap.database() as store:
+            row = store.state.groups.rows.get(status.get("groupId"))
+            return status["memberCount"] - len(row.links) if row and "memberCount" in status else 0
 
 
 def _status_of(obj):

@@ -352,3 +352,20 @@ a first password that was changed goes, although its Secret cannot get its new n
     - [settle]
     - [change_password, ann]
     - [settle]
+a user says that a group is missing once the recycle bin has renamed it:
+  settings: {deletion_delay: 30, recycle_bin: true}
+  steps:
+    - [create, red, {}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [delete, red, background]
+    - [settle]
+a protected account leaves what spec.groups gave it when its object is deleted with Delete:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, green, {}]
+    - [create, bob, {deletionPolicy: Delete, groups: [green]}]
+    - [settle]
+    - [add_by_hand, bob, lldap_admin]
+    - [delete, bob, background]
+    - [settle]

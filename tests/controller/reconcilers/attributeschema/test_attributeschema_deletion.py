@@ -107,7 +107,7 @@ def test_what_was_never_its_own_stays_with_a_warning():
     assert not bed.exists("LldapAttributeSchema", "s")
     assert attribute_names(bed) == {"department"}
     notes = [note for _, _, reason, note in bed.events.seen if reason == "LeftAlone"]
-    words = "attribute department of Users stays in lldap as it is: this object never owned it"
+    words = "attribute department of Users stays in lldap: this object never owned it"
     assert notes == [words]
 
 
