@@ -121,10 +121,6 @@ class KindHandler:
             return
         self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
-        if self._kind is LLDAP_MEMBERSHIP:  # Its account may have been deleted in lldap.
-            name = group_key(str((obj.get("spec") or {}).get("groupName")))
-            for group in self._cache.rivals(LLDAP_GROUP, name):
-                queue_recount(self._queues, group)
         if self._kind is LLDAP_GROUP:
             self._tell_users_naming(obj)
 

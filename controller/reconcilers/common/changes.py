@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from controller.access.grants import GrantRecord
 from controller.access.verdict import Decision
+from controller.harness import ReasonedError
 from controller.kubernetes.resource import Resource
 from controller.ownership.adoption import Standing
 
@@ -111,6 +112,11 @@ class DeleteMembership(Change):
     """Delete such a membership."""
 
     membership: Resource
+
+
+def report_of(error: ReasonedError) -> Change:
+    """Return the line of a dry run that names a failure which the other changes do not wait for."""
+    return Change(f"report {error.reason}: {error.message}")
 
 
 def describe_changes(changes: list[Change]) -> list[str]:

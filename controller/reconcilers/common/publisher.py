@@ -69,9 +69,7 @@ class Publisher:
         No rule keeps an object from being deleted, so people have to learn what it leaves behind.
         """
         self.metrics.left_in_lldap.labels(resource.kind, reason.value).inc()
-        self.events.warning(
-            resource, EventReason.LEFT_ALONE, f"{what} stays in lldap: {why}"
-        )
+        self.events.warning(resource, EventReason.LEFT_ALONE, f"{what} stays in lldap: {why}")
 
 
 def list_names(names: Collection[str], most: int = 5) -> str:

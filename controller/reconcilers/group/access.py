@@ -20,7 +20,7 @@ from controller.harness import ReasonedError, fail
 from controller.kubernetes.resource import Resource, is_suspended
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import describe_entry, is_built_in, name_of
-from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.changes import Change, report_of
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.group.exactmembers import ExactMembers
@@ -97,7 +97,7 @@ class GroupMembers:
         try:
             _refuse_broken_includes(declared, resource, group)
         except ReasonedError as error:
-            changes.append(Change(f"report {error.reason}: {error.message}"))
+            changes.append(report_of(error))
         return changes
 
     def _report_kept_members(self, declared: Declarations, resource: Resource, group: Group) -> str:

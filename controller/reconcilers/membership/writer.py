@@ -4,7 +4,7 @@ A grant is recorded before the account joins, and erased after it has left. So w
 the next one knows what is left to take back.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
@@ -286,8 +286,7 @@ class Members:
                 with suppress(NotFound):
                     self.directory.client.remove_user_from_group(user.id, group_id)
                 mirror.remove_edge(user.id, group_id)
-            if (group := mirror.group(group_id)) and (owner := declared.owner(group)):
-                queue_recount(self.queues, owner)
+            self.recount(declared, declared.groups([group_id]))
         failures.raise_first()
         record = declared.account(user).record
         self._write_record(declared, user, record.without(record.group_ids))
@@ -350,8 +349,13 @@ class Members:
         for each in (account.owner, *memberships):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
-        if (owner := declared.owner(group)) is not None and not declared.is_subject(owner):
-            queue_recount(self.queues, owner)
+        self.recount(declared, [group])
+
+    def recount(self, declared: Declarations, groups: Iterable[Group]) -> None:
+        """Have the objects of these groups count their members again, a little later."""
+        for owner in filter(None, map(declared.owner, groups)):
+            if not declared.is_subject(owner):
+                queue_recount(self.queues, owner)
 
 
 def _subject(declared: Declarations) -> Resource:

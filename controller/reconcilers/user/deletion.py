@@ -131,6 +131,7 @@ class UserDeletion:
         declared = self.declarations()
         self.sessions.end_before_deletion(declared, user)
         declared.records.forget(user)
+        self.members.recount(declared, declared.groups(declared.mirror.groups_of(user.id)))
 
     def _undo_lock_out(self, resource: Resource, user: User) -> None:
         """Repair a password that was replaced for a deletion which was then withdrawn."""

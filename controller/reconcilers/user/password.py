@@ -37,7 +37,7 @@ from controller.ownership.passwordverdict import (
     known_stage,
     password_state,
 )
-from controller.reconcilers.common.changes import Change, Join, SetPassword
+from controller.reconcilers.common.changes import Change, Join, SetPassword, report_of
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.entry.passes import UserPass
@@ -138,7 +138,7 @@ class UserPasswords:
             elif planned:
                 self.secret.read(task)
         except ReasonedError as error:
-            report = Change(f"report {error.reason}: {error.message}")
+            report = report_of(error)
             is_held = not task.created and awaits_new_password(task.resource, task.user)
             joins = [each for each in changes if is_held and isinstance(each, Join)]
             return [*(each for each in changes if each not in (*planned, *joins)), report]

@@ -26,6 +26,7 @@ from controller.reconcilers.common.changes import (
     Leave,
     OwnMembership,
     describe_changes,
+    report_of,
 )
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -55,6 +56,7 @@ from controller.reconcilers.user.password import (
 from controller.reconcilers.user.recordwriter import initial_record
 from controller.reconcilers.user.status import (
     ready_outcome,
+    refuse_protected_differences,
     set_groups_ready,
     warn_of_blocked_expiry,
     warn_of_ignored_fields,
@@ -171,8 +173,14 @@ class UserReconciler:
         changes = self.entries.changes(task, self)
         if refusal is not None:
             changes = [each for each in changes if not _is_denied(task, each)]
-            changes.append(Change(f"report {refusal.reason}: {refusal.message}"))
-        return self.passwords.foresee(task, changes)
+            changes.append(report_of(refusal))
+        changes = self.passwords.foresee(task, changes)
+        try:
+            if not task.created:
+                refuse_protected_differences(task, compare_user(task, self._plan_access(task)))
+        except ReasonedError as error:
+            changes.append(report_of(error))
+        return changes
 
     def migrate(self, resource: Resource) -> None:
         """Remove the owner reference that an older release put on the generated Secret.

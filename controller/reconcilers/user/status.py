@@ -21,8 +21,8 @@ from controller.telemetry.events import EventReason, EventRecorder
 MISSING = "GroupsMissing"
 
 
-def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
-    """Return the Ready condition of a user whose reconcile met no error."""
+def refuse_protected_differences(task: UserPass, differences: UserDifferences) -> None:
+    """Raise ProtectedAccount for a difference that this namespace may not remove."""
     if differences.protected_groups:
         raise fail(
             Reason.PROTECTED_ACCOUNT,
@@ -30,9 +30,14 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
             "namespace may no longer change: remove the user from that group in lldap, or add "
             f"{task.resource.namespace} to spec.allowedNamespaces of the built-in group's object",
         )
+    if task.disabled and differences.not_ready:
+        refuse_protected(task.declarations, task.resource.namespace, task.user)
+
+
+def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
+    """Return the Ready condition of a user whose reconcile met no error."""
+    refuse_protected_differences(task, differences)
     if task.disabled:
-        if differences.not_ready:  # No retry helps if a built-in group protects the account.
-            refuse_protected(task.declarations, task.resource.namespace, task.user)
         expired = task.disabled is Reason.EXPIRED
         state = f"expired at {task.resource.spec['expiresAt']}" if expired else "is disabled"
         undo = "Set a later spec.expiresAt" if expired else "Remove spec.disabled"

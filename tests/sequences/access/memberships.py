@@ -21,6 +21,7 @@ class MembershipRules(State):
     def __init__(self, settings):
         super().__init__(settings)
         self._members = set()  # when the last `settle` began
+        self._included = set()  # those of them that were included
 
     def _written(self, user, group):
         """Of two memberships for one pair, the one that still asks counts."""
@@ -152,7 +153,9 @@ class MembershipRules(State):
                     continue
                 adds = self.owner(other) and other not in obj.misnamed and not obj.deleted
                 adds = adds and self._takes_new(user, group)
-                if (user, group) in self._members or adds:
+                # A former name means the renamed group only for whom it has included before.
+                is_meant = other not in obj.misnamed or (user, group) in self._included
+                if adds or (is_meant and (user, group) in self._members):
                     why[group].add(INCLUDED)
 
     def _is_stranger(self, user, group):

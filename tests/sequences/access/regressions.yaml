@@ -369,3 +369,21 @@ a protected account leaves what spec.groups gave it when its object is deleted w
     - [add_by_hand, bob, lldap_admin]
     - [delete, bob, background]
     - [settle]
+every group counts again when an account is deleted:
+  steps:
+    - [create, blue, {}]
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+a dry run says that a disabled account stays in the built-in group that protects it:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, ann, {disabled: true}]
+    - [settle]
+    - [add_by_hand, ann, lldap_admin]
+    - [rest, ann, dry-run]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
