@@ -234,8 +234,9 @@ def _may_take_name(declared: Declarations, namesake: Group, renamed: Group, reas
     Else anybody could take members out of a renamed group by creating one with its former name.
     """
     successor, owner = declared.owner(namesake), declared.owner(renamed)
-    trusted = {reason.namespace, owner and owner.namespace}
-    return successor is None or successor.namespace in trusted
+    if successor is None:  # Any namespace can leave a group behind by deleting its object.
+        return declared.is_open_to_all(namesake)
+    return successor.namespace in {reason.namespace, owner and owner.namespace}
 
 
 def _keeps_its_name(declared: Declarations, group: Group, reason: Grant) -> bool:

@@ -387,3 +387,12 @@ a dry run says that a disabled account stays in the built-in group that protects
     - [settle]
     - [rest, ann, '']
     - [settle]
+another namespace takes nobody out of an including group by leaving a namesake behind:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {}]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red]}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [rename_group, red, name reused]
+    - [settle]
