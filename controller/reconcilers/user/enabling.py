@@ -62,10 +62,9 @@ class Enabling:
         is_void = stage is Stage.LOST or has_disabled_address(user)
         if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE or is_void:
             self.generated.revoke_password(resource)
-        if stage in {Stage.NONE, Stage.DUE}:
-            resource.status.pop(DATE, None)
         record = next_record(user, stage, date=password_date(user))
-        if stage is Stage.DUE:
+        if stage in {Stage.NONE, Stage.DUE}:  # Nobody has a password, as in a new account.
+            resource.status.pop(DATE, None)
             record = replace(record, by=resource.uid)
         resource.status.pop(HASH, None)
         task.observe(write_record(self.directory, user, record))

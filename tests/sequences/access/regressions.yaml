@@ -396,3 +396,14 @@ another namespace takes nobody out of an including group by leaving a namesake b
     - [settle]
     - [rename_group, red, name reused]
     - [settle]
+an enabled account that never had a password waits for none, whichever policy enabled it:
+  steps:
+    - [create, green, {}]
+    - [create, bob, {disabled: true}]
+    - [settle]
+    - [write_secret, bob-1]
+    - [force_delete, bob]
+    - [create, bob, {}]
+    - [settle]
+    - [edit, bob, {passwordPolicy: Generate, groups: [green]}]
+    - [settle]
