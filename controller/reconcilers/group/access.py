@@ -1,6 +1,6 @@
 """Applies allowedNamespaces, includeGroups and exactMembers of an LldapGroup to its members."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
@@ -48,8 +48,9 @@ class GroupMembers:
         in_use = resource.spec.get(ALLOWED_NAMESPACES) or included_groups(resource)
         if in_use:
             resource.status[GRANTS_ACCESS] = True
+        concerned = list(_concerned(declared, resource, group))
         with failures.deferred():
-            self.apply(resource, group)
+            self._apply_to(concerned, resource, group)
             if not in_use:
                 resource.status.pop(GRANTS_ACCESS, None)
         with failures.deferred():
@@ -58,7 +59,7 @@ class GroupMembers:
                     ". No object declares these members, so they will be removed soon: "
                     f"{list_names(waiting)}"
                 )
-        note += self._report_kept_members(declared, resource, group)
+        note += self._report_kept_members(declared, resource, group, concerned)
         resource.status[MEMBER_COUNT] = len(declared.mirror.members(group.id))
         failures.raise_first()
         _refuse_broken_includes(declared, resource, group)
@@ -66,8 +67,12 @@ class GroupMembers:
 
     def apply(self, resource: Resource, group: Group) -> None:
         """Apply all but exactMembers. Members come first, because they may have to leave."""
+        declared = self.declarations().of(resource, group)
+        self._apply_to(_concerned(declared, resource, group), resource, group)
+
+    def _apply_to(self, users: Iterable[User], resource: Resource, group: Group) -> None:
         failures = Failures()
-        for user in _concerned(self.declarations().of(resource, group), resource, group):
+        for user in users:
             with failures.deferred():
                 # Anew for each: a long pass must see a later edit or expiry.
                 declared = self.declarations().of(resource, group if resource.deleting else None)
@@ -100,9 +105,10 @@ class GroupMembers:
             changes.append(report_of(error))
         return changes
 
-    def _report_kept_members(self, declared: Declarations, resource: Resource, group: Group) -> str:
+    def _report_kept_members(
+        self, declared: Declarations, resource: Resource, group: Group, concerned: list[User]
+    ) -> str:
         """Warn of members whom only an older release allowed, and note the spec's generation."""
-        concerned = _concerned(declared, resource, group)
         kept = {each.id for each in concerned if _is_kept(declared, resource, group, each)}
         if not kept:
             # After a change of the spec the note stays, or the members would be kept once more.
