@@ -77,8 +77,8 @@ failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=
 real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
 	$(BIN)/python -m tests.reallldap $(URL)
 
-faults: $(STAMP) ## every fault at every outward call, an hour or two; PLAN=file replays one
-	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--objects 10000 --save build/faults)
+faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 takes every ninth plan, PLAN=file replays one
+	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY),--objects 10000))
 
 sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
 	SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))

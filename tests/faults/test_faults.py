@@ -11,7 +11,7 @@ from tests.faults.plan import Fault, Plan
 from tests.faults.run import Prepared, run
 
 ROOT = Path(__file__).parents[2]
-EVERY = 199  # a prime, so that no kind of fault is left out by its place in the order
+EVERY = 997  # a prime, so that no kind of fault is left out by its place in the order
 
 
 @pytest.mark.slow

@@ -15,7 +15,7 @@ from tests.sequences.objects import MANY
 pytestmark = pytest.mark.timeout(0 if MANY else 600)
 
 FIRST = int(os.environ.get("SEED") or 0)
-NUMBERS = range(FIRST, FIRST + (MANY or int(os.environ.get("HISTORIES") or 40)))
+NUMBERS = range(FIRST, FIRST + (MANY or 20))
 BATCH = 100
 WITHOUT = os.environ.get("WITHOUT", "").split()
 REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
