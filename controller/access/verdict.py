@@ -48,7 +48,7 @@ class Cause(enum.StrEnum):
     DISABLED = "the account is disabled"
     NOT_EXACT = "the group has exactMembers"
     PROTECTED = "it is protected from this namespace"
-    AWAITS_PASSWORD = "the account joins no group until its new password is set"  # noqa: S105
+    AWAITS_PASSWORD = "the account joins no group until its new password and e-mail address are set"  # noqa: S105
     OTHER_NAMESPACE = (
         "the account was adopted from another namespace, whose user may still be logged in. To "
         "allow built-in groups, have an lldap admin set its attribute kubernetes-owner to "

@@ -164,6 +164,8 @@ class UserPasswords:
                 refuse_protected(task.declarations, resource.namespace, task.user)
                 self.secret.write_record(task, next_record(task.user, Stage.MANAGED))
             self.secret.register(task, secret)
+        if was_waiting and task.user.email != task.spec.email:
+            return None  # "Forgot password" still reaches the former holder, so the wait goes on.
         if was_waiting or read_record(task.user) is not None:
             record = replace(next_record(task.user, Stage.MANAGED), by=resource.uid)
             self.secret.write_record(task, record)

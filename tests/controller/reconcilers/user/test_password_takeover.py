@@ -38,13 +38,18 @@ def test_every_source_waits_for_the_new_password_and_is_woken_by_it(asked):
     assert (groups(asked), can_log_in(asked, FORMER)) == ({"named", "written", "outer"}, False)
 
 
-def test_the_password_is_replaced_although_the_address_is_refused(asked):
+def test_a_refused_address_holds_up_the_groups_but_not_the_new_password(asked):
     Directory(asked).make_user("bob")
     asked.secret("pw", FIRST)
     with_password(asked, groups=["named"], email="bob@by-hand.example")
     asked.settle()
     assert asked.ready("LldapUser", "alice") == ("False", "EmailConflict")
     assert (can_log_in(asked, FIRST), can_log_in(asked, FORMER)) == (True, False)
+    assert groups(asked) == set()
+    asked.lldap.set_password("alice", FORMER.decode())  # as by "Forgot password"
+    with_password(asked, groups=["named"], email="alice@example.org")
+    asked.settle()
+    assert (groups(asked), can_log_in(asked, FORMER)) == ({"named", "written", "outer"}, False)
 
 
 def test_removing_the_record_does_not_end_the_wait(bed):
