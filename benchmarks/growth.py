@@ -137,7 +137,7 @@ def _sample_workers(bed: Bed, seen: Watch) -> dict[str, float]:
         busy.append(contestants.total(found, "controller_runtime_active_workers"))
         time.sleep(SAMPLE_SECONDS)
     rate = (len(seen.done) - done) / (time.monotonic() - began)
-    return {"busy workers": statistics.median(busy), "objects a second": rate}
+    return {"busy workers": statistics.median(busy), "objects per second": rate}
 
 
 @contextmanager

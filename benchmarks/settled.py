@@ -236,6 +236,6 @@ def rotation(bed: Bed, size: int) -> Iterator[Run]:
         seen.wait(PATIENCE + size * SECONDS_PER_OBJECT)
         ended = process.sample()
         values = _milliseconds([seen.done[name] - changed_at[name] for name in made.names])
-        values["objects a second"] = size / (ended.time - began.time)
-        values["CPU ms an object"] = (ended.cpu - began.cpu) / size * 1000
+        values["objects per second"] = size / (ended.time - began.time)
+        values["CPU ms per object"] = (ended.cpu - began.cpu) / size * 1000
         yield Run("rotation of all Secrets", "operator", size, values)

@@ -6,12 +6,10 @@ from dataclasses import dataclass
 
 from benchmarks import access, growth, photos, release, settled
 from benchmarks.results import Run
-from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS
+from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
 Figure = Callable[[Sequence[Run]], float]
 """Takes the medians of one scenario, the smallest size first."""
-
-RATE = "objects a second"
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from benchmarks.seeding import seed_users
 
 SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
 PATIENCE = 60.0
+RATE = "objects per second"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
 
 Counts = dict[str, int]  # how many objects of each kind
@@ -140,7 +141,7 @@ def _measured(process: Process, watches: list[watch.Watch], size: int) -> dict[s
         each.wait(PATIENCE + size * SECONDS_PER_OBJECT, check=process.check)
     ended = max((w.ended for w in watches if w.ended), key=lambda sample: sample.time)
     seconds = ended.time - process.started
-    values = {"seconds": seconds, "objects a second": size / seconds, "CPU s": ended.cpu}
+    values = {"seconds": seconds, RATE: size / seconds, "CPU s": ended.cpu}
     memory = process.memory()  # not known of one that ends with its last object
     return values | ({"peak MiB": memory} if memory else {})
 
@@ -149,8 +150,9 @@ def _calls(bed: Bed, size: int) -> dict[str, float]:
     found = contestants.metrics(bed)
     writes = sum(count for series, count in found.items() if _WRITE.match(series))
     return {
-        "lldap calls an object": contestants.total(found, CALLS) / size,
-        "passes an object": contestants.total(found, "controller_runtime_reconcile_total") / size,
-        "lldap writes an object": writes / size,
-        "API calls an object": contestants.total(found, "rest_client_requests_total") / size,
+        "lldap calls per object": contestants.total(found, CALLS) / size,
+        "reconciles per object": contestants.total(found, "controller_runtime_reconcile_total")
+        / size,
+        "lldap writes per object": writes / size,
+        "API calls per object": contestants.total(found, "rest_client_requests_total") / size,
     }

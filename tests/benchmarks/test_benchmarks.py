@@ -23,8 +23,8 @@ def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
     file = tmp_path / "page.md"
     file.write_text(f"before\n{page.BEGIN}\nold\n{page.END}\nafter\n")
     runs = [
-        Run("new users", "operator", 1000, {"objects a second": 120, "CPU s": 4}),
-        Run("new users", "kopf", 1000, {"objects a second": 100, "CPU s": 5}),
+        Run("new users", "operator", 1000, {"objects per second": 120, "CPU s": 4}),
+        Run("new users", "kopf", 1000, {"objects per second": 100, "CPU s": 5}),
         Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
         Run(growth.EXACT_MEMBERS, "operator", 100, {"CPU s": 2}),
         Run(growth.RESTART, "operator", 10_000, {"seconds to idle": 5}),
@@ -97,7 +97,7 @@ def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
         assert run.values["API server and etcd CPU s"] > 0
     if contestant == "operator":
         # 10 users, 2 groups, two attributes for the records, and 8 grants, each recorded first.
-        assert 20 <= round(run.values["lldap writes an object"] * 20) <= 10 + 2 + 2 + 8 * 2
+        assert 20 <= round(run.values["lldap writes per object"] * 20) <= 10 + 2 + 2 + 8 * 2
         # Reads depend on which pass comes first, and those of a start are in it.
-        assert run.values["lldap calls an object"] < 4
-        assert run.values["API calls an object"] < 8
+        assert run.values["lldap calls per object"] < 4
+        assert run.values["API calls per object"] < 8
