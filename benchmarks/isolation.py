@@ -31,8 +31,8 @@ def queue(_bed: Bed, size: int) -> Iterator[Run]:
         made.done(item.key)
     ended = time.process_time()
     values = {
-        "adds a second": size / (added - began),
-        "take, forget, done a second": size / (ended - added),
+        "adds per second": size / (added - began),
+        "take, forget, done per second": size / (ended - added),
     }
     yield Run("work queue alone", "workqueue", size, values)
 
