@@ -1,6 +1,9 @@
 """The life of an LldapUser."""
 
+import json
+
 from controller.api import INSTANCE_LABEL, LLDAP_USER, UNTOUCHED
+from controller.harness.conditions import ready_of
 from tests.behaviour.looks import (
     POLICIES,
     VERIFIED,
@@ -232,3 +235,17 @@ def test_what_was_changed_in_lldap_is_put_right_when_somebody_asks(bed):
     bed.until(lambda: bed.get("LldapUser", "alice")["status"].get("reconcileAt") == "now")
     assert bed.login("alice", "first-password") == 200
     assert bed.current("LldapUser", "alice") == VERIFIED
+
+
+def test_no_status_lacks_ready_which_flux_would_take_for_healthy(bed):
+    Directory(bed).make_user("bob")
+    bed.start()
+    bed.user("alice", passwordPolicy="GenerateOnce", passwordSecretRef={"name": "alice"})
+    bed.user("bob")
+    becomes(bed, "LldapUser", "alice")
+    becomes(bed, "LldapUser", "bob")
+    calls = [each.call for each in bed.api_transport.calls]
+    for name in ("alice", "bob"):
+        written = [json.loads(c.body) for c in calls if c.path.endswith(f"/{name}/status")]
+        ready = [ready_of(each["status"]).get("status") for each in written]
+        assert (ready[0], set(ready[1:])) == ("Unknown", {"True"})

@@ -54,7 +54,7 @@ class Fields:
             if task.created and PASSWORD in task.owned:
                 # Recording the password changes the account. After a crash, its dates would no
                 # longer show that all its fields are this object's.
-                self.status.persist(task.resource)
+                task.persist_status(self.status)
 
         return Step(plan, apply)
 
@@ -78,7 +78,7 @@ class Fields:
         # New names go into the status first: a crash must not leave values that nobody removes.
         if not names <= frozenset(resource.recorded.get("managed") or ()):
             resource.status["managed"] = sorted(names)
-            self.status.persist(resource)
+            task.persist_status(self.status)
         try:
             self.directory.update(task.entry, change.update)
         except LldapError as error:

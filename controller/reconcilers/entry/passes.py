@@ -11,7 +11,9 @@ from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.reasons import Reason
 from controller.harness import fail
+from controller.harness.conditions import READY, ready_of, set_condition
 from controller.kubernetes.resource import Resource
+from controller.kubernetes.updates import StatusWriter
 from controller.ownership.entries import Entry
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.publisher import Drift
@@ -70,6 +72,17 @@ class EntryPass(Generic[S]):
             words = f"{self.words} was deleted in lldap during a change: it will be created again"
             raise fail(Reason.DEPENDENCY_NOT_READY, words)
         self.live = entry
+
+    def persist_status(self, writer: StatusWriter) -> None:
+        """Store the status in the middle of the pass.
+
+        The first status replaces the CRD's default, and Flux calls an object without Ready healthy.
+        """
+        if not ready_of(self.resource.status):
+            words, now = f"{self.words} is being set up", self.declarations.now
+            reason = Reason.PROGRESSING
+            set_condition(self.resource, READY, "Unknown", reason, words, now=lambda: now)
+        writer.persist(self.resource)
 
     @property
     def declared(self) -> frozenset[str]:
