@@ -35,7 +35,7 @@ $(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg pyproject.toml
 demo: $(READY_TO_RUN) ## an API server, an lldap and the operator: a manifest becomes a person who can log in
 	@$(BIN)/python -m sandbox.cli demo
 
-test: check ## everything: lint, types, import rules, all tests (with KUBEBUILDER_ASSETS also on a real API server)
+test: check ## everything: lint, types, import rules, all tests; ALL_CASES=1 (with KUBEBUILDER_ASSETS also on a real API server)
 	$(BIN)/python -m pytest -n 2 --dist loadfile --no-loadscope-reorder
 
 quick: $(STAMP) ## the tests without the slow ones

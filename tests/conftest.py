@@ -42,6 +42,7 @@ def pytest_collection_finish():
     """What is there by now stays: the garbage collector is not to look at it again and again."""
     gc.collect()
     gc.freeze()
+    gc.set_threshold(20_000, 20, 100)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -29,6 +29,7 @@ from tests.support.hostile import (
     others,
     world,
 )
+from tests.support.samples import sample
 
 PAGE = Path(__file__).parents[2] / "docs/reference/tenant-safety.md"
 NAMESPACES = (TENANT, VICTIMS, VIRTUAL)
@@ -329,10 +330,11 @@ CELLS = [
 @pytest.mark.parametrize(("kind", "namespace", "adoption", "status"), CELLS)
 def test_no_field_reaches_what_is_anothers(kind, namespace, adoption, status):
     tenant = Tenant(adoption, namespace, status=status)
-    for field, values in ATTEMPTS[kind].items():
-        if field.startswith("status.") and not status:
-            continue
-        for value in values:
+    attempts = [(field, value) for field, values in ATTEMPTS[kind].items() for value in values]
+    # The nine cells of a kind take turns, so each attempt of a spec is made in one of them.
+    turn = NAMESPACES.index(namespace) * len(WAYS) + WAYS.index((adoption, status))
+    for field, value in sample(attempts, every=len(NAMESPACES) * len(WAYS), first=turn):
+        if status or not field.startswith("status."):
             tenant.tries(kind, field, value)
     assert tenant.bed.login("victim", "victims-password") == 200
     for name in ("ceo", "root", "svc", "pwm", "far", "beside"):

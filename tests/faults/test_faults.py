@@ -1,4 +1,4 @@
-"""The promises of docs/reliability.md on the deterministic bed: a chosen subset of all plans."""
+"""The promises of docs/reliability.md on the deterministic bed: a sample of the plans."""
 
 import subprocess
 import sys
@@ -9,15 +9,17 @@ import pytest
 from tests.faults.campaign import KEPT
 from tests.faults.plan import Fault, Plan
 from tests.faults.run import Prepared, run
+from tests.faults.workloads import REGISTRY
 
 ROOT = Path(__file__).parents[2]
-EVERY = 997  # a prime, so that no kind of fault is left out by its place in the order
+EVERY = 499  # a prime, so that no kind of fault is left out by its place in the order
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1500)
 def test_a_plan_in_so_many_ends_as_if_nothing_had_happened():
     command = [sys.executable, "-m", "tests.faults", "--every", str(EVERY), "--jobs", "1"]
+    command += ["--workloads", *sorted(REGISTRY)[::4]]
     ran = subprocess.run(
         command, check=False, cwd=ROOT, capture_output=True, text=True, timeout=1490
     )

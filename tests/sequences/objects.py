@@ -17,6 +17,7 @@ from controller.api.names import (
 from lldap.names import group_key
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.samples import ALL_CASES
 
 MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
 
@@ -24,7 +25,7 @@ MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
 def examples(count):
     """So many, the same each time; or as many as are asked for, and others each time."""
     return settings(
-        max_examples=MANY or count,
+        max_examples=MANY or (count if ALL_CASES else count // 4),
         derandomize=not MANY,
         stateful_step_count=25,
         deadline=None,

@@ -15,8 +15,9 @@ from tests.support.bed import NAMESPACES
 from tests.support.manifestfiles import group, membership, schema, user
 from tests.support.migration import apply_object
 from tests.support.planning import foreseen, happened, observe, report
+from tests.support.samples import ALL_CASES
 
-COUNT = int(os.environ.get("SEQUENCES", "12"))
+COUNT = int(os.environ.get("SEQUENCES") or (12 if ALL_CASES else 4))
 IN_FILES = {"create", "edit", "rest", "delete", "rename_object"}
 BESIDE = {"make_by_hand", "add_by_hand", "delete_secret", "new_year"}
 

@@ -66,10 +66,12 @@ def test_an_upgrade_at_any_call_never_ends_ready_with_a_password_that_fails(bed,
     bed.lldap.hooks.append(hook)
     for name in ("alice", "bob"):
         with_password(bed, name, policy)
+    tried = set()  # A login is costly, and without a call in between it ends the same way.
     for _ in range(20):
         bed.step()
         for name in ("alice", "bob"):
-            if bed.ready("LldapUser", name)[0] == "True":
+            if bed.ready("LldapUser", name)[0] == "True" and (name, calls) not in tried:
+                tried.add((name, calls))
                 # A login would heal an old record of the server: the proof does not.
                 assert logs_in_untouched(bed, name)
     bed.lldap.hooks.clear()
