@@ -72,7 +72,7 @@ class Prepared:
             violations = bed.safety.violations
             outcome = Outcome(plan, state, points, reached, seconds, violations, different)
             if outcome.good and self.workload.rests:
-                outcome.different += _unrest(bed, plan.faults)
+                outcome.different += _unrest(bed, plan)
         outcome.violations += [f"in the log: {line}" for line in complaints.seen]
         outcome.unreached += [str(fault) for fault in bed.injector.left]
         return outcome
@@ -122,17 +122,19 @@ def _unexpected(bed, state):
         yield from differences(facts, {name: found[name] for name in facts}, f"{user}: ")
 
 
-def _unrest(bed, faults):
+def _unrest(bed, plan):
     """What is not as it must be once all is well: nothing is written any more."""
     before = end_state(bed)
     bed.injector.points.armed = False
-    unseen = any(map(_is_unseen_until_resync, faults))
+    unseen = any(map(_is_unseen_until_resync, plan.faults))
     bed.work(UNSEEN_SECONDS if unseen else SETTLE_SECONDS, pace=QUIET_PACE)
     bed.clear_logs()
     bed.work(QUIET_SECONDS, pace=QUIET_PACE)
     writes = [*bed.mutations(), *(f"{m} {p}" for m, p in bed.api_writes())]
     unrest = [f"written for no reason: {write}" for write in writes]
-    return unrest + differences(before, end_state(bed))
+    # What a late write leaves may show only in the status after that resync.
+    changes = differences(before, end_state(bed))
+    return unrest + (not_tolerated(plan, changes) if unseen else changes)
 
 
 def _is_unseen_until_resync(fault):

@@ -21,6 +21,9 @@ _UNSEEN = {
 }
 """By the workload, what is so when an object or an edit of it was not seen in time."""
 
+# The password itself is compared all the same.
+_PASSWORD_STATE = r"LldapUser .*: status: passwordState: '(Changed|Unknown)' instead of 'Initial'"
+
 _LANDED = {
     "createUser": (r"lldap user .*: \{.*'uid of nobody'.*\} instead of None",),
     "createGroupWithDetails": (r"lldap group .*: \{.*'uid of nobody'.*\} instead of None",),
@@ -28,12 +31,20 @@ _LANDED = {
         r"lldap user .*: attributes: (?!kubernetes-owner).* instead of None",
         # An older record replaced it: the grant is recorded anew, for an account that is a member.
         r"(?:lldap user|LldapUser) .*grants: (\[.*) found (.*\]) instead of \1 given \2",
+        # An older record of the password replaced the present one.
+        _PASSWORD_STATE,
+        (
+            r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password of its own.*"
+            r" instead of \('True', 'Verified', '\1', True\)"
+        ),
+        r"lldap user .*: unfinished password: 'revoking' instead of None",
     ),
     "updateGroup": (r"lldap group .*: attributes: (?!kubernetes-owner).* instead of None",),
     "deleteUser": (r"lldap user .*: attributes: .*: None instead of .*",),
-    "addUserToGroup": (r"lldap (user|group) .*: links: .*",),
+    "addUserToGroup": (r"lldap (user|group) .*: links: .*", r"LldapGroup .*: memberCount: .*"),
     "/auth/opaque/register/finish": (
         r"LldapUser .*: status: passwordModifiedDate: 'another' instead of 'as in lldap'",
+        _PASSWORD_STATE,
     ),
     "addUserAttribute": (r"lldap user attribute .*: .* instead of None",),
     "addGroupAttribute": (r"lldap group attribute .*: .* instead of None",),

@@ -131,11 +131,12 @@ class Disabling:
         # "Forgot password" would undo the rest.
         failures, password = Failures(), strong_password().encode()
         with failures.deferred():
-            if not (is_locked_out(user) and has_disabled_address(user)):
-                write_record(self.directory, user, record)
+            user = self._record_revoking(user, record)
         with failures.deferred():
             self._replace_address(user)
         locked = self.sessions.lock_out(user, password)
+        with failures.deferred():  # Without the record, this password would pass for the person's.
+            self._record_revoking(user, record)
         now = self.directory.read_user(user.id)  # A session may have acted before it was ended.
         failures.raise_first()
         if locked is None or now is None or not _is_as_left(now, password_date(locked)):
@@ -149,6 +150,10 @@ class Disabling:
             self._unconfirmed[user.uuid] = _Unconfirmed(password, password_date(now), confirm_at)
             return False
         return self._record_revoked(now, record)
+
+    def _record_revoking(self, user: User, record: PasswordRecord) -> User:
+        is_repeated = is_locked_out(user) and has_disabled_address(user)
+        return user if is_repeated else write_record(self.directory, user, record)
 
     def _record_revoked(self, user: User, record: PasswordRecord) -> bool:
         revoked = replace(record, stage=Stage.REVOKED, date=password_date(user))
@@ -200,4 +205,4 @@ def _revoking(user: User, owner: Resource | None) -> PasswordRecord:
         was = Stage.DUE
     else:
         was = stage if stage in {Stage.NONE, Stage.DUE} else ""
-    return next_record(user, Stage.REVOKING, was=was)
+    return next_record(user, Stage.REVOKING, date=password_date(user), was=was)

@@ -5,7 +5,13 @@ from dataclasses import dataclass, replace
 
 from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
-from controller.ownership.passwordrecord import Stage, is_locked_out, password_date, read_record
+from controller.ownership.passwordrecord import (
+    Stage,
+    is_locked_out,
+    may_be_locked_out,
+    password_date,
+    read_record,
+)
 from controller.ownership.passwordverdict import DATE, HASH, REVOKED, awaited_first_password
 from controller.reconcilers.common.changes import Change, SetPassword
 from controller.reconcilers.common.directory import LiveDirectory
@@ -40,8 +46,7 @@ class Enabling:
             if is_initial and _next_stage(task) is Stage.DUE:
                 changes.append(SetPassword("set the first password from the Secret"))
             return changes
-        record = read_record(task.user)
-        return [Change("")] if record is not None and record.stage is Stage.REVOKED else []
+        return [Change("")] if may_be_locked_out(task.user) else []
 
     def apply(self, task: UserPass, _changes: Sequence[Change]) -> None:
         """Send the Warning and write the record. The steps that follow restore the rest."""
@@ -78,7 +83,9 @@ def _is_still_disabled(task: UserPass) -> bool:
         return has_address
     has_password = user.password_modified_date is not None and not record.is_outdated(user)
     is_revoked = record.stage is Stage.REVOKED and (has_address or has_password)
-    return is_revoked or record.stage is Stage.REVOKING
+    # The address is replaced first. A newer password without it shows a record that arrived late.
+    is_begun = record.stage is Stage.REVOKING and (has_address or not record.is_outdated(user))
+    return is_revoked or is_begun
 
 
 def _next_stage(task: UserPass) -> Stage:
