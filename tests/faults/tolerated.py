@@ -34,7 +34,7 @@ _LANDED = {
         # An older record of the password replaced the present one.
         _PASSWORD_STATE,
         (
-            r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password of its own.*"
+            r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password.*"
             r" instead of \('True', 'Verified', '\1', True\)"
         ),
         r"lldap user .*: unfinished password: 'revoking' instead of None",
