@@ -134,9 +134,14 @@ def _unrest(bed, plan):
     unrest = [f"written for no reason: {write}" for write in writes]
     # What a late write leaves may show only in the status after that resync.
     changes = differences(before, end_state(bed))
-    return unrest + (not_tolerated(plan, changes) if unseen else changes)
+    is_late = any(map(_lands_late_in_lldap, plan.faults))
+    return unrest + (not_tolerated(plan, changes) if is_late else changes)
 
 
 def _is_unseen_until_resync(fault):
     """lldap has no watch, so only the next resync finds and repairs a write that landed late."""
-    return fault.do in UNSEEN or (fault.do in LATE and fault.at.startswith("lldap "))
+    return fault.do in UNSEEN or _lands_late_in_lldap(fault)
+
+
+def _lands_late_in_lldap(fault):
+    return fault.do in LATE and fault.at.startswith("lldap ")
