@@ -120,7 +120,10 @@ class Reason(enum.StrEnum):
     PROGRESSING = (
         "Progressing",
         Rule(PROGRESSING_SECONDS),
-        "lldap does not have what the object says yet. The message names the differences.",
+        (
+            "lldap does not have what the object says yet. The message names the differences. "
+            "During an object's first reconcile, Ready can be Unknown with this reason."
+        ),
         (
             "Wait a few seconds. If the reason stays, look for another tool that undoes the "
             "change in lldap."
