@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from contextlib import ExitStack, closing
 
 import pytest
@@ -23,7 +24,7 @@ class Server:
     """An lldap that can be restarted, and the operator's clients of it."""
 
     def __init__(self, name, stack):
-        self.version = name.partition("+")[0]
+        self.version, _, self.database = name.partition("+")
         if name == "sandbox":
             self.lldap, self.stretch = new_lldap(), cheap_stretching
             transport, self.restart = InProcessTransport(self.lldap), self.lldap.restart
@@ -74,6 +75,8 @@ def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(s
     bob = lldap_session.Session(server.lldap, server.refresh(refresh_token))
     assert server.rights(bob.token) == "own"
     speaks = Version.V4_0 if server.version == "opaque4" else Version.V0_7
+    if server.database == "mariadb":
+        time.sleep(1)  # MariaDB tells changes apart by whole seconds.
     assert bob.register("bob", "back again", speaks, server.stretch) == (200, 200)
     assert simple_login(server.lldap, "bob", "back again").status == 200
 
