@@ -29,7 +29,9 @@ from controller.access.specs import (
 from controller.access.verdict import Cause
 from controller.api import LLDAP_USER
 from controller.api.names import USER_LABEL
+from controller.api.reasons import Reason
 from controller.kubernetes.cache import pair
+from controller.kubernetes.conditions import ready_of
 from controller.kubernetes.resource import Resource, instance_of, is_suspended
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, claim_of, is_built_in, name_of
@@ -350,6 +352,9 @@ def _was_generated(
     declared: Declarations, account: Account, group: Group, membership: Resource
 ) -> bool:
     """Tell whether it was generated for this very user, or by 0.1.0, which set no label."""
+    status = membership.recorded
+    if ready_of(status).get("reason") == Reason.DEPENDENCY_NOT_READY and "groupId" not in status:
+        return False  # It was never granted, so somebody has added the member in lldap.
     owner, mark = account.owner, mark_of(account.user.attributes)
     is_owned = owner is not None and is_owned_by(membership, owner)
     return (

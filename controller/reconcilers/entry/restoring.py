@@ -66,7 +66,7 @@ class Restoring:
             if is_disabled or is_reserved(group.display_name) or (owner and is_exact(owner)):
                 lost.append(group.display_name)
             else:
-                self.members.add_by_hand(user, group)
+                self.members.add_by_hand(declared, user, group)
                 back.append(group.display_name)
         return (f". It is back in {list_names(back, 10)}" if back else "") + (
             f". It was not put back into {list_names(lost, 10)}" if lost else ""

@@ -119,7 +119,7 @@ class MembershipReconciler:
 
     def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
         user, group = _claim(declared, resource)
-        if not declared.mirror.member(user.id, group.id):
+        if not _is_granted(declared, resource, user, group):
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
             if plan:
                 raise StaleObject  # lldap has changed meanwhile.
@@ -264,6 +264,18 @@ def _granted_by_user(declared: Declarations, resource: Resource) -> Edge | None:
         and declared.may_join(resource.namespace, group)
     )
     return edge if is_settled else None
+
+
+def _is_granted(declared: Declarations, resource: Resource, user: User, group: Group) -> bool:
+    """Tell whether the membership may put the member into its status.
+
+    The status of a generated membership proves a grant when the record is lost. So a member that
+    was added in lldap counts only once the name in spec.groups has a reason.
+    """
+    if not declared.mirror.member(user.id, group.id):
+        return False
+    account = declared.account(user)
+    return not is_generated(resource) or bool(decide_one(declared, account, group).reasons)
 
 
 def _verified(declared: Declarations, resource: Resource, edge: Edge) -> Outcome:

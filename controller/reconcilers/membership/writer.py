@@ -181,10 +181,7 @@ class Members:
 
     def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
         user, group = account.user.id, decision.group
-        with self.directory.locks.hold([group_lock(group.id)]):
-            with suppress(NotFound):  # somebody was faster: success
-                self.directory.client.remove_user_from_group(user, group.id)
-            self.directory.mirror.remove_edge(user, group.id)
+        self._remove_member(declared, account.user, group.id)
         self._enqueue_others(declared, account, decision)
         source, events = decision.source or _subject(declared), self.publisher.events
         if decision.cause is Cause.NOT_EXACT:
@@ -196,6 +193,13 @@ class Members:
         else:
             note = f"{user} in {group.display_name}: removed in lldap, since {decision.cause}"
             events.normal(source, EventReason.REMOVED, note)
+
+    def _remove_member(self, declared: Declarations, user: User, group_id: int) -> None:
+        with self.directory.locks.hold([group_lock(group_id)]):
+            with suppress(NotFound):  # Somebody was faster.
+                self.directory.client.remove_user_from_group(user.id, group_id)
+            self.directory.mirror.remove_edge(user.id, group_id)
+        self.recount(declared, declared.groups([group_id]))
 
     def _report_lost_groups(
         self, declared: Declarations, account: Account, changes: Sequence[Leave]
@@ -239,11 +243,7 @@ class Members:
             now = mirror.group(group.id)
             if now is None or (now.uuid, now.display_name) != (group.uuid, group.display_name):
                 raise StaleObject  # renamed or deleted while we waited for its lock
-            try:
-                self.directory.client.add_user_to_group(user.id, group.id)
-            except LldapError as error:
-                self._recover_lost_add(user, group, error)
-            mirror.add_edge(user.id, group.id)
+            self._add_member_locked(declared, user, group)
         drift.repaired()
         self._enqueue_others(declared, account, decision)
         through = f", through {decision.through.display_name}" if decision.through else ""
@@ -252,6 +252,14 @@ class Members:
             EventReason.DRIFT if drift.is_found else EventReason.ADDED,
             f"{user.id} in {group.display_name}: added in lldap{through}",
         )
+
+    def _add_member_locked(self, declared: Declarations, user: User, group: Group) -> None:
+        try:
+            self.directory.client.add_user_to_group(user.id, group.id)
+        except LldapError as error:
+            self._recover_lost_add(user, group, error)
+        self.directory.mirror.add_edge(user.id, group.id)
+        self.recount(declared, [group])
 
     def _recover_lost_add(self, user: User, group: Group, error: LldapError) -> None:
         """Return if the account is in the group all the same; else say which one is missing."""
@@ -280,27 +288,19 @@ class Members:
 
     def leave_all_groups(self, declared: Declarations, user: User) -> None:
         """Take an account that has no object out of every group, and erase its record."""
-        mirror, failures = self.directory.mirror, Failures()
-        for group_id in sorted(mirror.groups_of(user.id)):
-            with failures.deferred(), self.directory.locks.hold([group_lock(group_id)]):
-                with suppress(NotFound):
-                    self.directory.client.remove_user_from_group(user.id, group_id)
-                mirror.remove_edge(user.id, group_id)
-            self.recount(declared, declared.groups([group_id]))
+        failures = Failures()
+        for group_id in sorted(self.directory.mirror.groups_of(user.id)):
+            with failures.deferred():
+                self._remove_member(declared, user, group_id)
         failures.raise_first()
         record = declared.account(user).record
         self._write_record(declared, user, record.without(record.group_ids))
 
-    def add_by_hand(self, user: User, group: Group) -> None:
+    def add_by_hand(self, declared: Declarations, user: User, group: Group) -> None:
         """Add the account to a group without a reason, as an lldap admin would."""
-        mirror = self.directory.mirror
         with self.directory.locks.hold([group_lock(group.id)]):
-            if not mirror.member(user.id, group.id):
-                try:
-                    self.directory.client.add_user_to_group(user.id, group.id)
-                except LldapError as error:
-                    self._recover_lost_add(user, group, error)
-                mirror.add_edge(user.id, group.id)
+            if not self.directory.mirror.member(user.id, group.id):
+                self._add_member_locked(declared, user, group)
 
     # --- the record ------------------------------------------------------------------------
 
@@ -349,7 +349,6 @@ class Members:
         for each in (account.owner, *memberships):
             if each is not None and not declared.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
-        self.recount(declared, [group])
 
     def recount(self, declared: Declarations, groups: Iterable[Group]) -> None:
         """Have the objects of these groups count their members again, a little later."""

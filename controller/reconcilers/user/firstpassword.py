@@ -179,9 +179,11 @@ class FirstPasswords:
     def _is_check_due(self, task: UserPass) -> bool:
         if not _is_generated(task) or not self.generated.may_exist(task.resource):
             return False
+        stage = known_stage(task.resource.status, task.user)
         if INVALID in task.resource.status:
-            return False  # A proof would fail because of lldap's key, not because of the person.
-        is_first = known_stage(task.resource.status, task.user) is Stage.FIRST
+            # A proof would fail because of lldap's key, so only the date can tell of a change.
+            return stage is Stage.OWN
+        is_first = stage is Stage.FIRST
         return not (is_first and self.secret.is_up_to_date(task) and self.generated.settled(task))
 
     def _check_generated(self, task: UserPass) -> Outcome | None:

@@ -22,6 +22,7 @@ class MembershipRules(State):
         super().__init__(settings)
         self._members = set()  # when the last `settle` began
         self._included = set()  # those of them that were included
+        self._refused = set()  # those of them whose namespace the group has refused since
 
     def _written(self, user, group):
         """Of two memberships for one pair, the one that still asks counts."""
@@ -86,6 +87,7 @@ class MembershipRules(State):
     def _take_namespace_off(self, user, group, was_named):
         why = self.reasons[user, group]
         if was_named or RETAINED in why:  # a group that only keeps members does not step in
+            self._refused |= self._members & {(user, group)}
             self._members.discard((user, group))
         why -= {*NAMED, RETAINED}
         if was_named and (person := self.owner(user)) and person.resting:
@@ -152,7 +154,8 @@ class MembershipRules(State):
                 if other in BUILT_IN and not self.allows(other, group):
                     continue
                 adds = self.owner(other) and other not in obj.misnamed and not obj.deleted
-                adds = adds and self._takes_new(user, group)
+                stays = (user, group) in self._refused and not self.is_disabled(user)
+                adds = adds and (stays or self._takes_new(user, group))
                 # A former name means the renamed group only for whom it has included before.
                 is_meant = other not in obj.misnamed or (user, group) in self._included
                 if adds or (is_meant and (user, group) in self._members):

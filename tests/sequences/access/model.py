@@ -180,7 +180,7 @@ class Model(MembershipRules, PasswordRules):
 
     def settle(self, seen=frozenset()):
         """Do what the operator has to. Where the manual allows both, the facts `seen` decide."""
-        self.open = set()
+        self.open, self._refused = set(), set()
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {pair for pair, why in self.reasons.items() if INCLUDED in why}
         for name in GROUPS + USERS:

@@ -407,3 +407,40 @@ an enabled account that never had a password waits for none, whichever policy en
     - [settle]
     - [edit, bob, {passwordPolicy: Generate, groups: [green]}]
     - [settle]
+a group counts the member that comes back from the recycle bin:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, blue, {}]
+    - [create, ann, {}]
+    - [settle]
+    - [add_by_hand, ann, blue]
+    - [delete_all, lldap-system, background]
+    - [settle]
+    - [create, ann, {}]
+    - [settle]
+a name that was never granted does not vouch for a member that was added in lldap:
+  steps:
+    - [create, blue, {exactMembers: true}]
+    - [create, ann, {groups: [blue]}]
+    - [settle]
+    - [add_by_hand, ann, blue]
+    - [edit, blue, {allowedNamespaces: ['*']}]
+    - [rest, ann, dry-run]
+    - [settle]
+a first password that was changed loses its Secret although the key changed too:
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce, passwordSecretRef: {name: ann-2}}]
+    - [settle]
+    - [change_password, ann]
+    - [change_key]
+    - [settle]
+an account that was taken over stays in a group that includes its group:
+  steps:
+    - [create, green, {allowedNamespaces: ['*']}]
+    - [create, red, {includeGroups: [green]}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green, red]}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+    - [adopt_elsewhere, bob, {groups: [green], passwordPolicy: Manage}]
+    - [settle]
