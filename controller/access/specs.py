@@ -56,11 +56,13 @@ def says_retain(resource: Resource) -> bool:
 
 def spares(membership: Resource, owner: Resource, group: Group) -> bool:
     """Tell whether a written, unexpired membership protects its user from exactMembers."""
-    return (
-        membership.namespace == owner.namespace
-        and group_key(group_name_of(membership)) == name_of(group)
-        and not in_dry_run(membership)
-    )
+    return would_spare(membership, owner, group) and not in_dry_run(membership)
+
+
+def would_spare(membership: Resource, owner: Resource, group: Group) -> bool:
+    """Tell the same for a membership that is not in dry-run, or no longer."""
+    is_same_group = group_key(group_name_of(membership)) == name_of(group)
+    return is_same_group and membership.namespace == owner.namespace
 
 
 def user_id_of(membership: Resource) -> str:

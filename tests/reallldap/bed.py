@@ -1,6 +1,7 @@
 """A bed whose lldap is a real one, somewhere else; the API server is the sandbox's or real."""
 
 import functools
+import time
 from http.cookiejar import DefaultCookiePolicy
 
 import orjson
@@ -36,6 +37,7 @@ class RealLldap:
         self.hooks = []
         self.log = []
         self._url = url.rstrip("/")
+        self._dated_at = clock.monotonic(), time.monotonic()  # when a password last got its date
         self._http = requests.Session()
         self._http.trust_env = False
         # lldap heeds the cookie of an earlier login more than the Authorization header.
@@ -58,6 +60,9 @@ class RealLldap:
         return self._forward(Call("", method, path, headers, body))
 
     def _forward(self, call):
+        sets_date = call.operation in {"createUser", "/auth/opaque/register/finish"}
+        if sets_date:
+            self._catch_up_with_clock()
         try:
             answer = self._http.request(
                 call.method,
@@ -69,7 +74,15 @@ class RealLldap:
             )
         except requests.RequestException as error:
             raise ConnectionLostError(sent=True) from error
+        if sets_date:
+            self._dated_at = self.clock.monotonic(), time.monotonic()
         return Response(answer.status_code, list(answer.headers.items()), answer.content)
+
+    def _catch_up_with_clock(self):
+        """MariaDB keeps whole seconds: a second on the test's clock must pass for lldap too."""
+        by_clock, in_fact = self._dated_at
+        behind = min(self.clock.monotonic() - by_clock, 1.0) - (time.monotonic() - in_fact)
+        time.sleep(max(behind, 0.0))
 
     def close(self):
         """Close the connection."""

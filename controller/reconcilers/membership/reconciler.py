@@ -14,8 +14,8 @@ from controller.access.specs import (
     is_exact,
     named_groups,
     says_retain,
-    spares,
     user_id_of,
+    would_spare,
 )
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
@@ -96,24 +96,23 @@ class MembershipReconciler:
         remove_condition(resource, PENDING)
         if not (resource.deleting or _resting(declared, resource)):
             _claim(declared, resource)
-        plan = _plan(declared, resource)
+        plan = _plan(self._foresee_admission(declared, resource), resource)
         return [] if plan is None else [*revocations(plan), *grants(plan)]
 
     def _apply(self, resource: Resource, *, reread: bool = False) -> Declarations:
         declared, failures = self.declarations().of(resource), Failures()
-        ends = not is_generated(resource) and (
-            resource.deleting or has_expired(resource, declared.now)
-        )
-        for decision in _decisions(declared, resource) if ends else ():
-            if decision.cause is Cause.UNADMITTED and (user := decision.source) is not None:
-                # spec.groups takes over if admission agrees. A refusal is the user's to report.
-                missing = plan_missing_memberships(declared, user)
-                declared = self.generated.create(declared, user, missing, failures)
+        if user := _user_taking_over(declared, resource):  # A refusal is the user's to report.
+            missing = plan_missing_memberships(declared, user)
+            declared = self.generated.create(declared, user, missing, failures)
         groups = _groups(declared, resource)
         self.members.converge(declared, user_id_of(resource), groups, reread=reread)
         if not isinstance(failures.first, ReasonedError):
             failures.raise_first()
         return declared
+
+    def _foresee_admission(self, declared: Declarations, resource: Resource) -> Declarations:
+        user = _user_taking_over(declared, resource)
+        return self.generated.ask_admission(declared, user)[0] if user else declared
 
     # --- the status ------------------------------------------------------------------------
 
@@ -184,7 +183,8 @@ class MembershipReconciler:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List the groups that the user would leave."""
-        plan = None if is_generated(resource) else _plan(self.declarations().of(resource), resource)
+        declared = self._foresee_admission(self.declarations().of(resource), resource)
+        plan = None if is_generated(resource) else _plan(declared, resource)
         return [] if plan is None else [*revocations(plan)]
 
     def finalize(self, resource: Resource) -> None:
@@ -307,6 +307,14 @@ def _decisions(declared: Declarations, resource: Resource) -> list[Decision]:
     return [] if plan is None else plan.decisions
 
 
+def _user_taking_over(declared: Declarations, resource: Resource) -> Resource | None:
+    """Return the LldapUser whose spec.groups replaces an ended membership if admission agrees."""
+    if is_generated(resource) or not (resource.deleting or has_expired(resource, declared.now)):
+        return None
+    waiting = (each for each in _decisions(declared, resource) if each.cause is Cause.UNADMITTED)
+    return next((each.source for each in waiting), None)
+
+
 def _held_groups(declared: Declarations, resource: Resource) -> list[int]:
     """Return the ids of the groups that the membership has put its user into."""
     plan, key = _plan(declared, resource), (resource.namespace, digest(resource.name))
@@ -410,7 +418,7 @@ def _sparing(declared: Declarations, resource: Resource, user: User) -> Outcome 
     if group is None or is_generated(resource) or not declared.mirror.member(user.id, group.id):
         return None
     owner = declared.owner(group)
-    if owner is None or not is_exact(owner) or not spares(resource, owner, group):
+    if owner is None or not is_exact(owner) or not would_spare(resource, owner, group):
         return None
     return converged(
         Reason.VERIFIED,

@@ -1,9 +1,10 @@
 """The step that makes a user's password what its passwordPolicy says."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from controller.access.privileges import refuse_protected
+from controller.access.privileges import protecting_groups, refuse_protected
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.harness import Outcome, ReasonedError
@@ -137,6 +138,8 @@ class UserPasswords:
                 self.generated.refuse_if_foreign(task.resource)
             elif planned:
                 self.secret.read(task)
+            if planned and task.spec.password_policy in ENFORCING and not task.created:
+                self._refuse_if_protected(task)
         except ReasonedError as error:
             report = report_of(error)
             is_held = not task.created and awaits_new_password(task.resource, task.user)
@@ -145,6 +148,15 @@ class UserPasswords:
         return list(changes)
 
     # --- Manage and Generate -----------------------------------------------------------------
+
+    def _refuse_if_protected(self, task: UserPass) -> None:
+        """Raise ProtectedAccount if the password differs from the Secret and may not be set."""
+        namespace = task.resource.namespace
+        if protecting_groups(task.declarations, namespace, task.user):
+            with suppress(ReasonedError):
+                if self.secret.works(task, self.secret.read(task).value):
+                    return
+            refuse_protected(task.declarations, namespace, task.user)
 
     def _is_enforced(self, task: UserPass) -> bool:
         return self.secret.is_up_to_date(task) and self.generated.settled(task)

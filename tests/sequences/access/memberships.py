@@ -64,14 +64,14 @@ class MembershipRules(State):
     def follow_names(self, user, group, seen):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
-        was_named, was_member = why & NAMED, bool(why)
+        was_named, was_direct = why & NAMED, bool(why - {INCLUDED})
         asking = self._follow_spec(user, group, seen) | self._follow_membership(user, group)
         if asking and self.may_join(user, group):
             # A grant may or may not come before a deletion.
             going = self.objects[user].deleted or self.objects[group].deleted
-            if was_member or not going or self.either(f"{user} is in {group}", seen):
+            if was_direct or not going or self.either(f"{user} is in {group}", seen):
                 why |= asking
-        elif was_named or (why == {INCLUDED} and not self.owner(group)):
+        elif was_named or (why == {INCLUDED} and self._is_left_behind(group)):
             why |= asking  # one takes over from the other
         if self.acting(group) and not self.allows(group, user):
             self._take_namespace_off(user, group, was_named)
@@ -83,6 +83,9 @@ class MembershipRules(State):
             why.discard(RETAINED)
         elif was_named:
             why.discard(HAND)
+
+    def _is_left_behind(self, group):
+        return not (self.owner(group) or self.entries[group].binned)
 
     def _take_namespace_off(self, user, group, was_named):
         why = self.reasons[user, group]
@@ -104,9 +107,13 @@ class MembershipRules(State):
         named = group in (person.spec.get("groups") or ())
         replaced = written and not (written.resting or written.deleted or self.expired(written))
         if not named or (replaced and group not in person.misnamed - written.misnamed):
+            # A former name means the renamed group only for a member that it has named before.
+            is_meant = named and (group not in person.misnamed or why & NAMED)
+            if is_meant and group in person.misnamed:
+                why.add(WRITTEN)
             person.admitted.discard(group)
             why.discard(SPEC)
-            return {SPEC} if named and person.deleted else set()
+            return {SPEC} if is_meant and person.deleted else set()
         if group in person.misnamed:
             return why & {SPEC}
         if group not in self.denied:
@@ -157,7 +164,8 @@ class MembershipRules(State):
                 stays = (user, group) in self._refused and not self.is_disabled(user)
                 adds = adds and (stays or self._takes_new(user, group))
                 # A former name means the renamed group only for whom it has included before.
-                is_meant = other not in obj.misnamed or (user, group) in self._included
+                was_included = (user, group) in self._included and (user, other) in self._members
+                is_meant = other not in obj.misnamed or was_included
                 if adds or (is_meant and (user, group) in self._members):
                     why[group].add(INCLUDED)
 
