@@ -18,7 +18,7 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     if account.is_disabled and account.is_active and (recorded or not account.is_protected):
         decision = Decision(group.group, Verdict.LEAVE, Cause.DISABLED, account.owner)
     else:
-        included = include.answer(account, group, partial(_passes_up, account))
+        included = include.answers(account, group, partial(_passes_up, account))
         decision = _join(account, group, included)
     if decision.verdict is Verdict.JOIN and (obstacle := _obstacle(account, group)):
         return replace(decision, verdict=Verdict.KEEP, cause=obstacle, reasons=recorded)
@@ -28,13 +28,12 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     return decision
 
 
-def _join(account: AccountFacts, group: GroupFacts, included: Answer | None) -> Decision:
+def _join(account: AccountFacts, group: GroupFacts, included: list[Answer]) -> Decision:
     """The account joins if one reason asks, and leaves when the last reason has ended."""
     direct = (*membership.answers(account, group), spec_groups.answer(account, group))
     answers = [_ask_group_owner(account, group, each) for each in direct if each is not None]
     answers += [Answer(State.HOLDS, Cause.FOREIGN, None, each) for each in group.foreign_reasons]
-    if included is not None:
-        answers.append(_weigh_inclusion(group, included, answers))
+    answers += [_weigh_inclusion(group, each, answers) for each in included]
     answers = _without_superseded(answers)
     standing = [each for each in answers if each.state is not State.ENDED]
     # An ended reason stays in the record until another one is recorded. Else a member that only
@@ -182,7 +181,7 @@ def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:
 def _passes_up(account: AccountFacts, group: GroupFacts) -> State | None:
     """Say what the account's own place in `group` means for the groups that include it."""
     # The inclusions of an active group are left out here, because the caller follows them itself.
-    kept = None if group.is_active else include.answer(account, group, lambda _: None)
+    kept = [] if group.is_active else include.answers(account, group, lambda _: None)
     direct = _join(account, group, kept)
     if direct.verdict is Verdict.JOIN:
         return State.ASKS if group.is_member or not _obstacle(account, group) else None

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from controller.access.grants import Author, Grant, Source
-from controller.access.specs import allows
+from controller.access.specs import allows, says_retain
 from controller.access.verdict import Cause
 from controller.kubernetes.resource import Resource
 from lldap import Group
@@ -93,7 +93,7 @@ class GroupFacts:
         return name == self.joinable_name and self.accepts(namespace)
 
     def reason_of(self, source: Source) -> Grant | None:
-        """Return the recorded reason of a source that has at most one."""
+        """Return a recorded reason of the source. spec.groups has at most one."""
         return next((each for each in self.reasons if each.source is source), None)
 
     def granted_to(self, namespace: str) -> Grant | None:
@@ -178,3 +178,10 @@ class AccountFacts:
     """It was adopted without a hand-over or invitation, so it joins no built-in group."""
     rights_namespace: str = ""
     """This is LLDAP_VIRTUAL_GROUP_NAMESPACE."""
+
+    @property
+    def is_going(self) -> bool:
+        """Tell whether the deletion of its LldapUser may be about to take groups away."""
+        owner = self.owner
+        is_deleted = owner is not None and owner.deleting and not says_retain(owner)
+        return is_deleted and self.is_active and not self.is_finalizing

@@ -188,14 +188,15 @@ def _spec_name(
 def _inclusions(
     declared: Declarations, owner: Resource, reasons: list[Grant]
 ) -> Iterator[Inclusion]:
-    recorded = next((each for each in reasons if each.source is Source.INCLUDE), None)
+    recorded = [each for each in reasons if each.source is Source.INCLUDE]
     # Only reasons that 0.2 stored have no author. It stored one for each group, of any source.
-    stored = [recorded] if recorded else reasons
+    stored = recorded or reasons
     is_from_release = bool(stored) and all(each.author is None for each in stored)
     for name in included_groups(owner):
         group = declared.mirror.group_by_name(name)
         adds = not owner.deleting
-        if recorded and (former := _renamed_included_group(declared, recorded, name, group)):
+        renamed = [_renamed_included_group(declared, each, name, group) for each in recorded]
+        if former := next(filter(None, renamed), None):
             group, adds = former, False
         if group is None:
             continue

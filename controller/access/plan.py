@@ -179,7 +179,7 @@ def _due(
             is_due = declared.is_subject(each.source) or (
                 each.cause is Cause.GROUPS and declared.is_subject(account.owner)
             )
-        if is_due and each.source is decision.source:
+        if is_due and each.source is decision.source and each.through is decision.through:
             return decision
         if is_due:
             return replace(decision, cause=each.cause, source=each.source, through=each.through)

@@ -15,52 +15,54 @@ PassesUp = Callable[[GroupFacts], State | None]
 class _Path(NamedTuple):
     """Leads from the including group down to `last`. Unless it `adds`, it only keeps members."""
 
-    first: Inclusion
     last: GroupFacts
     adds: bool
     above: GroupFacts | None = None
     """This is the nearest group on the way that adds, and that the account is in."""
 
 
-def answer(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> Answer | None:
-    """Return the answer, or None if includeGroups has nothing to say about the account."""
-    owner, recorded = group.owner, group.reason_of(Source.INCLUDE)
-    if owner is None:
-        # No object could ever end this reason, so it must not outlast the account's other ones.
-        if recorded is None or len(group.reasons) > 1:
-            return None
-        return Answer(State.HOLDS, Cause.INCLUDED, None, recorded, gives_way=True)
-    if not group.is_active:
-        return Answer(State.HOLDS, Cause.INCLUDED, owner, recorded) if recorded else None
-    path = _find_path(account, group, passes_up) if group.inclusions else None
-    if path is None or not (group.is_member or path.adds):
-        return Answer(State.ENDED, Cause.NOT_INCLUDED, owner, recorded) if recorded else None
-    first = path.first
-    if first.is_outdated:
-        return Answer(State.HOLDS, Cause.INCLUDED, owner, recorded, is_outdated=True)
-    reason = group.new_reason(
-        Source.INCLUDE,
-        account.author,
-        namespace=owner.namespace,
-        name=first.name,
-        by=str(first.group.id),
-    )
-    state, through = State.ASKS if path.adds else State.HOLDS, path.last.group
-    return Answer(
-        state, Cause.INCLUDED, owner, reason, through=through, valid_seconds=first.valid_seconds
-    )
+def answers(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> list[Answer]:
+    """Return an answer for each inclusion that has a say, and for each reason without one."""
+    owner = group.owner
+    recorded = {each.by: each for each in group.reasons if each.source is Source.INCLUDE}
+    if owner is None and len(recorded) < len(group.reasons):
+        return []  # No object could end these reasons, so they must not outlast the other ones.
+    if owner is None or not group.is_active:
+        held = recorded.values()
+        return [Answer(State.HOLDS, Cause.INCLUDED, owner, r, gives_way=not owner) for r in held]
+    found: dict[str, Answer] = {}
+    for inclusion in sorted(group.inclusions, key=lambda each: (not each.adds, each.is_outdated)):
+        by = str(inclusion.group.id)
+        path = None if by in found else _find_path(account, group, inclusion, passes_up)
+        if path is None or not (group.is_member or (path.adds and not account.is_going)):
+            continue
+        if inclusion.is_outdated:
+            reason = recorded.get(by)
+            found[by] = Answer(State.HOLDS, Cause.INCLUDED, owner, reason, is_outdated=True)
+            continue
+        reason = group.new_reason(
+            Source.INCLUDE, account.author, namespace=owner.namespace, name=inclusion.name, by=by
+        )
+        state, seconds = State.ASKS if path.adds else State.HOLDS, inclusion.valid_seconds
+        found[by] = Answer(
+            state, Cause.INCLUDED, owner, reason, through=path.last.group, valid_seconds=seconds
+        )
+    ended = (reason for by, reason in recorded.items() if by not in found)
+    return [*found.values(), *(Answer(State.ENDED, Cause.NOT_INCLUDED, owner, r) for r in ended)]
 
 
-def _find_path(account: AccountFacts, top: GroupFacts, passes_up: PassesUp) -> _Path | None:
+def _find_path(
+    account: AccountFacts, top: GroupFacts, first: Inclusion, passes_up: PassesUp
+) -> _Path | None:
     """Find the shortest path to a group that the account is in for a reason of its own.
 
     A membership that came by inclusion does not count, so a cycle keeps nobody in by itself.
     """
-    level = [_Path(each, account.groups[each.group.id], each.adds) for each in top.inclusions]
+    level = [_Path(account.groups[first.group.id], first.adds)]
     seen, keeping = {top.group.id}, None
     for _ in range(MAX_INCLUDE_DEPTH):
         below = []
-        for path in sorted(level, key=lambda each: (not each.adds, each.first.is_outdated)):
+        for path in sorted(level, key=lambda each: not each.adds):
             group = path.last
             if group.group.id in seen:
                 continue
@@ -74,7 +76,7 @@ def _find_path(account: AccountFacts, top: GroupFacts, passes_up: PassesUp) -> _
                 keeping = keeping or path._replace(adds=False)
             above = group if path.adds and group.is_member else path.above
             below += [
-                _Path(path.first, account.groups[each.group.id], each.adds and path.adds, above)
+                _Path(account.groups[each.group.id], each.adds and path.adds, above)
                 for each in group.inclusions
                 # Nobody is kept through a group that it neither is in nor will join.
                 if group.is_member or (each.adds and not account.is_disabled)

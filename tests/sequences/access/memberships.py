@@ -21,7 +21,8 @@ class MembershipRules(State):
     def __init__(self, settings):
         super().__init__(settings)
         self._members = set()  # when the last `settle` began
-        self._included = set()  # those of them that were included
+        self._inclusions = set()  # (user, group, included group)
+        self._included = set()  # the same when the last `settle` began
         self._refused = set()  # those of them whose namespace the group has refused since
 
     def _written(self, user, group):
@@ -152,6 +153,7 @@ class MembershipRules(State):
         acting = {group: obj for group in GROUPS if (obj := self.acting(group))}
         for group in acting:
             why[group].discard(INCLUDED)
+            self._inclusions -= {(user, group, other) for other in why}
         for _, (group, obj) in product(GROUPS, acting.items()):
             for other in obj.spec.get("includeGroups") or ():
                 if not why[other] or (self.owner(other) and not self.allows(group, other)):
@@ -164,10 +166,10 @@ class MembershipRules(State):
                 stays = (user, group) in self._refused and not self.is_disabled(user)
                 adds = adds and (stays or self._takes_new(user, group))
                 # A former name means the renamed group only for whom it has included before.
-                was_included = (user, group) in self._included and (user, other) in self._members
-                is_meant = other not in obj.misnamed or was_included
+                is_meant = other not in obj.misnamed or (user, group, other) in self._included
                 if adds or (is_meant and (user, group) in self._members):
                     why[group].add(INCLUDED)
+                    self._inclusions.add((user, group, other))
 
     def _is_stranger(self, user, group):
         why, obj = self.reasons[user, group], self.acting(group)

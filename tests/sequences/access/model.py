@@ -182,7 +182,7 @@ class Model(MembershipRules, PasswordRules):
         """Do what the operator has to. Where the manual allows both, the facts `seen` decide."""
         self.open, self._refused = set(), set()
         self._members = {pair for pair, why in self.reasons.items() if why}
-        self._included = {pair for pair, why in self.reasons.items() if INCLUDED in why}
+        self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
         for name in GROUPS + USERS:
             self._claim(name)
         self._outage = False

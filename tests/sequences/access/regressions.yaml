@@ -444,3 +444,58 @@ an account that was taken over stays in a group that includes its group:
     - [settle]
     - [adopt_elsewhere, bob, {groups: [green], passwordPolicy: Manage}]
     - [settle]
+a renamed group keeps a member in an including group that it has joined by two inclusions:
+  steps:
+    - [create, red, {}]
+    - [create, green, {}]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red, green]}]
+    - [create, ann, {groups: [red, green]}]
+    - [settle]
+    - [rename_group, green, '']
+    - [settle]
+    - [edit, ann, {groups: [green]}]
+    - [settle]
+no inclusion adds an account again while the deletion of its object takes it out:
+  steps:
+    - [make_by_hand, green]
+    - [make_by_hand, bob]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
+    - [create, green, {}]
+    - [create, bob, {groups: [blue, green]}]
+    - [settle]
+    - [delete_all, lldap-system, background]
+    - [settle]
+a deleted membership waits in dry-run if admission would refuse the name that replaces it:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*']}]
+    - [create, bob, {groups: [blue]}]
+    - [create, bob-blue, {}]
+    - [deny, blue, 400]
+    - [settle]
+    - [rest, bob-blue, dry-run]
+    - [delete, bob-blue, background]
+    - [settle]
+a dry run says that a protected account would not get its password:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [add_by_hand, ann, lldap_admin]
+    - [rest, ann, dry-run]
+    - [edit, ann, {passwordPolicy: Generate}]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
+a dry run knows that a membership would spare a member:
+  steps:
+    - [create, blue, {allowedNamespaces: [lldap-system], exactMembers: true, includeGroups: [red]}]
+    - [create, green, {allowedNamespaces: ['*']}]
+    - [create, red, {includeGroups: [green]}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [green]}]
+    - [settle]
+    - [delete, cyd, background]
+    - [create, cyd-blue, {}]
+    - [rest, cyd-blue, dry-run]
+    - [settle]
+    - [rest, cyd-blue, '']
+    - [settle]
