@@ -7,7 +7,7 @@ from fnmatch import fnmatchcase
 from itertools import count
 from typing import Final, TypeVar
 
-from controller.access.grants import Source, parse_grants, stored_values
+from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
@@ -110,17 +110,17 @@ def _without_included_members(
 
     As memberships of their own they would outlast their reason. `names` are by the groups' ids.
     """
-    through: dict[str, dict[str, str]] = defaultdict(dict)  # by the group's uuid, then by user
+    included: dict[str, set[str]] = defaultdict(set)  # Both are by the group's uuid.
+    through: dict[str, set[str]] = defaultdict(set)
     for user in directory.users:
-        for grant in parse_grants(stored_values(user)).values():
-            if grant.source is Source.INCLUDE:
-                through[grant.group_uuid][user.id] = names.get(grant.by, grant.name)
+        for reasons in parse_record(stored_values(user)).reasons.values():
+            if all(each.source is Source.INCLUDE for each in reasons):
+                included[reasons[0].group_uuid].add(user.id)
+                through[reasons[0].group_uuid] |= {names.get(r.by, r.name) for r in reasons}
     if through:
         report.note("includeGroups names only the groups through which somebody is a member now")
-    groups = [
-        each.with_members(each.members - through[each.uuid].keys()) for each in directory.groups
-    ]
-    includes = {group_key(each.display_name): set(through[each.uuid].values()) for each in groups}
+    groups = [each.with_members(each.members - included[each.uuid]) for each in directory.groups]
+    includes = {group_key(each.display_name): through[each.uuid] for each in groups}
     return replace(directory, groups=groups), includes
 
 

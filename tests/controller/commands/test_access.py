@@ -71,6 +71,17 @@ def test_it_lists_the_members_of_a_group_with_the_time_at_which_access_really_en
     ]
 
 
+def test_it_names_every_included_group_that_gives_the_membership():
+    bed = Bed()
+    for name in ("sales", "support", "legal"):
+        bed.group(name)
+    bed.group("wiki", includeGroups=["sales", "support", "legal"])
+    bed.user("alice", groups=["sales", "support"])
+    bed.run(15)
+    (row,) = json.loads("".join(access(bed, "--group=wiki", "--output=json")[1]))
+    assert row["reasons"] == ["includes sales", "includes support"]
+
+
 def test_without_options_it_lists_every_account(bed):
     lines = [" ".join(each.split()) for each in access(bed)[1]]
     assert {"bob (disabled) - in no group", "root lldap_admin added in lldap"} <= set(lines)

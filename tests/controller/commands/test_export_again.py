@@ -105,14 +105,15 @@ def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
 
 def test_a_member_by_inclusion_gets_no_membership_of_its_own(bed, export, tmp_path):
     bed.group("family")
-    bed.group("media", includeGroups=["family"])
-    bed.user("max", groups=["family"])
+    bed.group("guests")
+    bed.group("media", includeGroups=["family", "guests"])
+    bed.user("max", groups=["family", "guests"])
     bed.run(5)
     export("--groups-in-users")
     specs = {
         file.stem: yaml.safe_load(file.read_text())["spec"] for file in tmp_path.rglob("m*.yaml")
     }
-    assert specs["max"]["groups"] == specs["media"]["includeGroups"] == ["family"]
+    assert specs["max"]["groups"] == specs["media"]["includeGroups"] == ["family", "guests"]
 
 
 def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
