@@ -91,9 +91,9 @@ def gather_facts(
 
 
 def _awaits_password(declared: Declarations, account: Account) -> bool:
-    """A preview of the LldapUser itself does not wait: the real pass sets the password first."""
+    """A preview of a living LldapUser does not wait: the real pass sets the password first."""
     owner = account.owner
-    if owner is None or (declared.is_subject(owner) and is_suspended(owner)):
+    if owner is None or (declared.is_subject(owner) and is_suspended(owner) and not owner.deleting):
         return False
     return awaits_new_password(owner, account.user)
 

@@ -28,6 +28,7 @@ from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.reading import is_repeated_dry_run
 from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.entry.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
@@ -89,6 +90,13 @@ class EntryDeletion:
         named = self.directory.named_by(resource)
         restored = named if named and self.ownership.is_restored(resource, named) else None
         return next(iter(self.ownership.entries(resource)), restored)
+
+    def reread_for_dry_run(self, resource: Resource) -> None:
+        """Read the entry from lldap as the deletion would, unless a dry run has done so."""
+        entry = self.entry_of(resource)
+        if entry is not None and not is_repeated_dry_run(resource):
+            with self.directory.reading(resource, entry_locks(resource, [entry])):
+                self.directory.reread(entry)
 
     def preview(self, resource: Resource) -> list[Change]:
         """Say from the caches what would become of the entry, unless the spec just retains it."""

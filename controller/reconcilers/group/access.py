@@ -14,9 +14,10 @@ from controller.access.specs import (
     included_groups,
     is_exact,
 )
+from controller.api import LLDAP_USER
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail
+from controller.harness import ReasonedError, fail, ready_of
 from controller.kubernetes.resource import Resource, is_suspended
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import describe_entry, is_built_in, name_of
@@ -27,6 +28,7 @@ from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.membership.resolver import allow_namespace_advice
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.telemetry.events import EventReason
+from controller.watching.queues import PRIORITY_CHANGED
 from lldap import Group, User
 from lldap.names import group_key
 
@@ -48,6 +50,8 @@ class GroupMembers:
         in_use = resource.spec.get(ALLOWED_NAMESPACES) or included_groups(resource)
         if in_use:
             resource.status[GRANTS_ACCESS] = True
+        if is_built_in(group.display_name):
+            self._wake_protected(declared, resource, group)
         concerned = list(_concerned(declared, resource, group))
         with failures.deferred():
             self._apply_to(concerned, resource, group)
@@ -64,6 +68,14 @@ class GroupMembers:
         failures.raise_first()
         _refuse_broken_includes(declared, resource, group)
         return note
+
+    def _wake_protected(self, declared: Declarations, resource: Resource, group: Group) -> None:
+        """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""
+        for member in declared.mirror.members(group.id):
+            for user in declared.cache.rivals(LLDAP_USER, member):
+                is_blocked = ready_of(user.recorded).get("reason") == Reason.PROTECTED_ACCOUNT
+                if is_blocked and allows(resource, user.namespace):
+                    self.members.queues.add(user.kind, user.key, PRIORITY_CHANGED, overtake=False)
 
     def apply(self, resource: Resource, group: Group) -> None:
         """Apply all but exactMembers. Members come first, because they may have to leave."""

@@ -70,6 +70,8 @@ class UserDeletion:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List what would become of the account, and the groups that it would leave if it stays."""
+        if self.deletion_effect(resource) is Effect.ACCESS:
+            self.entries.reread_for_dry_run(resource)
         user, changes = self.entries.entry_of(resource), self.entries.preview(resource)
         if isinstance(user, User) and self.entries.retains(resource):
             declared = self._declared(resource, user, retaining=True)

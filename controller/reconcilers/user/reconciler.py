@@ -228,6 +228,8 @@ class UserReconciler:
 
     def _revoke(self, task: UserPass, changes: Sequence[Leave]) -> None:
         self.members.revoke(task.declarations, self.members.latest(task.user), changes)
+        if task.disabled:  # Ending its sessions may have replaced the password.
+            task.observe(self.members.latest(task.user))
 
     def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
         self.members.grant(task.declarations, self.members.latest(task.user), changes)

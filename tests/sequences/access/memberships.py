@@ -160,9 +160,11 @@ class MembershipRules(State):
                     continue
                 if self.entries[other].binned:
                     continue
-                if other in BUILT_IN and not self.allows(other, group):
+                consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
+                if not consents and self.acting(other):
                     continue
-                adds = self.owner(other) and other not in obj.misnamed and not obj.deleted
+                adds = consents and self.owner(other) and other not in obj.misnamed
+                adds = adds and not obj.deleted
                 stays = (user, group) in self._refused and not self.is_disabled(user)
                 adds = adds and (stays or self._takes_new(user, group))
                 # A former name means the renamed group only for whom it has included before.
@@ -170,6 +172,10 @@ class MembershipRules(State):
                 if adds or (is_meant and (user, group) in self._members):
                     why[group].add(INCLUDED)
                     self._inclusions.add((user, group, other))
+
+    def _takes_namespace_of(self, group, other):
+        is_local = self.home(group) == self.home(other)
+        return self.allows(group, other) if self.acting(group) else is_local
 
     def _is_stranger(self, user, group):
         why, obj = self.reasons[user, group], self.acting(group)

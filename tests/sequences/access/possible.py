@@ -69,6 +69,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return there and _is_permitted(model, name, spec)
         case ["rest", name, annotation]:
             there = name in objects and objects[name].resting != annotation
+            if there and objects[name].deleted and verbs & set(INTERRUPTIONS):
+                return False  # A dry run may have let the object go.
             return there and not (annotation and (objects[name].deleted or _has_twin(model, name)))
         case ["delete", name, _]:
             return is_served(name) and name not in BUILT_IN
@@ -83,7 +85,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return is_active(name)
         case ["revert", name]:
             delays = model.settings["recycle_bin"] and model.settings["deletion_delay"]
-            return delays and is_active(name) and not objects[name].misnamed
+            return delays and is_active(name) and _keeps_all_while_deleted(model, name)
         case ["hand_over", name]:
             return is_active(name) and not objects[name].misnamed and _can_move(model, name)
         case ["adopt_elsewhere", name, _]:
@@ -121,6 +123,13 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
         case ["restore_lldap"]:
             return model.backup and _can_take_back(model)
     return True
+
+
+def _keeps_all_while_deleted(model, name):
+    """An adopted account without a policy stays out of the bin, and gives its groups back."""
+    obj, is_adopted = model.objects[name], model.entries[name].origin == "adopted"
+    gives_back = name in USERS and is_adopted and not obj.spec.get("deletionPolicy")
+    return not (obj.misnamed or gives_back)
 
 
 def _is_guarded(model, name, reasons=None):

@@ -499,3 +499,21 @@ a dry run knows that a membership would spare a member:
     - [settle]
     - [rest, cyd-blue, '']
     - [settle]
+an account is disabled as soon as the built-in group that protected it allows its namespace:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, bob, {disabled: true}]
+    - [settle]
+    - [add_by_hand, bob, lldap_strict_readonly]
+    - [settle]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-b]}]
+    - [settle]
+a deletion in dry-run reads the groups of a disabled account, as the real deletion does:
+  steps:
+    - [create, green, {}]
+    - [create, bob, {deletionPolicy: Retain, disabled: true}]
+    - [settle]
+    - [rest, bob, dry-run]
+    - [delete, bob, background]
+    - [add_by_hand, bob, green]
+    - [settle]
