@@ -130,5 +130,7 @@ def test_a_null_changes_nothing_and_what_is_not_described_neither(kind, data):
     spec = SPECS[kind]
     absent = [f.name for f in kind.spec.fields if f.name not in spec]
     nulls = data.draw(st.dictionaries(st.sampled_from(absent), st.none()))
-    unknown = data.draw(st.dictionaries(st.text(min_size=12, max_size=20), json, max_size=3))
+    # Hypothesis also draws strings that it finds in the source, such as the names of fields.
+    names = st.text(min_size=1, max_size=20).filter(lambda name: name not in absent)
+    unknown = data.draw(st.dictionaries(names, json, max_size=3))
     assert PARSERS[kind]({"spec": unknown | nulls | spec}) == PARSERS[kind]({"spec": spec})
