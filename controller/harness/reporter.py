@@ -100,7 +100,7 @@ class Reporter:
     def dry_run(self, resource: Resource, words: str, retry: Result | None = None) -> Result:
         """Show what would be done, in an event too if it is news."""
         config, before = self._config, resource.recorded
-        end = f"Remove the annotation {config.dry_run_annotation} to let it happen"
+        end = f"Remove the annotation {config.dry_run_annotation} to end the dry run"
         message = f"dry-run: {words}. {end}"
         self._observe_generation(resource)
         self._set_conditions(resource, config.dry_run_reason, message, ready=True)

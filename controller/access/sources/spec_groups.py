@@ -47,7 +47,8 @@ def _answer_for_name(
     # The name was admitted once. Only to be added again does it have to be admitted again.
     if recorded and (group.is_member or not group.accepts(recorded.namespace)):
         is_replaced = admission is Admission.REPLACED
-        return Answer(State.HOLDS, Cause.GROUPS, user, recorded, namespace, gives_way=is_replaced)
+        reason = replace(recorded, name=name)  # The group may be renamed once more.
+        return Answer(State.HOLDS, Cause.GROUPS, user, reason, namespace, gives_way=is_replaced)
     if admission is Admission.DENIED:
         return None
     granted = group.replaceable_by(namespace)

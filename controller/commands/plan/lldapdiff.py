@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar
 
-from controller.access.grants import Source, parse_grants, stored_values
+from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
@@ -121,8 +121,11 @@ def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
 def _groups_of(picture: Picture, user: User | None) -> dict[int, GroupChange]:
     if user is None:
         return {}
-    grants = parse_grants(stored_values(user)).values()
-    through = {each.group_id: each.name for each in grants if each.source is Source.INCLUDE}
+    through = {
+        group_id: reasons[0].name
+        for group_id, reasons in parse_record(stored_values(user)).reasons.items()
+        if all(each.source is Source.INCLUDE for each in reasons)
+    }
     found = {
         group_id: GroupChange(picture.groups[group_id].display_name, through.get(group_id))
         for group_id in picture.group_ids_by_user.get(user.id, ())

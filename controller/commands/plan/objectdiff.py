@@ -33,7 +33,7 @@ def diff_objects(staging: Staging) -> Iterator[Entry]:
     """Yield the changes of the fields that say what happens later."""
     for kind, key in sorted({*staging.declared, *staging.pruned}):
         old, new = staging.before.get((kind, key)), staging.cluster.objects[kind].get(key)
-        if new is None:
+        if new is None or _is_kept_from_entry(new):
             continue
         entry, suffix = subject_of(Resource(new))
         was, now = _settings(old) if old else {}, _settings(new)
@@ -46,6 +46,14 @@ def diff_objects(staging: Staging) -> Iterator[Entry]:
         if old and kind == LLDAP_USER.kind and _hides_email(old, new):
             entry.fields.insert(0, FieldChange("email", old["spec"]["email"], new["spec"]["email"]))
         yield entry
+
+
+def _is_kept_from_entry(obj: Object) -> bool:
+    """Return whether the object would not get its user or group, so that its spec does nothing."""
+    resource = Resource(obj)
+    if resource.kind not in {LLDAP_USER.kind, LLDAP_GROUP.kind} or "uuid" in resource.recorded:
+        return False
+    return state_of(obj)[0] in {Reason.CONFLICT, Reason.NOT_ADOPTED}
 
 
 def _reset_of(obj: Object) -> str | None:

@@ -38,7 +38,7 @@ from controller.reconcilers.membership.generated import (
     plan_missing_memberships,
 )
 from controller.reconcilers.membership.resolver import resolve
-from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.reconcilers.membership.writer import Members, ended_reasons, grants, revocations
 from controller.telemetry.events import EventReason
 from controller.watching.queues import Queues
 from lldap import Group, User
@@ -182,10 +182,12 @@ class MembershipReconciler:
         return Effect.BOOKKEEPING if retain else Effect.ACCESS
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
-        """List the groups that the user would leave."""
+        """List the groups that the user would leave, or stay in for other reasons."""
         declared = self._foresee_admission(self.declarations().of(resource), resource)
         plan = None if is_generated(resource) else _plan(declared, resource)
-        return [] if plan is None else [*revocations(plan)]
+        if plan is None:
+            return []
+        return [*revocations(plan), *(() if says_retain(resource) else ended_reasons(plan))]
 
     def finalize(self, resource: Resource) -> None:
         """Take the user out, unless the policy is Retain or something else asks for the group."""

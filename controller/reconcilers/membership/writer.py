@@ -23,7 +23,7 @@ from controller.access.grants import (
 from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
-from controller.access.verdict import Cause, Decision
+from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
@@ -66,6 +66,22 @@ def plan_revocations(declared: Declarations, user: User) -> list[Leave]:
     account = declared.account(user)
     has_any = account.group_ids or account.record.group_ids
     return revocations(plan_access(declared, user)) if has_any else []
+
+
+def ended_reasons(plan: AccessPlan) -> list[Change]:
+    """Name the groups in which the account stays although one of its reasons ends.
+
+    A deletion in dry-run must wait for these too. Else the reason would outlive its object, and
+    keep the member when the other reasons have ended.
+    """
+    user, changes = plan.account.user.id, list[Change]()
+    for each in plan.decisions:
+        before = {r.key for r in plan.facts.groups[each.group.id].reasons}
+        stays = each.group.id in plan.account.group_ids and each.verdict is not Verdict.LEAVE
+        if stays and before - {r.key for r in each.reasons}:
+            name = each.group.display_name
+            changes.append(Change(f"keep {user} in {name} for its other reasons only"))
+    return changes
 
 
 def grants(plan: AccessPlan) -> list[Change]:

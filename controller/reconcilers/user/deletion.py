@@ -33,7 +33,7 @@ from controller.reconcilers.membership.generated import (
     assume_admitted,
     plan_missing_memberships,
 )
-from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.reconcilers.membership.writer import Members, ended_reasons, grants, revocations
 from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.user.password import UserPasswords
@@ -76,7 +76,8 @@ class UserDeletion:
         if isinstance(user, User) and self.entries.retains(resource):
             declared = self._declared(resource, user, retaining=True)
             declared, _ = self.memberships.ask_admission(declared, resource)
-            return [*self._plan_last_spec(declared, resource, user), *changes]
+            ended = ended_reasons(plan_access(declared, user))
+            return [*self._plan_last_spec(declared, resource, user), *ended, *changes]
         return changes
 
     def finalize(self, resource: Resource) -> None:

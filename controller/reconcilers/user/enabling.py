@@ -39,9 +39,9 @@ class Enabling:
             return []
         if _is_still_disabled(task):
             is_generated = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
-            renews = is_generated and _next_stage(task) in {Stage.DUE, Stage.RESET}
-            more = ", and make a first password and its Secret" if renews else ""
-            changes = [Change(f"enable {task.words}{more}")]
+            changes = [Change(f"enable {task.words}")]
+            if is_generated and _next_stage(task) in {Stage.DUE, Stage.RESET}:
+                changes.append(SetPassword("make a first password and its Secret"))
             is_initial = task.spec.password_policy is PasswordPolicy.INITIAL_ONLY
             if is_initial and _next_stage(task) is Stage.DUE:
                 changes.append(SetPassword("set the first password from the Secret"))
@@ -54,12 +54,15 @@ class Enabling:
         if not _is_still_disabled(task):  # An admin or an earlier release has enabled it.
             task.observe(write_record(self.directory, user, next_record(user, Stage.UNKNOWN)))
             return
+        advice = "set spec.disabled"
+        if resource.generation > 1:
+            cause = "a tool such as Flux may have undone a change made with kubectl"
+            advice = f"{cause}: {advice} in Git"
         self.events.warning(
             resource,
             EventReason.ENABLED,
             f"{task.words} was disabled and is enabled again: it gets its e-mail address and its "
-            "declared groups back. If nobody meant that, a tool such as Flux may have undone a "
-            "change made with kubectl: set spec.disabled in Git",
+            f"declared groups back. If nobody meant that, {advice}",
         )
         stage = _next_stage(task)
         # The recycle bin locks an account out without marking its Secret as void. The replaced

@@ -71,6 +71,12 @@ def test_adoptions_conflicts_and_exact_members_are_foreseen(bed, directory):
     ]
 
 
+def test_the_spec_of_an_object_that_would_not_get_its_group_is_no_change(bed):
+    apply(bed, [group("crew", "team-b")])
+    found = lines(bed, [group("crew", exactMembers=True)])
+    assert found[0].startswith("blocked: LldapGroup team-a/crew: Conflict")
+
+
 def test_what_is_blocked_already_is_named_and_is_no_change(bed):
     files = [user("ida", groups=["typo"])]
     apply(bed, files)

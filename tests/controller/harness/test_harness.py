@@ -21,7 +21,7 @@ from tests.support.handlers import FooHandler, HarnessBed
 from tests.support.kubebed import FINALIZER
 
 DRY_RUN = {DRY_RUN_ANNOTATION: "true"}
-END = f". Remove the annotation {DRY_RUN_ANNOTATION} to let it happen"
+END = f". Remove the annotation {DRY_RUN_ANNOTATION} to end the dry run"
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ VERIFIED = ("True", "Verified")
 
 
 def would(do):
-    end = f"Remove the annotation {DRY_RUN_ANNOTATION} to let it happen"
+    end = f"Remove the annotation {DRY_RUN_ANNOTATION} to end the dry run"
     return f"dry-run: would do: {do}. {end}"
 
 
