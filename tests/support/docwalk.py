@@ -1,5 +1,6 @@
 """Walks through a page as a reader does: applies its manifests, runs its commands."""
 
+import re
 import time
 from contextlib import ExitStack, contextmanager, suppress
 
@@ -17,6 +18,8 @@ from tests.support.migration import apply_object, client_of
 
 HOME = "lldap-operator"
 NAMESPACES = ("default", HOME, "kube-system")
+PATIENCE_SECONDS = 20.0
+_CAN_BE_REPEATED = re.compile(r"kubectl (-n \S+ )?(apply|wait|get|describe|logs) ")
 
 
 class Walk:
@@ -26,7 +29,7 @@ class Walk:
         self.bed = bed
         self.shell = shell
         self._real = time.monotonic()
-        self._output = ""
+        self._output, self._last = "", None
         self.ran = 0
 
     def go(self, page, *, start="", stop=""):
@@ -41,15 +44,27 @@ class Walk:
             elif block.language == "yaml":
                 self._manifest(block)
             elif block.language == "text" and self._output and not block.is_of_another_machine:
-                output, self._output = self._output, ""
-                missing = shows(block.text, output)
-                assert not missing, f"{block}: no line {missing!r} in:\n{output}"
+                self._compare_output(block)
+
+    def _compare_output(self, block):
+        """Events follow the status a moment later, so a reader who misses them looks again."""
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        is_harmless = all(map(_CAN_BE_REPEATED.search, self._last.text.splitlines()))
+        while missing := shows(block.text, self._output):
+            may_repeat = is_harmless and time.monotonic() < deadline
+            assert may_repeat, f"{block}: no line {missing!r} in:\n{self._output}"
+            self._run(self._last)
+        self._output = ""
 
     def _command(self, block):
+        self._run(block)
+        self._last = block
+        self.ran += 1
+
+    def _run(self, block):
         code, self._output = self.shell.run(block.text, self._meanwhile)
         assert code == block.exit_code, f"{block} ends with {code}:\n{self._output}"
         self._settle()
-        self.ran += 1
 
     def _manifest(self, block):
         self._output = ""
