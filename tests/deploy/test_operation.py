@@ -1,10 +1,11 @@
 """Several instances, watched namespaces that come and go, metrics, and generated passwords."""
 
 import base64
+import ssl
 from contextlib import ExitStack
 
 import pytest
-import requests
+import urllib3
 import yaml
 
 from tests.deploy.test_folders import SECURE
@@ -138,7 +139,6 @@ def test_metrics_are_for_who_may_read_them(installed, stack, tmp_path):
     authority = Authority("metrics")
     certificate, key = tmp_path / "tls.crt", tmp_path / "tls.key"
     authority.issue(certificate, key)
-    (tmp_path / "ca.crt").write_bytes(authority.pem)
     replica, _ = serve(
         stack,
         installed,
@@ -157,20 +157,21 @@ def test_metrics_are_for_who_may_read_them(installed, stack, tmp_path):
         *("--clusterrole=lldap-operator-metrics-reader", "--serviceaccount=monitoring:prometheus"),
     )
 
-    def scrape(token):
-        return requests.get(
-            f"https://127.0.0.1:{replica.metrics_port}/metrics",
-            headers={} if token is None else {"Authorization": f"Bearer {token}"},
-            verify=str(tmp_path / "ca.crt"),
-            timeout=10,
-        )
+    trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # Python 3.13's default asks more of a CA.
+    trust.load_verify_locations(cadata=authority.pem.decode())
+    pool = stack.enter_context(urllib3.PoolManager(ssl_context=trust, timeout=10, retries=False))
 
-    assert scrape(None).status_code == 401
-    assert scrape("not-a-token").status_code == 401
-    assert scrape(installed.token("monitoring", "stranger")).status_code == 403
+    def scrape(token):
+        headers = {} if token is None else {"Authorization": f"Bearer {token}"}
+        url = f"https://127.0.0.1:{replica.metrics_port}/metrics"
+        return pool.request("GET", url, headers=headers)
+
+    assert scrape(None).status == 401
+    assert scrape("not-a-token").status == 401
+    assert scrape(installed.token("monitoring", "stranger")).status == 403
     prometheus = installed.token("monitoring", "prometheus")
-    wait_until(lambda: scrape(prometheus).status_code == 200, "the right to read")
-    assert "lldap_operator_build_info" in scrape(prometheus).text
+    wait_until(lambda: scrape(prometheus).status == 200, "the right to read")
+    assert "lldap_operator_build_info" in scrape(prometheus).data.decode()
     assert prometheus not in replica.text()
 
 
