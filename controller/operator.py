@@ -34,7 +34,6 @@ from controller.ownership.binned import index_key
 from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
-from controller.ownership.passwordrecord import PASSWORD_SHAPE
 from controller.ownership.pending import PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.signature import Signer
@@ -242,7 +241,6 @@ class Operator:
             mirror=mirror,
             gate=gate,
             owner_attribute=OperatorAttribute(client, mirror, SHAPE, list(Target)),
-            password_attribute=OperatorAttribute(client, mirror, PASSWORD_SHAPE, [Target.USER]),
             server_key=server_key,
             refresh=connection.refresh,
         )

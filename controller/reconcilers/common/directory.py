@@ -3,7 +3,8 @@
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import Any, TypeVar
 
 from controller.api import LLDAP_USER
 from controller.kubernetes.resource import Resource
@@ -16,21 +17,28 @@ from controller.reconcilers.common.locks import Key, KeyedLocks
 from lldap import AttributeSchema, Client, Group, Mirror, NotFound, Target, UnknownAttribute, User
 from lldap.serverkey import ServerKey
 
+E = TypeVar("E", bound=Entry)
+
 
 @dataclass(frozen=True, kw_only=True)
 class LiveDirectory:
-    """Calls lldap and updates the cache. Whoever reads or changes an entry holds its lock."""
+    """Calls lldap and updates the cache. Whoever reads or changes an entry holds its lock.
+
+    A pass has two versions of its account. The one that it has read shows lldap at one moment,
+    which a comparison with the password's date needs. `latest` adds what the pass has written
+    since: use it to read an attribute of the operator's, or to compute its next value.
+    """
 
     client: Client
     mirror: Mirror
     gate: Gate
     owner_attribute: OperatorAttribute
-    password_attribute: OperatorAttribute
     server_key: ServerKey
     refresh: Callable[[], None]
     """Reads all of lldap into the mirror, now."""
     locks: KeyedLocks = field(default_factory=KeyedLocks)
     _learning: threading.Lock = field(default_factory=threading.Lock)
+    _own: dict[tuple[Target, str], OperatorAttribute] = field(default_factory=dict)
 
     @contextmanager
     def reading(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
@@ -103,17 +111,35 @@ class LiveDirectory:
         else:
             self.client.update_group(entry.id, **update.fields, insert=insert, remove=remove)
 
-    def update_with_schema(self, entry: Entry, update: Update, shape: AttributeSchema) -> None:
-        """Send a change that sets an attribute of the operator's, which lldap may not have yet."""
+    def write_own(self, entry: E, shape: AttributeSchema, update: Update) -> E:
+        """Send a change of an attribute of the operator's, and return the entry with that change.
+
+        The attribute is added to lldap's schema if needed. The cache learns of the change of an
+        account at once, and of that of a group when the group is read again.
+        """
         target = Target.USER if isinstance(entry, User) else Target.GROUP
-        attribute = OperatorAttribute(self.client, self.mirror, shape, [target])
-        attribute.ensure()
+        self.ensure_own(target, shape)
         try:
             self.update(entry, update)
         except UnknownAttribute:  # Somebody has deleted the attribute from the schema.
             self.mirror.drop_attribute(target, shape.name)
-            attribute.ensure()
+            self.ensure_own(target, shape)
             self.update(entry, update)
+        # Another step may have put other attributes into the cache since `entry` was read.
+        cached = self.mirror.user(entry.id) if isinstance(entry, User) else None
+        if cached is not None and cached.uuid == entry.uuid:
+            self.mirror.put_user(_updated(cached, update))
+        return _updated(entry, update)
+
+    def ensure_own(self, target: Target, shape: AttributeSchema) -> None:
+        """Add an attribute of the operator's to lldap's schema unless it is there."""
+        attribute = OperatorAttribute(self.client, self.mirror, shape, [target])
+        self._own.setdefault((target, shape.name), attribute).ensure()
+
+    def latest(self, user: User) -> User:
+        """Return the account with the operator's attributes as they were written last."""
+        cached = self.mirror.user(user.id)
+        return cached if cached is not None and cached.uuid == user.uuid else user
 
     def delete(self, entry: Entry) -> None:
         """Delete it; one that is gone is success."""
@@ -125,3 +151,9 @@ class LiveDirectory:
             with suppress(NotFound):
                 self.client.delete_group(entry.id)
             self.mirror.drop_group(entry.id)
+
+
+def _updated(entry: E, update: Update) -> E:
+    kept = {name: values for name, values in entry.attributes.items() if name not in update.remove}
+    changes: dict[str, Any] = {**update.fields, "attributes": {**kept, **update.insert}}
+    return replace(entry, **changes)

@@ -83,7 +83,7 @@ class Owners:
         if not update.remove and all(entry.attributes.get(k) == v for k, v in insert.items()):
             return  # An earlier attempt has written it.
         if note:
-            self.directory.update_with_schema(entry, update, FORMER_OWNER_SHAPE)
+            self.directory.write_own(entry, FORMER_OWNER_SHAPE, update)
         else:
             self.directory.update(entry, update)
 

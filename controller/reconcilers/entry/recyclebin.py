@@ -103,7 +103,7 @@ class RecycleBin:
         """Record the state in lldap. With `name`, rename the group in the same call."""
         values = {MARK_ATTRIBUTE: (str(state.mark),), RECYCLE_BIN_ATTRIBUTE: state.values()}
         update = Update({"display_name": name} if name else {}, values)
-        self.directory.update_with_schema(entry, update, BIN_SHAPE)
+        self.directory.write_own(entry, BIN_SHAPE, update)
         self._seen[_key(entry)] = (entry.uuid, state)
         self.directory.reread(entry)
 

@@ -180,10 +180,10 @@ class BinSweeper:
             self.bin.write(user, state)
         failures = Failures()
         with failures.deferred():
-            self.members.leave_all_groups(self.declarations(), self.members.latest(user))
-        is_done = self.disabling.lock_out(self.members.latest(user))
+            self.members.leave_all_groups(self.declarations(), self.directory.latest(user))
+        is_done = self.disabling.lock_out(self.directory.latest(user))
         failures.raise_first()
-        user = self.members.latest(user)
+        user = self.directory.latest(user)
         if binned(user) is None:  # A session removed the attribute before it was ended.
             self._put_back(user, state)
         is_done = is_done and self._is_locked_out(user, state)

@@ -4,16 +4,13 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
-from controller.access.grants import GRANTS_SHAPE
 from controller.access.recovery import GrantRecords
-from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.membership.generated import GeneratedMemberships
 from controller.reconcilers.membership.reconciler import MembershipReconciler
 from controller.reconcilers.membership.writer import Members
 from controller.reconcilers.user.sessions import Sessions
-from lldap import Target
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -52,9 +49,6 @@ def build_access_parts(parts: SharedParts) -> AccessParts:
     )
     members = Members(
         directory=directory,
-        attribute=OperatorAttribute(
-            directory.client, directory.mirror, GRANTS_SHAPE, [Target.USER]
-        ),
         records=grants,
         confirmation=confirmation,
         sessions=sessions,

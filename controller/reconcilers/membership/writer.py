@@ -12,6 +12,7 @@ from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
 from controller.access.generated import is_generated
 from controller.access.grants import (
+    GRANTS_SHAPE,
     LOGOUT_DUE,
     Grant,
     GrantRecord,
@@ -30,7 +31,6 @@ from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
-from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -41,7 +41,7 @@ from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from controller.watching.watching import queue_recount
-from lldap import Group, LldapError, NotFound, Rejected, Target, UnknownAttribute, User
+from lldap import Group, LldapError, NotFound, Rejected, User
 
 MARIADB_ATTRIBUTE_BYTES = 65_535
 _BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
@@ -100,7 +100,6 @@ class Members:
     """
 
     directory: LiveDirectory
-    attribute: OperatorAttribute
     records: GrantRecords
     confirmation: Confirmation
     sessions: Sessions
@@ -147,16 +146,11 @@ class Members:
         if changes := [c for c in revocations(plan) if not _is_left_to_user(declared, plan, c)]:
             with failures.deferred():
                 self.revoke(declared, user, changes)
-            user = self.latest(user)
+            user = self.directory.latest(user)
             plan = plan_access(declared, user, groups)
         with failures.deferred():
             self.grant(declared, user, grants(plan))
         failures.raise_first()
-
-    def latest(self, user: User) -> User:
-        """Return the account with the record as it was written last."""
-        now = self.directory.mirror.user(user.id)
-        return now if now is not None and now.uuid == user.uuid else user
 
     def set_timer(self, declared: Declarations, plan: AccessPlan) -> None:
         """Have the object reconciled when a verdict of the plan changes by itself."""
@@ -183,7 +177,7 @@ class Members:
         if left:
             rights = list(filter(gives_rights, left))
             is_open = rights and not self.sessions.end_after_leaving(declared, account, rights)
-            user = self.latest(user)
+            user = self.directory.latest(user)
             record = self.records.read(user, account.owner).without({each.id for each in left})
             self._write_record(declared, user, _noted(record, account, rights if is_open else []))
         failures.raise_first()
@@ -191,7 +185,7 @@ class Members:
     def _record_due_logout(self, declared: Declarations, account: Account, group: Group) -> None:
         """Rights that were given in lldap leave no grant from which a later pass could tell."""
         if gives_rights(group) and account.owner and not account.record.reasons_for(group):
-            user = self.latest(account.user)
+            user = self.directory.latest(account.user)
             record = self.records.read(user, account.owner).without({group.id})
             self._write_record(declared, user, _noted(record, account, [group], by=LOGOUT_DUE))
 
@@ -325,26 +319,17 @@ class Members:
         record = record.without({key for key in record.group_ids if not declared.mirror.group(key)})
         record = replace(record, revision=next_revision(stored, record))
         if not record.says_the_same(stored):
-            values = format_record(record, stored_values(user))
-            try:
-                self._send_record(user, values)
-            except UnknownAttribute:  # Somebody has deleted it from the schema.
-                self.directory.mirror.drop_attribute(Target.USER, GRANTS_ATTRIBUTE)
-                self._send_record(user, values)
-            others = {k: v for k, v in user.attributes.items() if k != GRANTS_ATTRIBUTE}
-            user = replace(user, attributes=others | ({GRANTS_ATTRIBUTE: values} if values else {}))
-            self.directory.mirror.put_user(user)
+            user = self._send_record(user, format_record(record, stored_values(user)))
         self.records.remember(user)
 
-    def _send_record(self, user: User, values: tuple[str, ...]) -> None:
-        self.attribute.ensure()
+    def _send_record(self, user: User, values: tuple[str, ...]) -> User:
         update = (
             Update(insert={GRANTS_ATTRIBUTE: values})
             if values
             else Update(remove=(GRANTS_ATTRIBUTE,))
         )
         try:
-            self.directory.update(user, update)
+            return self.directory.write_own(user, GRANTS_SHAPE, update)
         except Rejected as error:
             size = sum(len(each.encode()) + _BYTES_PER_VALUE for each in values)
             if size < MARIADB_ATTRIBUTE_BYTES:

@@ -94,7 +94,7 @@ class UserDeletion:
                     self._apply_last_spec(resource, user, retaining=False)
                 elif deletion.action in {Action.RETAIN, Action.PROTECT}:
                     self._apply_last_spec(resource, user, retaining=True)
-                    self._undo_lock_out(resource, self.members.latest(user))
+                    self._undo_lock_out(resource, self.entries.directory.latest(user))
                     self.warn_of_remaining_access(resource)
                 if deletion.action is not Action.IGNORE:
                     self._release_unused_secrets(resource)
@@ -160,14 +160,14 @@ class UserDeletion:
         declared, failures = self._declared(resource, user, retaining), Failures()
         with failures.deferred():
             self.members.revoke(declared, user, revocations(plan_access(declared, user)))
-        task = self._disabling_task(declared, resource, self.members.latest(user))
+        task = self._disabling_task(declared, resource, self.entries.directory.latest(user))
         if task and (changes := self.disabling.plan(task)) and self.disabling.apply(task, changes):
             raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
         declared = self.memberships.create(
             declared, resource, plan_missing_memberships(declared, resource), failures
         )
-        self.members.revoke_and_grant(declared, self.members.latest(user))
+        self.members.revoke_and_grant(declared, self.entries.directory.latest(user))
         if not isinstance(failures.first, ReasonedError):  # A refused group holds up nothing.
             failures.raise_first()
 

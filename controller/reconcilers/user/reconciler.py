@@ -18,7 +18,7 @@ from controller.kubernetes.resource import Resource
 from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
-from controller.ownership.passwordrecord import GENERATING, awaits_new_password
+from controller.ownership.passwordrecord import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.reconcilers.common.changes import (
     Change,
     CreateMembership,
@@ -66,6 +66,7 @@ from controller.telemetry.metrics import Metrics
 from controller.watching.queues import Queues
 from informers import ApiFailure
 from lldap import ConstraintViolation, LldapError, Unclassified, UniqueViolation, User
+from lldap import Target as LldapTarget
 
 MIGRATION_RETRY_SECONDS = 10.0
 
@@ -197,10 +198,10 @@ class UserReconciler:
     # --- groups ----------------------------------------------------------------------------
 
     def _plan_access(self, task: UserPass) -> AccessPlan:
-        return plan_access(task.declarations, self.members.latest(task.user))
+        return plan_access(task.declarations, self.directory.latest(task.user))
 
     def _plan_revocations(self, task: UserPass) -> list[Leave]:
-        return plan_revocations(task.declarations, self.members.latest(task.user))
+        return plan_revocations(task.declarations, self.directory.latest(task.user))
 
     def _plan_revocations_before_password(self, task: UserPass) -> list[Leave]:
         """Leave out the groups that the account keeps if this pass can set its password."""
@@ -210,7 +211,7 @@ class UserReconciler:
 
     def _plan_revocations_after_password(self, task: UserPass) -> list[Leave]:
         """Return the groups that the account leaves only because its password is still not set."""
-        if task.created or not awaits_new_password(task.resource, self.members.latest(task.user)):
+        if task.created or not awaits_new_password(task.resource, self.directory.latest(task.user)):
             return []
         plan = self._plan_access(task)
         return [each for each in revocations(plan) if plan.stays_once_unblocked(each.decision)]
@@ -220,19 +221,19 @@ class UserReconciler:
         policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
         if task.disabled or task.spec.password_policy not in policies:
             return []
-        account = task.declarations.account(self.members.latest(task.user))
+        account = task.declarations.account(self.directory.latest(task.user))
         return [Leave("", task.claim, each) for each in open_sessions(task.declarations, account)]
 
     def _plan_grants(self, task: UserPass) -> list[Change]:
         return grants(self._plan_access(task))
 
     def _revoke(self, task: UserPass, changes: Sequence[Leave]) -> None:
-        self.members.revoke(task.declarations, self.members.latest(task.user), changes)
+        self.members.revoke(task.declarations, self.directory.latest(task.user), changes)
         if task.disabled:  # Ending its sessions may have replaced the password.
-            task.observe(self.members.latest(task.user))
+            task.observe(self.directory.latest(task.user))
 
     def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
-        self.members.grant(task.declarations, self.members.latest(task.user), changes)
+        self.members.grant(task.declarations, self.directory.latest(task.user), changes)
 
     def _create_memberships(self, task: UserPass, changes: Sequence[CreateMembership]) -> None:
         failures = Failures()
@@ -271,7 +272,7 @@ class UserReconciler:
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
         wanted = self.as_created(task)
-        self.directory.password_attribute.ensure()
+        self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(
             wanted.id,
             email=wanted.email,

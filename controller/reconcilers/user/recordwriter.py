@@ -5,11 +5,11 @@ from dataclasses import replace
 
 from controller.api import PasswordPolicy
 from controller.api.names import PASSWORD_ATTRIBUTE
-from controller.ownership.passwordrecord import PasswordRecord, Stage, read_record
+from controller.ownership.passwordrecord import PASSWORD_SHAPE, PasswordRecord, Stage, read_record
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.passes import UserPass
-from lldap import Target, UnknownAttribute, User
+from lldap import User
 
 
 def initial_record(task: UserPass) -> Mapping[str, tuple[str, ...]]:
@@ -31,16 +31,5 @@ def write_record(directory: LiveDirectory, user: User, record: PasswordRecord) -
     """
     if read_record(user) == record:
         return user
-    values = {PASSWORD_ATTRIBUTE: (str(record),)}
-    try:
-        directory.password_attribute.ensure()
-        directory.update(user, Update(insert=values))
-    except UnknownAttribute:  # Somebody has deleted the attribute from the schema.
-        directory.mirror.drop_attribute(Target.USER, PASSWORD_ATTRIBUTE)
-        directory.password_attribute.ensure()
-        directory.update(user, Update(insert=values))
-    # Another step may have put other attributes into the cache since `user` was read.
-    cached = directory.mirror.user(user.id)
-    if cached is not None and cached.uuid == user.uuid:
-        directory.mirror.put_user(replace(cached, attributes={**cached.attributes, **values}))
-    return replace(user, attributes={**user.attributes, **values})
+    update = Update(insert={PASSWORD_ATTRIBUTE: (str(record),)})
+    return directory.write_own(user, PASSWORD_SHAPE, update)
