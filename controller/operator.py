@@ -10,7 +10,21 @@ from functools import partial
 
 from controller.api import KINDS, LLDAP_GROUP
 from controller.configuration.rules import Rules
-from controller.harness import Harness, HarnessConfig
+from controller.dispatch.config import harness_config
+from controller.dispatch.dispatch import Dispatcher
+from controller.dispatch.errors import explain_probe
+from controller.dispatch.gate import Connection, Gate, WorkKey
+from controller.dispatch.instances import LabelledInstances
+from controller.dispatch.uninstall import UninstallGuard, UninstallPoller
+from controller.harness import (
+    Harness,
+    HarnessConfig,
+    Object,
+    Resource,
+    Service,
+    StatusWriter,
+    ready_of,
+)
 from controller.kubernetes.cache import (
     SECRET_INDEXES,
     Cache,
@@ -20,16 +34,8 @@ from controller.kubernetes.cache import (
     stub_foreign,
 )
 from controller.kubernetes.client import GROUP_PATH, Kube
-from controller.kubernetes.conditions import ready_of
-from controller.kubernetes.resource import Object, Resource, Service, service
+from controller.kubernetes.resource import service
 from controller.kubernetes.secrets import Secrets
-from controller.kubernetes.updates import StatusWriter
-from controller.lifecycle.config import harness_config
-from controller.lifecycle.dispatch import Dispatcher
-from controller.lifecycle.errors import explain_probe
-from controller.lifecycle.gate import Connection, Gate, WorkKey
-from controller.lifecycle.instances import LabelledInstances
-from controller.lifecycle.uninstall import UninstallGuard, UninstallPoller
 from controller.ownership.binned import index_key
 from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute
@@ -46,6 +52,7 @@ from controller.reconcilers.entry.objectclasses import add_object_classes
 from controller.reconcilers.user.binding import strong_password
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
+from controller.watching.handlers import KindHandler, SecretHandler
 from controller.watching.queues import (
     PRIORITY_LISTED,
     PRIORITY_WAITED,
@@ -53,7 +60,6 @@ from controller.watching.queues import (
     Reconcile,
     WorkerPool,
 )
-from controller.watching.watching import KindHandler, SecretHandler
 from informers import ListWatch, RestClient, SharedInformer, Transform, by_namespace
 from lldap import Client, LldapError, Mirror, Session, Target
 from lldap.passwords import Passwords

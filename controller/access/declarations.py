@@ -11,9 +11,9 @@ from controller.access.recovery import GrantRecords
 from controller.access.specs import allows, disabled_reason, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.configuration.rules import Rules
+from controller.harness import Resource, seconds_since
 from controller.kubernetes.cache import Cache, pair
-from controller.kubernetes.conditions import seconds_since
-from controller.kubernetes.resource import Resource, is_suspended
+from controller.kubernetes.resource import is_suspended
 from controller.ownership.entries import (
     Entry,
     claim_of,

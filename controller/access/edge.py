@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Self
 
-from controller.kubernetes.resource import Object
+from controller.harness import Object
 from lldap import Group, User
 
 EDGE_FIELDS = ("userId", "userUuid", "groupId", "groupUuid")

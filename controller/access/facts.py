@@ -8,7 +8,7 @@ from typing import NamedTuple
 from controller.access.grants import Author, Grant, Source
 from controller.access.specs import allows, says_retain
 from controller.access.verdict import Cause
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap import Group
 
 

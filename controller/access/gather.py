@@ -30,9 +30,9 @@ from controller.access.verdict import Cause
 from controller.api import LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
+from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import pair
-from controller.kubernetes.conditions import ready_of
-from controller.kubernetes.resource import Resource, instance_of, is_suspended
+from controller.kubernetes.resource import instance_of, is_suspended
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, claim_of, is_built_in, name_of
 from controller.ownership.mark import Mark, mark_of

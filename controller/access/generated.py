@@ -5,8 +5,8 @@ import hashlib
 from controller.access.specs import group_name_of, user_id_of
 from controller.api import API_VERSION, INSTANCE_LABEL, LLDAP_MEMBERSHIP
 from controller.api.names import USER_LABEL
+from controller.harness import Object, Resource
 from controller.kubernetes.cache import pair, user_owners
-from controller.kubernetes.resource import Object, Resource
 
 _LONGEST_NAME = 253
 _LONGEST_LABEL = 63

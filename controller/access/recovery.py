@@ -13,7 +13,7 @@ from controller.access.grants import (
     stored_values,
 )
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.signature import Signer
 from lldap import Mirror, User
 

@@ -10,9 +10,9 @@ from controller.api import DeletionPolicy
 from controller.api.group import NEVER_FOR_ALL
 from controller.api.names import ALL_NAMESPACES
 from controller.api.reasons import Reason
-from controller.api.shared import parse_expiry
+from controller.harness import Resource
 from controller.kubernetes.cache import names_in
-from controller.kubernetes.resource import Resource, in_dry_run
+from controller.kubernetes.resource import expiry_of, in_dry_run
 from controller.ownership.entries import claim_of, is_reserved, name_of
 from lldap import Group, User
 from lldap.names import group_key, user_key
@@ -77,7 +77,7 @@ def group_name_of(membership: Resource) -> str:
 
 def has_expired(resource: Resource, now: datetime.datetime) -> bool:
     """Tell whether spec.expiresAt of a user or membership has come."""
-    expiry = parse_expiry(resource.spec.get("expiresAt"))
+    expiry = expiry_of(resource)
     return expiry is not None and expiry <= now
 
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from controller.access.grants import Grant
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap import Group
 
 

@@ -5,7 +5,6 @@ from this table.
 """
 
 import enum
-from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Final, Literal, Self
 
@@ -344,6 +343,3 @@ class Reason(enum.StrEnum):
         "The operator met an unexpected error. This is a bug.",
         "Please report it with the traceback from the log.",
     )
-
-
-RULES: Final[Mapping[str, Rule]] = {reason: reason.rule for reason in Reason}

@@ -31,7 +31,11 @@ class SecretKey:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UserSpec:
-    """spec of an LldapUser. None is "not declared"; an empty text is declared and clears."""
+    """spec of an LldapUser. None is "not declared"; an empty text is declared and clears.
+
+    The operator does not read `groups`, `disabled`, `expires_at` and `deletion_policy` from here,
+    because a revocation must work with an invalid spec too: see `controller/access/specs.py`.
+    """
 
     username: str
     email: str

@@ -6,9 +6,9 @@ from contextlib import contextmanager
 
 from controller.api import KINDS, Kind
 from controller.configuration.config import Config, mistaken
+from controller.harness import Resource
 from controller.kubernetes.client import GROUP_PATH
 from controller.kubernetes.cluster import connect
-from controller.kubernetes.resource import Resource
 from controller.process.clock import Clock
 from controller.telemetry.redaction import REDACTOR
 from controller.version import VERSION

@@ -7,11 +7,11 @@ from controller.api.names import ACCOUNT_ANNOTATION
 from controller.commands.connections import api_server, lldap_server, opaque_clients
 from controller.configuration.config import CredentialsError, add_flags, load
 from controller.configuration.rules import Rules
+from controller.dispatch.errors import explain_probe
+from controller.harness import Resource
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
-from controller.kubernetes.resource import Resource
 from controller.kubernetes.secrets import Secrets, is_generated
-from controller.lifecycle.errors import explain_probe
 from controller.ownership.binned import Binned, binned, binned_entries, describe_binned
 from controller.ownership.entries import Entry
 from controller.ownership.passwordrecord import is_locked_out

@@ -10,12 +10,20 @@ from controller.api.names import ACCOUNT_ANNOTATION
 from controller.commands.connections import api_server, listed, lldap_server
 from controller.configuration import values
 from controller.configuration.config import Config, CredentialsError, add_flags, load, load_some
+from controller.dispatch.errors import explain_probe
+from controller.harness import (
+    Object,
+    ObjectGone,
+    Resource,
+    Service,
+    StaleObject,
+    StatusWriter,
+    remove_finalizer,
+)
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
-from controller.kubernetes.resource import Object, Resource, Service, instance_of, service
+from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
-from controller.kubernetes.updates import ObjectGone, StaleObject, StatusWriter, remove_finalizer
-from controller.lifecycle.errors import explain_probe
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Mark, mark_of

@@ -1,6 +1,6 @@
-"""The path that `controller.lifecycle.errors` had in 0.1.0."""
+"""The path that `controller.dispatch.errors` had in 0.1.0."""
 
-from controller.lifecycle.errors import (
+from controller.dispatch.errors import (
     REFUSALS,
     TABLE,
     Row,

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from types import SimpleNamespace
 from typing import cast
 
+from controller.dispatch.config import base_config
 from controller.harness import handler as base
 from controller.harness import lifecycle
 from controller.harness.client import ObjectClient
@@ -12,7 +13,6 @@ from controller.harness.interfaces import Handler
 from controller.harness.outcome import Result
 from controller.harness.resource import Resource
 from controller.harness.statuswriter import StatusWriter
-from controller.lifecycle.config import base_config
 from controller.process.clock import Clock
 
 __all__ = ["C", "EventType", "Harness"]

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from controller.api import KINDS, Kind
 from controller.api.reasons import Reason
+from controller.dispatch.config import CADENCES, PATIENCE, TAXONOMY
 from controller.harness.taxonomy import Disposition, Rule
-from controller.lifecycle.config import CADENCES, PATIENCE, TAXONOMY
 
 __all__ = [
     "BACKOFF",

@@ -25,14 +25,8 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     SUCCESSOR_ANNOTATION,
 )
-from controller.kubernetes.resource import (
-    Object,
-    Resource,
-    Service,
-    in_dry_run,
-    instance_of,
-    service_of,
-)
+from controller.harness import Object, Resource, Service
+from controller.kubernetes.resource import in_dry_run, instance_of, service_of
 from informers import Lister, Transform
 from lldap.names import attribute_key, group_key, user_key
 

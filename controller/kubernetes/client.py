@@ -2,8 +2,8 @@
 
 from controller.api import KINDS, Kind
 from controller.api.names import API_VERSION, CONDITION_TYPES, FIELD_MANAGER
+from controller.harness import Object
 from controller.harness.client import KEPT, ObjectClient, path_segment, require_object
-from controller.kubernetes.resource import Object
 from informers import PatchType, RestClient
 
 __all__ = ["GROUP_PATH", "KEPT", "Kube"]

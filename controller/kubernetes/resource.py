@@ -1,4 +1,6 @@
-"""What this operator's label and annotations say about an object."""
+"""What this operator's label, annotations and expiry say about an object."""
+
+import datetime
 
 from controller.api import (
     DEFAULT_INSTANCE,
@@ -6,6 +8,7 @@ from controller.api import (
     INSTANCE_LABEL,
     PAUSED_ANNOTATION,
 )
+from controller.api.shared import parse_expiry
 from controller.harness import Object, Resource, Service, is_on
 
 __all__ = [
@@ -13,6 +16,7 @@ __all__ = [
     "Resource",
     "Service",
     "can_inherit",
+    "expiry_of",
     "in_dry_run",
     "instance_of",
     "is_on",
@@ -50,6 +54,11 @@ def reserves_name(resource: Resource, *, is_named: bool = False) -> bool:
 def can_inherit(resource: Resource) -> bool:
     """Tell whether the object can take over what a deleted object owned, right now."""
     return not resource.deleting and not is_suspended(resource)
+
+
+def expiry_of(resource: Resource) -> datetime.datetime | None:
+    """Return spec.expiresAt of a user or membership, also if another field is invalid."""
+    return parse_expiry(resource.spec.get("expiresAt"))
 
 
 def instance_of(obj: Object) -> str:

@@ -3,9 +3,9 @@
 from urllib.parse import quote
 
 from controller.api import FIELD_MANAGER
+from controller.harness import Object, Resource
 from controller.kubernetes.cache import GENERATED_LABELS, user_owners
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Object, Resource
 from informers import PatchType, RestClient, StatusError, StatusKind
 
 

@@ -7,9 +7,9 @@ from controller.api import LLDAP_GROUP, DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
-from controller.harness import ReasonedError, fail
+from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Resource, reserves_name
+from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import Binned, binned, describe_binned, format_time
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import (

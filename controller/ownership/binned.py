@@ -26,7 +26,7 @@ from controller.api import API_VERSION, PasswordPolicy
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of, owner_uid
 from lldap import AttributeSchema, AttributeType, Group, Mirror, User

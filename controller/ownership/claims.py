@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 
 
 def rank_claimants(

@@ -3,9 +3,8 @@
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.names import RESERVED_GROUP_PREFIX
 from controller.configuration.rules import Rules
+from controller.harness import Resource, bounded
 from controller.kubernetes.cache import targets_of
-from controller.kubernetes.conditions import bounded
-from controller.kubernetes.resource import Resource
 from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS, group_key
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.configuration.rules import Rules
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry
 from controller.ownership.mark import Invitation, Mark, mark_of, parse

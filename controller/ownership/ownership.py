@@ -4,9 +4,10 @@ from typing import Final
 
 from controller.api import LLDAP_USER, DeletionPolicy, Kind
 from controller.configuration.rules import Rules
+from controller.harness import Resource, Service
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.kubernetes.resource import instance_of, service
 from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM, taken_from

@@ -15,7 +15,7 @@ from typing import Final
 
 from controller.api import PasswordPolicy
 from controller.api.names import PASSWORD_ATTRIBUTE
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap import AttributeSchema, AttributeType, User
 
 PASSWORD_SHAPE: Final = AttributeSchema(PASSWORD_ATTRIBUTE, AttributeType.STRING)

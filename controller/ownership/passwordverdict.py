@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION, PasswordState
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource
 from controller.ownership.mark import Mark, Origin, mark_of
 from controller.ownership.passwordrecord import (
     ENFORCING,

@@ -4,9 +4,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Protocol
 
+from controller.harness import Object, Resource, StaleObject, reread
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Object, Resource
-from controller.kubernetes.updates import StaleObject, reread
 
 
 class Fact(Protocol):
@@ -63,8 +62,10 @@ class PendingStatuses:
         """Return what was created for the object and is not in its status yet."""
         return self._made.get(resource.uid)
 
-    def note(self, resource: Resource) -> None:
-        """Learn from a status that was just written."""
+    def note(self, resource: Resource, error: BaseException | None = None) -> None:
+        """Learn from a status that was just written, unless the write failed."""
+        if error is not None:
+            return
         status = resource.recorded
         fact = self.get(resource)
         if fact is not None and fact.is_in_status(status):

@@ -6,8 +6,7 @@ from collections import deque
 from collections.abc import Callable
 
 from controller.api.reasons import Reason
-from controller.harness import fail
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource, fail
 
 WINDOW_SECONDS = 60.0
 SOON_SECONDS = 1.0  # a turn that has come is asked for again after this

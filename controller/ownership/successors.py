@@ -6,8 +6,9 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from controller.configuration.rules import Rules
+from controller.harness import Resource
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, instance_of, reserves_name
+from controller.kubernetes.resource import instance_of, reserves_name
 from controller.ownership.entries import Entry, claim_of, name_of
 from controller.ownership.transfer import Transfers
 from informers import StatusError, StatusKind

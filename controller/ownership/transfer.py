@@ -7,18 +7,16 @@ from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
-from controller.harness import fail
+from controller.harness import ObjectGone, Resource, fail, reread
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import (
-    Resource,
     can_inherit,
     instance_of,
     is_paused,
     is_suspended,
     reserves_name,
 )
-from controller.kubernetes.updates import ObjectGone, reread
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Invitation

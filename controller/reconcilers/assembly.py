@@ -1,10 +1,9 @@
 """Collects the reconcilers of all kinds, and picks the right reconciler for an object."""
 
-from controller.harness import Handler
-from controller.kubernetes.resource import Resource
+from controller.harness import Handler, Resource
 from controller.ownership.entries import virtual_groups
 from controller.reconcilers.attributeschema.wiring import build_attribute_schema_reconciler
-from controller.reconcilers.common.deletion import FinalizingHandler, KindDeletion, KindReconciler
+from controller.reconcilers.common.handler import FinalizingHandler, KindDeletion, KindReconciler
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.recheck import Recheck
 from controller.reconcilers.entry.wiring import build_bin_sweeper, build_entry_parts

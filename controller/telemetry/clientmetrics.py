@@ -14,7 +14,7 @@ from prometheus_client import (
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 from prometheus_client.registry import Collector
 
-from controller.harness.handler import Result
+from controller.harness import Result
 from workqueue import QueueStats
 
 # They double all series, and client-go has none.

@@ -11,9 +11,8 @@ from controller.api import (
     LLDAP_MEMBERSHIP,
     LLDAP_USER,
 )
-from controller.api.shared import parse_expiry
-from controller.harness import Result
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource, Result
+from controller.kubernetes.resource import expiry_of
 from controller.process.clock import Clock
 from workqueue import DelayingQueue, ItemExponential, MetricsProvider, RateLimitingQueue
 
@@ -105,7 +104,7 @@ class Queues:
 
     def set_expiry_timer(self, resource: Resource, *, overdue: bool = False) -> None:
         """The same for spec.expiresAt; one that has passed counts only with `overdue`."""
-        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        expiry = expiry_of(resource)
         if expiry is not None:
             seconds = (expiry - self._clock.now()).total_seconds()
             if seconds > 0 or overdue:

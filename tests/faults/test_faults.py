@@ -49,7 +49,11 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
             "groups-exchanged",
             "forgotten before the account has left",
         ),
-        ("entry.restoring.Restoring._rejoin", "user-restored-after-the-lock-out", "alice: groups"),
+        (
+            "recyclebin.restoring.Restoring._rejoin",
+            "user-restored-after-the-lock-out",
+            "alice: groups",
+        ),
         ("user.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
         (
             "entry.deletion.EntryDeletion.wait_for_turn",

@@ -5,7 +5,7 @@ _PATTERNS = (
     "controller/harness/reporter.py",
     "controller/harness/finalizers.py",
     "controller/harness/statuswriter.py",
-    "controller/lifecycle/instances.py",
+    "controller/dispatch/instances.py",
     "controller/ownership/ownership.py",
     "controller/reconcilers/**/*.py",
     "controller/watching/*.py",
@@ -16,13 +16,13 @@ _PATTERNS = (
 
 EQUIVALENT = {
     (
-        "controller/watching/watching.py",
+        "controller/watching/handlers.py",
         'deleting = "deletionTimestamp" in metadata',
         "in",
         "not in",
     ): "two such answers are compared with one another, and both are turned round",
     (
-        "controller/watching/watching.py",
+        "controller/watching/handlers.py",
         '"deletionTimestamp" in obj["metadata"],',
         "in",
         "not in",

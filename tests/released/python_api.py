@@ -20,6 +20,7 @@ DOCUMENTED = (  # modules that the manual sends people to, or that a HarnessConf
     "controller/kubernetes/resource.py",
     "controller/kubernetes/updates.py",
     "controller/reconcilers/matcher.py",
+    "controller/reconcilers/resolver.py",
     "controller/watching/ownwrites.py",
     "lldap/classify.py",
     "lldap/names.py",

@@ -10,7 +10,7 @@ from controller.api import (
     LLDAP_USER,
 )
 from controller.kubernetes.cache import Cache, indexes, metadata_only, stub_foreign
-from controller.watching.watching import KindHandler, SecretHandler
+from controller.watching.handlers import KindHandler, SecretHandler
 from informers import Indexer, Lister
 
 INSTANCE = "default"

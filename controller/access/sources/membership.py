@@ -8,7 +8,7 @@ from controller.access.grants import ENDED, Grant, Source
 from controller.access.specs import group_name_of, says_retain
 from controller.access.verdict import Answer, Cause, State
 from controller.api import LLDAP_MEMBERSHIP
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap.names import group_key
 
 

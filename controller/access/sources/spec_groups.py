@@ -6,7 +6,7 @@ from controller.access.facts import AccountFacts, Admission, GroupFacts, SpecNam
 from controller.access.grants import Grant, Source
 from controller.access.specs import says_retain
 from controller.access.verdict import Answer, Cause, State
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap.names import group_key
 
 

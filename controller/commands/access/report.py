@@ -10,8 +10,8 @@ from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights, has_no_object
 from controller.access.specs import group_name_of, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
-from controller.api.shared import parse_expiry
-from controller.kubernetes.resource import Resource, is_suspended
+from controller.harness import Resource
+from controller.kubernetes.resource import expiry_of, is_suspended
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from lldap import Group, User
@@ -130,7 +130,7 @@ def _ends(
     """Return when the account leaves each group, by asking the decision at each future expiry."""
     account, groups = plan.account, [each.group for each in plan.decisions]
     objects = [*memberships, *filter(None, [account.owner])]
-    expiries = {parse_expiry(each.spec.get("expiresAt")) for each in objects}
+    expiries = {expiry_of(each) for each in objects}
     leaving = {each.group.id for each in plan.decisions if each.verdict is Verdict.LEAVE}
     ends: dict[int, datetime.datetime] = {}
     for moment in sorted(each for each in expiries if each and each > declared.now):

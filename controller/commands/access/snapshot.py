@@ -9,9 +9,10 @@ from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
 from controller.commands.connections import pages
 from controller.commands.plan.simulation import PlanClock, Sources
+from controller.harness import Object, Resource
 from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
 from controller.kubernetes.client import GROUP_PATH, Kube
-from controller.kubernetes.resource import Object, Resource, is_suspended
+from controller.kubernetes.resource import is_suspended
 from controller.ownership.binned import index_key
 from controller.ownership.ownership import Ownership
 from controller.ownership.signature import Signer

@@ -15,8 +15,9 @@ from controller.commands.release import marked, words_of
 from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
+from controller.harness import Resource, Service
 from controller.kubernetes.cluster import ClusterId
-from controller.kubernetes.resource import Resource, Service, instance_of, service
+from controller.kubernetes.resource import instance_of, service
 from controller.ownership.binned import binned, binned_entries, describe_binned, format_time
 from controller.ownership.mark import Mark, mark_of
 from informers import ApiFailure, Object, RestClient, StatusError, StatusKind

@@ -11,7 +11,7 @@ from controller.commands.connections import (
 )
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, CredentialsError
-from controller.lifecycle.errors import explain_probe
+from controller.dispatch.errors import explain_probe
 from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import SHAPE

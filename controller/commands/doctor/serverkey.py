@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 
 from controller.commands.doctor.findings import Findings, list_names
-from controller.kubernetes.resource import Resource
-from controller.lifecycle.errors import explain_probe
+from controller.dispatch.errors import explain_probe
+from controller.harness import Resource
 from controller.ownership.passwordverdict import KEY
 from lldap import LldapError
 from lldap.serverkey import ServerKey

@@ -27,7 +27,8 @@ from controller.commands.plan.managers import (
     setting_of,
 )
 from controller.commands.reading.files import mapping_in
-from controller.kubernetes.resource import Object, Resource, instance_of
+from controller.harness import Object, Resource
+from controller.kubernetes.resource import instance_of
 
 _METADATA: Final = ("labels", "annotations")
 # These act when their value changes. Removing them does nothing, so it needs no remark.

@@ -9,7 +9,7 @@ from typing import Any, Final, NoReturn
 import orjson
 
 from controller.api import KINDS
-from controller.kubernetes.resource import Object
+from controller.harness import Object
 from controller.process.clock import Clock
 from informers import PatchType, RawResponse
 from informers.objects import key_of

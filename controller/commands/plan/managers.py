@@ -9,7 +9,7 @@ from typing import Final
 
 from controller.api import FIELD_MANAGER
 from controller.commands.reading.files import mapping_in
-from controller.kubernetes.resource import Object
+from controller.harness import Object
 
 FLUX: Final = "kustomize.toolkit.fluxcd.io"
 LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"

@@ -17,8 +17,7 @@ from controller.api.names import RESET_PASSWORD_ANNOTATION, SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.commands.plan.result import Blocked, Entry, FieldChange
 from controller.commands.plan.staging import Staging
-from controller.kubernetes.conditions import ready_of
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource, ready_of
 from controller.ownership.entries import claim_of
 
 # These fields decide who has access later, so they are shown for a new object too.

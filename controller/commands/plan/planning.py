@@ -16,7 +16,7 @@ from controller.commands.plan.staging import Staging
 from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import Loaded
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
 

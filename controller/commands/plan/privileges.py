@@ -10,7 +10,7 @@ from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
 from controller.api.shared import parse_expiry
 from controller.commands.plan.result import Entry, FieldChange
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource
 from controller.ownership.entries import claim_of, is_reserved
 from lldap.names import group_key
 from lldap.picture import Picture

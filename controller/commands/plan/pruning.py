@@ -14,7 +14,7 @@ from controller.commands.plan.managers import (
 )
 from controller.commands.plan.selector import Selector
 from controller.commands.reading.files import mapping_in
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource
 from controller.reconcilers.common.publisher import list_names
 
 

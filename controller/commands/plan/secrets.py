@@ -17,8 +17,8 @@ from controller.commands.reading.variables import may_become, variables_in
 from controller.commands.validate.findings import FileObject
 from controller.commands.validate.loading import Loaded
 from controller.commands.validate.secrets import password_source, secret_value, why_filled_in_later
+from controller.harness import Object, Resource
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Object, Resource
 from controller.process.clock import Clock
 from informers import ApiFailure, ListWatch, RestClient, StatusError, StatusKind
 

@@ -14,10 +14,8 @@ from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
 from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
 from controller.configuration.rules import Rules
-from controller.harness import EventType
+from controller.harness import EventType, Object, Resource, ready_of
 from controller.kubernetes.cache import metadata_only, stub_foreign
-from controller.kubernetes.conditions import ready_of
-from controller.kubernetes.resource import Object, Resource
 from controller.operator import Operator, Parts
 from controller.ownership.entries import claim_of
 from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS

@@ -13,8 +13,9 @@ from controller.commands.plan.substitution import is_identified, may_stand_for, 
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.validate.loading import KINDS_BY_NAME, Loaded
 from controller.configuration.rules import Rules
+from controller.harness import Object, Resource
 from controller.kubernetes.cache import stub_foreign
-from controller.kubernetes.resource import Object, Resource, instance_of
+from controller.kubernetes.resource import instance_of
 from controller.process.clock import Clock
 from controller.reconcilers.common.publisher import list_names
 from informers import RestClient

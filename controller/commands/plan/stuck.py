@@ -12,7 +12,7 @@ from controller.api.reasons import Reason
 from controller.commands.plan.objectdiff import AS_DECLARED, state_of, subject_of
 from controller.commands.plan.result import Action, Blocked, Entry, Plan
 from controller.commands.plan.staging import ObjectId, Staging
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource
 
 _PASSING: Final = {"", Reason.PENDING, Reason.PROGRESSING, Reason.DELETING}
 _REFUSED: Final = {Reason.INVALID_VALUE, Reason.REFUSED}

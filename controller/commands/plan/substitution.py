@@ -10,7 +10,7 @@ from controller.commands.plan.managers import entry_key
 from controller.commands.reading.files import mapping_in
 from controller.commands.reading.variables import find_variables, may_become, variables_in
 from controller.commands.validate.findings import FileObject
-from controller.kubernetes.resource import Object, Resource
+from controller.harness import Object, Resource
 
 # If the present value of one of these does not fit the text, the field changes whatever the
 # variable is. Nothing else depends on them, so the plan can show the text as the file has it.

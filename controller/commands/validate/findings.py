@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple
 
 from controller.commands.reading.documents import Fields, Items
 from controller.commands.words import counted, printable
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 
 MAX_SUGGESTIONS: Final = 100  # each compares with all names
 _SHOWN_CHARACTERS: Final = 1000

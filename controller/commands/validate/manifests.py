@@ -19,7 +19,7 @@ from controller.commands.reading.files import (
 from controller.commands.reading.variables import find_variables, is_substituted
 from controller.commands.validate.findings import FileObject, nearest
 from controller.commands.validate.kustomizations import FLUX_GROUP
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 
 _KIND_IS: Final = r"kind[\"']?\s*:\s*[\"']?"
 _KINDS: Final = [kind.kind for kind in KINDS]

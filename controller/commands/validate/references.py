@@ -24,8 +24,9 @@ from controller.commands.reading.files import mapping_in
 from controller.commands.reading.variables import may_become
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.words import quoted
+from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
-from controller.kubernetes.resource import Resource, instance_of
+from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import claim_of, is_built_in, virtual_name
 from controller.ownership.passwordrecord import GENERATING
 from controller.reconcilers.entry.attributes import shape_of

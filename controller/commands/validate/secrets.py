@@ -10,7 +10,7 @@ from controller.commands.reading.variables import is_substituted, variables_in
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.validate.loading import Loaded
 from controller.commands.validate.manifests import ENCRYPTED
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from lldap.passwords import PasswordRejected, check_password, password_warnings
 
 _READ_POLICIES: Final = (None, PasswordPolicy.MANAGE, PasswordPolicy.INITIAL_ONLY)

@@ -11,16 +11,16 @@ from controller.api import (
     Target,
 )
 from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError, converged, fail
+from controller.harness import Outcome, ReasonedError, Resource, converged, fail
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Resource, can_inherit
+from controller.kubernetes.resource import can_inherit
 from controller.ownership.claims import rank_claimants
 from controller.ownership.pending import MadeAttribute, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.transfer import refuse_while_suspended
 from controller.reconcilers.common.changes import Change, Create
-from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.locks import attribute_lock
 from controller.reconcilers.common.publisher import Drift, Publisher
 from controller.reconcilers.common.reading import full_pass_asked, read_spec

@@ -5,8 +5,7 @@ from dataclasses import dataclass, field
 
 from controller.access.grants import GrantRecord
 from controller.access.verdict import Decision
-from controller.harness import ReasonedError
-from controller.kubernetes.resource import Resource
+from controller.harness import ReasonedError, Resource
 from controller.ownership.adoption import Standing
 
 _SPEC_NAMES = {"display_name": "displayName", "first_name": "firstName", "last_name": "lastName"}

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from controller.api import LLDAP_USER
-from controller.kubernetes.resource import Resource
-from controller.lifecycle.gate import Gate
+from controller.dispatch.gate import Gate
+from controller.harness import Resource
 from controller.ownership.binned import binned_group
 from controller.ownership.entries import Entry, claim_of, kind_of
 from controller.ownership.mark import OperatorAttribute

@@ -3,9 +3,8 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from controller.harness import ReasonedError
-from controller.kubernetes.updates import StaleObject
-from controller.lifecycle.errors import closes_gate
+from controller.dispatch.errors import closes_gate
+from controller.harness import ReasonedError, StaleObject
 from informers import ApiFailure, StatusKind
 from lldap import LldapError
 

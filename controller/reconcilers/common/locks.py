@@ -6,7 +6,7 @@ from contextlib import ExitStack, contextmanager
 from weakref import WeakValueDictionary
 
 from controller.api import LLDAP_USER
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from lldap import Group
 

@@ -4,11 +4,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from controller.configuration.rules import Rules
+from controller.dispatch.uninstall import UninstallGuard
+from controller.harness import StatusWriter
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.secrets import Secrets
-from controller.kubernetes.updates import StatusWriter
-from controller.lifecycle.uninstall import UninstallGuard
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter

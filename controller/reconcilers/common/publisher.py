@@ -5,8 +5,7 @@ from dataclasses import dataclass
 
 from controller.api import RECONCILE_AT_ANNOTATION
 from controller.api.reasons import Reason
-from controller.kubernetes.conditions import is_ready, ready_of
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource, is_ready, ready_of
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from lldap import Mirror

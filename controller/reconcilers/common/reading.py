@@ -5,9 +5,8 @@ from typing import Any, Protocol, Self, TypeVar
 
 from controller.api import RECONCILE_AT_ANNOTATION, InvalidSpec
 from controller.api.reasons import Reason
-from controller.harness import fail
+from controller.harness import Resource, fail
 from controller.harness.conditions import ready_of
-from controller.kubernetes.resource import Resource
 
 
 class _Spec(Protocol):

@@ -10,10 +10,8 @@ from controller.api import (
     Target,
 )
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail
+from controller.harness import ReasonedError, Resource, fail, ready_of
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.conditions import ready_of
-from controller.kubernetes.resource import Resource
 from lldap import Attributes as LiveAttributes
 from lldap import AttributeSchema, InvalidValue, Mirror, Schema
 from lldap import AttributeType as LldapAttributeType

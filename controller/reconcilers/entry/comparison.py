@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from typing import Any, Final
 
 from controller.api.reasons import Reason
-from controller.harness import Outcome, converged, progressing
-from controller.kubernetes.conditions import ready_of, seconds_since
+from controller.harness import Outcome, converged, progressing, ready_of, seconds_since
 from controller.reconcilers.entry.passes import EntryPass
 from lldap import Group
 

@@ -7,9 +7,7 @@ from typing import Any, Generic, Protocol, TypeVar
 from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.harness import Outcome, ReasonedError
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StaleObject
+from controller.harness import Outcome, ReasonedError, Resource, StaleObject
 from controller.ownership.adoption import AdoptionRules, Standing
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM

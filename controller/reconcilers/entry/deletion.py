@@ -10,11 +10,9 @@ from controller.access.privileges import may_write, protecting_groups
 from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
-from controller.harness import fail
+from controller.harness import Resource, StaleObject, fail, reread, seconds_since
 from controller.kubernetes.client import Kube
-from controller.kubernetes.conditions import seconds_since
-from controller.kubernetes.resource import Resource, is_suspended
-from controller.kubernetes.updates import StaleObject, reread
+from controller.kubernetes.resource import is_suspended
 from controller.ownership.adoption import Standing
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
@@ -30,7 +28,7 @@ from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import is_repeated_dry_run
 from controller.reconcilers.entry.owners import Owners
-from controller.reconcilers.entry.recyclebin import RecycleBin
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
 

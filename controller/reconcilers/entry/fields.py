@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from controller.kubernetes.updates import StatusWriter
+from controller.harness import StatusWriter
 from controller.ownership.entries import describe_entry
 from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership

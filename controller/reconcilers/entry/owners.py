@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from controller.api import MARK_ATTRIBUTE
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.adoption import Standing
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry
@@ -19,7 +19,7 @@ from controller.ownership.mark import Invitation, Origin
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.entry.restoring import Restoring
+from controller.reconcilers.recyclebin.restoring import Restoring
 from controller.telemetry.events import EventReason, EventRecorder
 
 

@@ -10,10 +10,8 @@ from controller.access.specs import disabled_reason
 from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.reasons import Reason
-from controller.harness import fail
+from controller.harness import Resource, StatusWriter, fail
 from controller.harness.conditions import READY, ready_of, set_condition
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StatusWriter
 from controller.ownership.entries import Entry
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.publisher import Drift

@@ -12,10 +12,10 @@ from controller.reconcilers.entry.converge import Entries
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.owners import Owners
-from controller.reconcilers.entry.recyclebin import RecycleBin
-from controller.reconcilers.entry.restoring import Restoring
-from controller.reconcilers.entry.sweeper import BinSweeper
 from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
+from controller.reconcilers.recyclebin.restoring import Restoring
+from controller.reconcilers.recyclebin.sweeper import BinSweeper
 from controller.reconcilers.user.disabling import Disabling
 
 

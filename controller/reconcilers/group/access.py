@@ -17,9 +17,8 @@ from controller.access.specs import (
 from controller.api import LLDAP_USER
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail, ready_of
-from controller.kubernetes.resource import Resource, is_suspended
-from controller.kubernetes.updates import StaleObject
+from controller.harness import ReasonedError, Resource, StaleObject, fail, ready_of
+from controller.kubernetes.resource import is_suspended
 from controller.ownership.entries import describe_entry, is_built_in, name_of
 from controller.reconcilers.common.changes import Change, report_of
 from controller.reconcilers.common.failures import Failures

@@ -11,9 +11,9 @@ from controller.api import (
 )
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
-from controller.harness import Outcome, converged, fail
+from controller.harness import Object, Outcome, Resource, converged, fail
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Object, Resource, instance_of
+from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import virtual_groups
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory

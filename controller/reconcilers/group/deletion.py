@@ -3,11 +3,11 @@
 from dataclasses import dataclass
 
 from controller.access.specs import included_groups
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.entries import describe_entry, is_built_in
 from controller.reconcilers.common.changes import Change, Leave
-from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.deletion import Action, EntryDeletion
 from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers

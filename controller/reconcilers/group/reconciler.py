@@ -7,8 +7,7 @@ from functools import cached_property
 from controller.access.declarations import Declarations
 from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
-from controller.harness import Outcome, fail
-from controller.kubernetes.resource import Resource
+from controller.harness import Outcome, Resource, fail
 from controller.ownership.adoption import AdoptionRules
 from controller.ownership.entries import claim_of, is_built_in, name_of, virtual_name
 from controller.ownership.mark import Mark, mark_of

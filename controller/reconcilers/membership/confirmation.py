@@ -9,12 +9,11 @@ from controller.access.verdict import Cause, Decision
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
-from controller.harness import ready_of
+from controller.dispatch.uninstall import UninstallGuard
+from controller.harness import ObjectGone, Resource, StaleObject, ready_of, reread
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Resource, in_dry_run, is_paused
-from controller.kubernetes.updates import ObjectGone, StaleObject, reread
-from controller.lifecycle.uninstall import UninstallGuard
+from controller.kubernetes.resource import in_dry_run, is_paused
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks

@@ -15,13 +15,11 @@ from controller.access.specs import group_name_of, has_expired, named_groups, us
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail
+from controller.dispatch.uninstall import UninstallGuard
+from controller.harness import Object, ReasonedError, Resource, StaleObject, fail, quoted
 from controller.kubernetes.cache import pair
 from controller.kubernetes.client import Kube
-from controller.kubernetes.conditions import quoted
-from controller.kubernetes.resource import Object, Resource, instance_of
-from controller.kubernetes.updates import StaleObject
-from controller.lifecycle.uninstall import UninstallGuard
+from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.changes import CreateMembership, DeleteMembership, OwnMembership
 from controller.reconcilers.common.failures import DENIED, Failures

@@ -21,15 +21,24 @@ from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
-from controller.api.shared import parse_expiry
-from controller.harness import Outcome, ReasonedError, converged, fail
-from controller.kubernetes.conditions import find, ready_of, remove_condition, set_condition
-from controller.kubernetes.resource import Resource, in_dry_run
-from controller.kubernetes.updates import ObjectGone, StaleObject
+from controller.harness import (
+    ObjectGone,
+    Outcome,
+    ReasonedError,
+    Resource,
+    StaleObject,
+    converged,
+    fail,
+    find,
+    ready_of,
+    remove_condition,
+    set_condition,
+)
+from controller.kubernetes.resource import expiry_of, in_dry_run
 from controller.ownership.claims import rank_claimants
 from controller.reconcilers.common.changes import Change, describe_changes
-from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked, read_spec
 from controller.reconcilers.matcher import MembershipValidationError
@@ -129,7 +138,7 @@ class MembershipReconciler:
         self, declared: Declarations, resource: Resource, outcome: Outcome
     ) -> Outcome:
         """Say in the message and once in a Warning if spec.expiresAt does not end the access."""
-        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        expiry = expiry_of(resource)
         if expiry is None:
             return outcome
         if is_generated(resource):

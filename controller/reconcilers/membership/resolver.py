@@ -5,9 +5,8 @@ from controller.access.privileges import refuse_own_account
 from controller.access.specs import ALLOWED_NAMESPACES, allows
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail
+from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import names_in
-from controller.kubernetes.resource import Resource
 from controller.ownership.entries import is_built_in
 from controller.reconcilers.matcher import (
     GroupCandidate,

@@ -28,9 +28,7 @@ from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
-from controller.harness import fail
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StaleObject
+from controller.harness import Resource, StaleObject, fail
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -39,8 +37,8 @@ from controller.reconcilers.common.publisher import Drift, Publisher
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason
+from controller.watching.handlers import queue_recount
 from controller.watching.queues import PRIORITY_CHANGED, Queues
-from controller.watching.watching import queue_recount
 from lldap import Group, LldapError, NotFound, Rejected, User
 
 MARIADB_ATTRIBUTE_BYTES = 65_535

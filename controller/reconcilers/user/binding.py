@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 from controller.api.names import BINDING_ENTRIES
 from controller.configuration.rules import Rules
-from controller.kubernetes.resource import Object
+from controller.harness import Object
 
 _LETTERS = string.ascii_letters + string.digits  # every program, shell and URL takes them as is
 _LENGTH = 32

@@ -16,15 +16,13 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.api import DeletionPolicy
-from controller.harness import ReasonedError
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StaleObject
+from controller.harness import ReasonedError, Resource, StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
 from controller.ownership.passwordrecord import ENFORCING, GENERATING, Stage, policy_of, read_record
 from controller.reconcilers.common.changes import Change
-from controller.reconcilers.common.deletion import Effect
 from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.deletion import Action, EntryDeletion
 from controller.reconcilers.entry.passes import UserPass

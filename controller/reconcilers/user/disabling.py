@@ -8,9 +8,7 @@ from controller.access.privileges import refuse_protected
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
-from controller.harness import Outcome, progressing, ready_false
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StatusWriter
+from controller.harness import Outcome, Resource, StatusWriter, progressing, ready_false
 from controller.ownership.passwordrecord import (
     PasswordRecord,
     Stage,

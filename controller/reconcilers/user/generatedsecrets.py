@@ -14,9 +14,8 @@ from controller.api.names import (
 )
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
-from controller.harness import ReasonedError, fail
+from controller.harness import Object, ReasonedError, Resource, fail
 from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
-from controller.kubernetes.resource import Object, Resource
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import claim_of

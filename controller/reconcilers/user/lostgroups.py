@@ -6,8 +6,7 @@ from dataclasses import dataclass, field
 from controller.access.plan import lost_groups
 from controller.access.privileges import may_write
 from controller.api.reasons import Reason
-from controller.harness import ready_false
-from controller.kubernetes.updates import StatusWriter
+from controller.harness import StatusWriter, ready_false
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.common.reading import full_pass_asked

@@ -7,9 +7,8 @@ from dataclasses import dataclass, replace
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from controller.harness import Outcome, ReasonedError
+from controller.harness import Object, Outcome, ReasonedError, Resource
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Object, Resource
 from controller.ownership.entries import name_of
 from controller.ownership.passwordrecord import (
     ENFORCING,

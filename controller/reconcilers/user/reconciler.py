@@ -11,11 +11,8 @@ from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError, fail
+from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
-from controller.kubernetes.conditions import remove_condition
-from controller.kubernetes.resource import Resource
-from controller.kubernetes.updates import StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
 from controller.ownership.passwordrecord import GENERATING, PASSWORD_SHAPE, awaits_new_password

@@ -5,9 +5,8 @@ from dataclasses import dataclass, field
 
 from controller.access.privileges import refuse_protected
 from controller.api.reasons import Reason
-from controller.harness import Outcome, fail, progressing
+from controller.harness import Object, Outcome, fail, progressing
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Object
 from controller.kubernetes.secrets import Secrets
 from controller.ownership.passwordrecord import PasswordRecord, password_date
 from controller.ownership.passwordverdict import DATE, HASH, INVALID, KEY, SECRET

@@ -7,8 +7,7 @@ from controller.access.declarations import Account, Declarations
 from controller.access.privileges import gives_rights, may_write
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
-from controller.harness import fail
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource, fail
 from controller.kubernetes.secrets import Secrets
 from controller.ownership.passwordrecord import Stage, may_be_locked_out
 from controller.reconcilers.common.directory import LiveDirectory

@@ -8,9 +8,15 @@ from controller.access.verdict import Cause
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError, fail
-from controller.kubernetes.conditions import ready_of, remove_condition, set_condition
-from controller.kubernetes.resource import Resource
+from controller.harness import (
+    Outcome,
+    ReasonedError,
+    Resource,
+    fail,
+    ready_of,
+    remove_condition,
+    set_condition,
+)
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import conclude
 from controller.reconcilers.entry.passes import UserPass

@@ -7,7 +7,7 @@ import pytest
 from controller.api import INSTANCE_LABEL
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.configuration.values import Adoption
-from controller.lifecycle.dispatch import Dispatcher
+from controller.dispatch.dispatch import Dispatcher
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
 from tests.behaviour.access import generate, groups_of, wait_out, warnings

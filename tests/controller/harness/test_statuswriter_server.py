@@ -4,6 +4,7 @@ import pytest
 
 from controller.api import API_VERSION, LLDAP_USER, READY
 from controller.api.reasons import Reason
+from controller.dispatch.errors import explain
 from controller.kubernetes.client import Kube
 from controller.kubernetes.conditions import set_condition
 from controller.kubernetes.resource import Resource
@@ -14,7 +15,6 @@ from controller.kubernetes.updates import (
     ensure_finalizer,
     remove_finalizer,
 )
-from controller.lifecycle.errors import explain
 from informers import ApiClientTransport, PatchType, RestClient, StatusError
 from tests.support.clock import FakeClock
 

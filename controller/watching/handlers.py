@@ -14,6 +14,7 @@ from controller.api import (
 )
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
+from controller.harness import Object, Resource, Service, is_on
 from controller.harness.conditions import find, is_ready, ready_of
 from controller.kubernetes.cache import (
     OUR_ANNOTATIONS,
@@ -23,15 +24,7 @@ from controller.kubernetes.cache import (
     targets_of,
     user_owners,
 )
-from controller.kubernetes.resource import (
-    Object,
-    Resource,
-    Service,
-    instance_of,
-    is_on,
-    is_suspended,
-    service_of,
-)
+from controller.kubernetes.resource import instance_of, is_suspended, service_of
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
 from lldap.names import group_key
 

@@ -5,10 +5,10 @@ from functools import partial
 
 from controller.api import KINDS, Kind
 from controller.api.reasons import Reason
-from controller.harness import ReasonedError, fail
+from controller.harness import Object, ReasonedError, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import Object, is_paused
+from controller.kubernetes.resource import is_paused
 from controller.process.clock import Clock
 from controller.process.sharedcall import SharedCall
 from informers import ApiFailure, StatusError, StatusKind

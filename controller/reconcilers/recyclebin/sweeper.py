@@ -15,11 +15,11 @@ from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
-from controller.harness import DONE, NotLeader, ReasonedError, Result
+from controller.dispatch.errors import closes_gate, explain_probe
+from controller.dispatch.uninstall import UninstallGuard
+from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import Resource, reserves_name
-from controller.lifecycle.errors import closes_gate, explain_probe
-from controller.lifecycle.uninstall import UninstallGuard
+from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import (
     Binned,
     binned,
@@ -34,8 +34,8 @@ from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
-from controller.reconcilers.entry.recyclebin import RecycleBin
 from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.telemetry.events import EventReason, EventRecorder
@@ -46,7 +46,7 @@ from lldap.names import group_key
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
 
-_LOG = logging.getLogger("controller.reconcilers.entry.sweeper")
+_LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -3,8 +3,8 @@
 import pytest
 
 from controller.api import LLDAP_USER
+from controller.dispatch.uninstall import UninstallGuard
 from controller.harness.handler import ReasonedError
-from controller.lifecycle.uninstall import UninstallGuard
 from informers import ConnectionFailed
 from tests.support.kubebed import KubeBed, raw_answer, status_answer
 

@@ -10,10 +10,10 @@ from dataclasses import dataclass, field
 
 from controller.api import MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
-from controller.kubernetes.resource import Resource
-from controller.lifecycle.dispatch import RECYCLE_BIN_NAMESPACE
+from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
+from controller.harness import Resource
+from controller.kubernetes.resource import expiry_of
 from controller.ownership.binned import (
     BIN_SHAPE,
     Binned,
@@ -56,9 +56,7 @@ class RecycleBin:
             mark=mark,
             name=entry.id if isinstance(entry, User) else entry.display_name,
             deleted_at=now,
-            lock_out_at=min(
-                lock_out_at, parse_expiry(resource.spec.get("expiresAt")) or lock_out_at
-            ),
+            lock_out_at=min(lock_out_at, expiry_of(resource) or lock_out_at),
             delete_at=max(lock_out_at, _after(now, rules.recycle_bin_seconds)),
             successor=successor,
             secret=_generated_secret(resource),

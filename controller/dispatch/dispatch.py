@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from controller.api import LLDAP_GROUP, Kind
+from controller.dispatch.gate import Gate
 from controller.harness import DONE, Handler, Harness, NotLeader, Resource, Result, ready_of
-from controller.lifecycle.gate import Gate
 from controller.telemetry.log import about
 from controller.telemetry.redaction import password_scope
 from informers import ApiFailure, StatusError

@@ -14,7 +14,7 @@ from lldap.names import LLDAP_ADMIN
 PROBE_SECONDS = (1.0, 5.0)  # between two probes: soon after a restart, yet no storm of logins
 CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that are gone
 
-_LOG = logging.getLogger("controller.lifecycle.gate")
+_LOG = logging.getLogger("controller.dispatch.gate")
 
 WorkKey = tuple[str, str]  # kind, namespace/name
 

@@ -6,12 +6,12 @@ from dataclasses import dataclass
 
 from controller.access.declarations import Declarations
 from controller.access.specs import disabled_reason, is_exact
-from controller.kubernetes.resource import Resource
+from controller.harness import Resource
 from controller.ownership.binned import Binned, describe_binned, format_time
 from controller.ownership.entries import Entry, is_reserved, kind_of
 from controller.reconcilers.common.publisher import list_names
-from controller.reconcilers.entry.recyclebin import RecycleBin
 from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
 

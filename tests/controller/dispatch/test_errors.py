@@ -6,15 +6,15 @@ import informers
 import lldap
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
-from controller.harness.handler import fail
-from controller.kubernetes.conditions import same_words
-from controller.lifecycle.errors import (
+from controller.dispatch.errors import (
     TABLE,
     closes_gate,
     explain,
     explain_probe,
     quiet_retries,
 )
+from controller.harness.handler import fail
+from controller.kubernetes.conditions import same_words
 from informers import ApiFailure, StatusError
 from lldap import LldapError
 from lldap.opaque import InvalidMessage

@@ -12,15 +12,14 @@ from typing import Protocol
 from controller.api import Kind
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
-from controller.harness import Outcome, ReasonedError
-from controller.kubernetes.resource import Resource
-from controller.lifecycle.errors import closes_gate, explain_probe
-from controller.lifecycle.uninstall import UninstallGuard
+from controller.dispatch.errors import closes_gate, explain_probe
+from controller.dispatch.uninstall import UninstallGuard
+from controller.harness import Outcome, ReasonedError, Resource
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from lldap import LldapError
 
-_LOG = logging.getLogger("controller.reconcilers.common.deletion")
+_LOG = logging.getLogger("controller.reconcilers.common.handler")
 
 
 class Effect(enum.Enum):

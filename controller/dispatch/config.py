@@ -6,7 +6,9 @@ from typing import Final, TypeVar
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RECONCILING, STALLED
 from controller.api.reasons import PROGRESSING_SECONDS, Reason
-from controller.api.shared import parse_expiry
+from controller.dispatch.errors import closes_gate, explain, explain_probe, quiet_retries
+from controller.dispatch.gate import Gate
+from controller.dispatch.instances import LabelledInstances
 from controller.harness import (
     Cadences,
     Clock,
@@ -20,11 +22,9 @@ from controller.harness import (
     Rule,
     StatusWriter,
     Taxonomy,
+    ready_of,
 )
-from controller.kubernetes.conditions import ready_of
-from controller.lifecycle.errors import closes_gate, explain, explain_probe, quiet_retries
-from controller.lifecycle.gate import Gate
-from controller.lifecycle.instances import LabelledInstances
+from controller.kubernetes.resource import expiry_of
 from lldap import Mirror
 
 C = TypeVar("C")
@@ -136,7 +136,7 @@ class _GateBreaker:
     clock: Clock
 
     def defer_until_synced(self, resource: Resource) -> bool:
-        expiry = parse_expiry(resource.spec.get("expiresAt"))
+        expiry = expiry_of(resource)
         verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
         if self.mirror.loaded or (verified and expiry and expiry <= self.clock.now()):
             return False

@@ -1,0 +1,1 @@
+"""Keeps deleted users and groups for a time, restores them, and deletes them at the end."""
