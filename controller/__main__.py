@@ -1,13 +1,13 @@
-"""`python -m controller` is `lldap-operator`, and this is where both begin."""
+"""Where `lldap-operator`, `python -m controller` and `kubectl lldap` begin."""
 
 import signal
 import sys
 from types import FrameType
 
-from controller.commands.overview import exit_if_asked_for_overview
+from controller.commands.overview import PLUGIN, PROGRAM, exit_if_asked_for_overview
 
 
-def main() -> int:
+def main(program: str = PROGRAM) -> int:
     """Run the command line and return the exit code.
 
     Importing the commands takes half a second, and the first process of a container ignores a
@@ -15,10 +15,15 @@ def main() -> int:
     """
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, _ended)
-    exit_if_asked_for_overview()
+    exit_if_asked_for_overview(program)
     from controller.commands.cli import main as command_line  # noqa: PLC0415 - see above
 
-    return command_line()
+    return command_line(program=program)
+
+
+def plugin() -> int:
+    """Run the command line as `kubectl lldap`, and return the exit code."""
+    return main(PLUGIN)
 
 
 def _ended(number: int, _frame: FrameType | None) -> None:

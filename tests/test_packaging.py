@@ -98,6 +98,7 @@ def test_the_wheel_has_every_module_and_all_data(wheel):
     assert linked == {("sandbox", "demo", "files", folder.name) for folder in folders}
     assert f"\nVersion: {VERSION}\n" in metadata
     assert "lldap-operator = controller.__main__:main" in scripts
+    assert "kubectl-lldap = controller.__main__:plugin" in scripts
     assert "lldap-operator-sandbox = sandbox.cli:main" in scripts
 
 

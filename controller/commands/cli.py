@@ -9,7 +9,7 @@ import signal
 import sys
 from collections.abc import Mapping, Sequence
 
-from controller.commands.overview import MISTAKE, SUMMARIES, new_parser, write
+from controller.commands.overview import MISTAKE, PROGRAM, SUMMARIES, new_parser, write
 from controller.commands.run import Assembly
 from controller.configuration.config import (
     ConfigError,
@@ -26,11 +26,11 @@ from controller.telemetry.log import configure
 GC_THRESHOLDS = (50_000, 20, 100)
 
 
-def main(argv: Sequence[str] | None = None) -> int:
+def main(argv: Sequence[str] | None = None, program: str = PROGRAM) -> int:
     """Run a command; the exit code."""
     words = list(sys.argv[1:] if argv is None else argv)
     try:
-        return _command(_parser(with_tools=words[:1] != ["run"]).parse_args(words))
+        return _command(_parser(program, with_tools=words[:1] != ["run"]).parse_args(words))
     except ConfigError as error:
         _complain(str(error))
         return MISTAKE
@@ -58,8 +58,8 @@ def _complain(line: str) -> None:
     print(line, file=sys.stderr)
 
 
-def _parser(*, with_tools: bool = True) -> argparse.ArgumentParser:
-    parser, commands = new_parser()
+def _parser(program: str = PROGRAM, *, with_tools: bool = True) -> argparse.ArgumentParser:
+    parser, commands = new_parser(program)
     run = commands.add_parser(
         "run",
         help=SUMMARIES["run"],

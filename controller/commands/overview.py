@@ -7,6 +7,8 @@ from typing import Any, NoReturn
 
 from controller.version import VERSION
 
+PROGRAM = "lldap-operator"
+PLUGIN = "kubectl lldap"
 MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
 
 SUMMARIES = {
@@ -41,12 +43,12 @@ class _Parser(argparse.ArgumentParser):
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
 
 
-def new_parser() -> tuple[
-    argparse.ArgumentParser, "argparse._SubParsersAction[argparse.ArgumentParser]"
-]:
+def new_parser(
+    program: str = PROGRAM,
+) -> tuple[argparse.ArgumentParser, "argparse._SubParsersAction[argparse.ArgumentParser]"]:
     """Return the program's parser, and the place to which its commands are added."""
     parser: argparse.ArgumentParser = _Parser(
-        "lldap-operator",
+        program,
         description="Manages users, groups, memberships and attributes of lldap as "
         "Kubernetes objects.",
         allow_abbrev=False,
@@ -55,11 +57,11 @@ def new_parser() -> tuple[
     return parser, parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
 
 
-def exit_if_asked_for_overview() -> None:
+def exit_if_asked_for_overview(program: str = PROGRAM) -> None:
     """Print the version or the list of commands and exit, if the first argument asks for that."""
     if sys.argv[1:2] not in (["--version"], ["--help"], ["-h"]):
         return
-    parser, commands = new_parser()
+    parser, commands = new_parser(program)
     for name, summary in SUMMARIES.items():
         commands.add_parser(name, help=summary)
     try:

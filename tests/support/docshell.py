@@ -45,6 +45,10 @@ exec KUBECTL "$@"
     "lldap-operator": """#!/bin/bash
 exec PYTHON -m controller "$@"
 """,
+    "kubectl-lldap": """#!/bin/bash
+[ -n "${LLDAP_URL:-}" ] || export $POD_ENVIRONMENT
+exec PYTHON -c 'from controller.__main__ import plugin; raise SystemExit(plugin())' "$@"
+""",
     "docker": """#!/bin/bash
 case "$1" in
   build) [ "${@: -1}" = - ] || [ -f "${@: -1}/Dockerfile" ] && echo "$3" >> ~/images; exit ;;
