@@ -15,6 +15,7 @@ from controller.api.attribute_schema import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.fields import Array, Boolean, Integer, Kind, Map, Object, String, Type
 from controller.api.group import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import AttributeType, DeletionPolicy, PasswordPolicy, Target
+from controller.api.passwordsecret import password_secret_ref
 from controller.api.shared import parse_expiry
 from controller.api.user import LLDAP_USER
 
@@ -55,7 +56,7 @@ class UserSpec:
     def parse(cls, obj: Mapping[str, Any]) -> Self:
         """Read it from an object; InvalidSpec if the operator cannot act on it."""
         spec = _spec(LLDAP_USER, obj)
-        secret = spec.get("passwordSecretRef")
+        secret = spec.get("passwordSecretRef") or password_secret_ref(obj)
         return cls(
             username=spec["username"],
             email=spec["email"],

@@ -17,6 +17,7 @@ from controller.api.fields import (
     columns,
 )
 from controller.api.names import BINDING_ENTRIES, GROUP, GROUPS_READY, PasswordPolicy, PasswordState
+from controller.api.passwordsecret import DEFAULT_KEY, MAX_NAME_LENGTH
 from controller.api.shared import (
     EXPIRES,
     EXPIRY_IS_A_TIME,
@@ -46,7 +47,7 @@ def _has(text: str, categories: frozenset[str]) -> bool:
 
 _SECRET_NAME: Final = String(
     min_length=1,
-    max_length=253,
+    max_length=MAX_NAME_LENGTH,
     pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
 )
 
@@ -61,7 +62,7 @@ _SECRET_REF: Final = Object(
         Field(
             name="key",
             type=String(min_length=1, max_length=253, pattern="^[a-zA-Z0-9._-]+$"),
-            default="password",
+            default=DEFAULT_KEY,
             description=(
                 "The key in the Secret. The exact bytes of its value are the password, including "
                 "a trailing newline: UTF-8, 1 to 4,096 bytes."
@@ -171,7 +172,8 @@ _SPEC: Final = Object(
             nullable=True,
             description=(
                 "The Secret that holds the password. With Generate and GenerateOnce the operator "
-                "creates it. Required unless passwordPolicy is Ignore."
+                "creates it, and the field may be left out: the Secret of the LldapUser NAME is "
+                "then NAME-password. Required with Manage and InitialOnly."
             ),
         ),
         Field(
@@ -232,12 +234,17 @@ _SPEC: Final = Object(
         ),
         Rule(
             field="passwordSecretRef",
-            expression="self.passwordPolicy == 'Ignore' || has(self.passwordSecretRef)",
+            expression=(
+                "!(self.passwordPolicy in ['Manage', 'InitialOnly']) || has(self.passwordSecretRef)"
+            ),
             holds=lambda spec: (
-                spec["passwordPolicy"] == PasswordPolicy.IGNORE or "passwordSecretRef" in spec
+                spec["passwordPolicy"] not in (PasswordPolicy.MANAGE, PasswordPolicy.INITIAL_ONLY)
+                or "passwordSecretRef" in spec
             ),
             message=(
-                "passwordSecretRef is required: name the Secret, or set passwordPolicy to Ignore"
+                "passwordSecretRef is required with passwordPolicy Manage (the default) and "
+                "InitialOnly: name your Secret, or set passwordPolicy to GenerateOnce for a "
+                "person, Generate for an application, or Ignore to set no password"
             ),
             reason="FieldValueRequired",
         ),

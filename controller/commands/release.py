@@ -7,6 +7,7 @@ from urllib.parse import quote
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
+from controller.api.passwordsecret import password_secret_ref
 from controller.commands.connections import api_server, listed, lldap_server
 from controller.configuration import values
 from controller.configuration.config import Config, CredentialsError, add_flags, load, load_some
@@ -221,7 +222,7 @@ class Release:
 
     def _release_secret(self, user: Resource) -> None:
         """Free a generated Secret. One from version 0.1.0 would be deleted with its user."""
-        name = (user.spec.get("passwordSecretRef") or {}).get("name")
+        name = password_secret_ref(user.raw).get("name")
         if not name or user.spec.get("passwordPolicy") not in GENERATING:
             return
         secrets = Secrets(self._rest, self._kube)

@@ -25,6 +25,7 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     SUCCESSOR_ANNOTATION,
 )
+from controller.api.passwordsecret import password_secret_ref
 from controller.harness import Object, Resource, Service
 from controller.kubernetes.resource import in_dry_run, instance_of, service_of
 from informers import Lister, Transform
@@ -319,8 +320,7 @@ def _secret(obj: Object) -> Iterable[str]:
     spec = _spec(obj)
     if spec.get("passwordPolicy") == PasswordPolicy.IGNORE:
         return ()
-    reference = spec.get("passwordSecretRef")
-    name = _text(reference.get("name")) if isinstance(reference, dict) else None
+    name = _text(password_secret_ref(obj).get("name"))
     return () if name is None else (f"{obj['metadata'].get('namespace', '')}/{name}",)
 
 

@@ -14,6 +14,7 @@ from controller.api import (
     PAUSED_ANNOTATION,
 )
 from controller.api.names import RESET_PASSWORD_ANNOTATION, SUCCESSOR_ANNOTATION
+from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.commands.plan.result import Blocked, Entry, FieldChange
 from controller.commands.plan.staging import Staging
@@ -80,6 +81,7 @@ def subject_of(resource: Resource) -> tuple[Entry, str]:
 def _settings(obj: Object) -> Object:
     resource = Resource(obj)
     found = {name: resource.spec.get(name) or None for name in (*_ACCESS, *_POLICIES)}
+    found["passwordSecretRef"] = password_secret_ref(obj) or None
     found |= {key.partition("/")[2]: resource.annotations.get(key) for key in _ANNOTATIONS}
     return {name: sorted(each) if isinstance(each, list) else each for name, each in found.items()}
 

@@ -8,10 +8,10 @@ from contextlib import suppress
 from typing import Final
 
 from controller.api import PasswordPolicy
+from controller.api.passwordsecret import password_secret_ref
 from controller.commands.connections import pages
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy, merge_patch
 from controller.commands.plan.pruning import Scope
-from controller.commands.reading.files import mapping_in
 from controller.commands.reading.placeholders import describe_placeholder
 from controller.commands.reading.variables import may_become, variables_in
 from controller.commands.validate.findings import FileObject
@@ -133,7 +133,7 @@ class StagedSecrets:
 
 def _secret_key_of(user: Resource) -> str | None:
     """Return `namespace/name` of the Secret that has the password, if the object uses one."""
-    name = mapping_in(user.spec, "passwordSecretRef").get("name")
+    name = password_secret_ref(user.raw).get("name")
     is_used = name and user.spec.get("passwordPolicy") != PasswordPolicy.IGNORE
     return f"{user.namespace}/{name}" if is_used else None
 

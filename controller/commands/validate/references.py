@@ -20,7 +20,7 @@ from controller.api import (
 )
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
-from controller.commands.reading.files import mapping_in
+from controller.api.passwordsecret import password_secret_ref
 from controller.commands.reading.variables import may_become
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.words import quoted
@@ -133,10 +133,14 @@ class References:
         owners: dict[str, FileObject] = {}
         path = "spec.passwordSecretRef"
         for user in self._claims[LLDAP_USER].values():
-            name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
+            name = password_secret_ref(user.resource.raw).get("name")
             if name and user.resource.spec.get("passwordPolicy") in GENERATING:
                 first = owners.setdefault(f"{user.resource.namespace}/{name}", user)
-                if _clash(first, user, f"{path}.name", "metadata.namespace"):
+                is_named = all(
+                    each.resource.spec.get("passwordSecretRef") for each in (first, user)
+                )
+                sources = (f"{path}.name",) if is_named else (f"{path}.name", "metadata.name")
+                if _clash(first, user, *sources, "metadata.namespace"):
                     why = f"{first.where(path)} generates this Secret too: give each its own"
                     self._findings.mistake(user, path, why)
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from controller.api import MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.api.passwordsecret import password_secret_ref
 from controller.configuration.rules import Rules
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
@@ -112,7 +113,7 @@ class RecycleBin:
 
 
 def _generated_secret(resource: Resource) -> str:
-    reference = resource.spec.get("passwordSecretRef") or {}
+    reference = password_secret_ref(resource.raw)
     return str(reference.get("name", "")) if policy_of(resource) in GENERATING else ""
 
 

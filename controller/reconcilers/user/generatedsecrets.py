@@ -12,6 +12,7 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
 )
+from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Object, ReasonedError, Resource, fail
@@ -324,7 +325,7 @@ def _recorded_name(user: Resource) -> str:
 
 
 def _secret_name(user: Resource) -> str:
-    return str((user.spec.get("passwordSecretRef") or {}).get("name", ""))
+    return str(password_secret_ref(user.raw).get("name", ""))
 
 
 def _data(secret: Resource | None) -> Object:

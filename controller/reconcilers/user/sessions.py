@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from controller.access.declarations import Account, Declarations
 from controller.access.privileges import gives_rights, may_write
 from controller.api import PasswordPolicy
+from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.harness import Resource, fail
 from controller.kubernetes.secrets import Secrets
@@ -78,7 +79,7 @@ class Sessions:
         return False
 
     def _known_password(self, owner: Resource) -> bytes | None:
-        reference = owner.spec.get("passwordSecretRef")
+        reference = password_secret_ref(owner.raw)
         if not reference or owner.spec.get("passwordPolicy") == PasswordPolicy.IGNORE:
             return None
         secret = self.secrets.read(owner.namespace, reference["name"]) or {}

@@ -56,6 +56,7 @@ ACCEPTED = [
     (LLDAP_USER, {"attributes": [{"name": "phones", "value": []}]}),
     (LLDAP_USER, {"passwordPolicy": "Manage", "passwordSecretRef": SECRET}),
     (LLDAP_USER, {"passwordPolicy": "Generate", "passwordSecretRef": {"name": "login"}}),
+    *((LLDAP_USER, {"passwordPolicy": policy}) for policy in ("Generate", "GenerateOnce")),
     (LLDAP_USER, {"passwordPolicy": "Ignore", "passwordSecretRef": {"name": "x", "key": "host"}}),
     (LLDAP_USER, {"passwordPolicy": LEFT_OUT, "passwordSecretRef": SECRET}),
     (LLDAP_USER, {"passwordSecretRef": {"name": "a.b-c", "key": ".Key_1-x"}}),
@@ -94,14 +95,14 @@ REFUSED = [
     (LLDAP_USER, {"attributes": [{"name": "a"}]}, "spec.attributes[0].value", "Required"),
     *refused(LLDAP_USER, "passwordPolicy", "Manage", "Never"),
     *(
-        (LLDAP_USER, {"passwordPolicy": policy}, "spec.passwordSecretRef", "name the Secret")
-        for policy in (LEFT_OUT, "Manage", "InitialOnly", "Generate")
+        (LLDAP_USER, {"passwordPolicy": policy}, "spec.passwordSecretRef", "name your Secret")
+        for policy in (LEFT_OUT, "Manage", "InitialOnly")
     ),
     (
         LLDAP_USER,
         {"passwordPolicy": "Manage", "passwordSecretRef": None},
         "spec.passwordSecretRef",
-        "name the Secret",
+        "name your Secret",
     ),
     (
         LLDAP_USER,

@@ -194,8 +194,9 @@ spec:
                 - Ignore
                 default: Manage
               passwordSecretRef:
-                description: The Secret that holds the password. With Generate and GenerateOnce the operator
-                  creates it. Required unless passwordPolicy is Ignore.
+                description: 'The Secret that holds the password. With Generate and GenerateOnce the operator
+                  creates it, and the field may be left out: the Secret of the LldapUser NAME is then
+                  NAME-password. Required with Manage and InitialOnly.'
                 type: object
                 required:
                 - name
@@ -277,10 +278,12 @@ spec:
               fieldPath: .email
               reason: FieldValueInvalid
               message: 'email must not contain spaces or invisible characters: type it again'
-            - rule: self.passwordPolicy == 'Ignore' || has(self.passwordSecretRef)
+            - rule: '!(self.passwordPolicy in [''Manage'', ''InitialOnly'']) || has(self.passwordSecretRef)'
               fieldPath: .passwordSecretRef
               reason: FieldValueRequired
-              message: 'passwordSecretRef is required: name the Secret, or set passwordPolicy to Ignore'
+              message: 'passwordSecretRef is required with passwordPolicy Manage (the default) and InitialOnly:
+                name your Secret, or set passwordPolicy to GenerateOnce for a person, Generate for an
+                application, or Ignore to set no password'
             - rule: '!self.passwordPolicy.startsWith(''Generate'') || !has(self.passwordSecretRef) ||
                 !(self.passwordSecretRef.key in [''type'', ''provider'', ''username'', ''host'', ''port'',
                 ''uri'', ''base-dn'', ''bind-dn''])'
