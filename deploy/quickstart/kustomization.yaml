@@ -1,4 +1,4 @@
-# What docs/quickstart.md installs: ../all-in-one, with generated passwords switched on.
+# ../all-in-one, with generated passwords switched on.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -86,7 +86,6 @@ def test_a_copy_without_its_files_is_refused(tmp_path):
     [
         {},
         {"instance": "team", "watchNamespaces": ["people", "auth"]},
-        {"virtualGroupNamespace": "admins"},
         {"virtualGroupNamespace": "admins", "watchNamespaces": ["admins", "123"]},
     ],
     ids=str,

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION
-from tests.support.docpages import DOCS, ROOT, blocks, pages
+from tests.support.docpages import DOCS, ROOT, blocks, pages, setup_of
 from tests.support.docwalk import Walk, walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
@@ -79,7 +79,7 @@ class Reader(Walk):
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("page", HERE, ids=lambda page: str(page.relative_to(ROOT)))
 def test_a_reader_gets_through_the_page(page, tmp_path):
-    with walk(tmp_path, peopled=page in OF_A_LIVE_LLDAP) as started:
+    with walk(tmp_path, peopled=page in OF_A_LIVE_LLDAP, setup=setup_of(page)) as started:
         reader = Reader(started.bed, started.shell)
         reader.go(page)
         assert reader.ran

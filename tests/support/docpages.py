@@ -83,6 +83,12 @@ def blocks(page):
         yield Block(page, begin + 1, found["language"], text, remark[1] if remark else "")
 
 
+def setup_of(page):
+    """What the reader has done before, by a line `<!-- setup: NAME -->`; "" without one."""
+    found = re.search(r"^<!-- setup: (.*) -->$", page.read_text(encoding="utf-8"), re.MULTILINE)
+    return found[1] if found else ""
+
+
 def prose(page):
     """The page without its fenced blocks."""
     kept, fence = [], ""

@@ -13,6 +13,7 @@ from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
 from tests.support.docpages import blocks
+from tests.support.docsetups import ONE_ADMIN, SETUPS
 from tests.support.docshell import Shell, shows
 from tests.support.migration import apply_object, client_of
 
@@ -102,14 +103,16 @@ class Walk:
 
 
 @contextmanager
-def walk(folder, *, peopled=False):
+def walk(folder, *, peopled=False, setup="", bed=None):
     """A reader with an operator in the namespace lldap-operator, for as long as the block.
 
-    `peopled`: there are people in lldap that were made by hand.
+    `peopled`: there are people in lldap that were made by hand. `setup` is one of docsetups.SETUPS.
     """
-    bed = Bed(virtual_group_namespace=HOME)
+    bed = bed or Bed(virtual_group_namespace=HOME)
     if peopled:
         _people(bed)
+    if setup:
+        SETUPS[setup](bed)
     for name in NAMESPACES:
         with suppress(StatusError):  # some are there
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
@@ -126,6 +129,7 @@ def walk(folder, *, peopled=False):
             "POD_NAMESPACE": HOME,
             "LLDAP_CLUSTER_ID": CLUSTER,
             "KUBECONFIG": str(config),
+            **(ONE_ADMIN if setup else {}),
         }
         yield Walk(bed, Shell(folder, {"KUBECONFIG": str(config)}, pod, lldap.url))
 

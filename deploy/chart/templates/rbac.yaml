@@ -5,6 +5,10 @@
 {{- with .Values.serviceAccount.annotations }}{{ $account = dict "annotations" . }}{{ end }}
 {{- include "lldap-operator.ownFile" (list . "operator/serviceaccount.yaml" (dict "metadata" $account)) }}
 
+{{- $role := include "lldap-operator.file" (list . "operator/role.yaml") | fromYaml }}
+{{- /* A Role would be deleted with the namespace of the built-in groups, which the operator outlives. */}}
+{{- $createsGroupsAnywhere := and (ne $builtIn .Release.Namespace) (not .Values.watchNamespaces) }}
+
 {{- /* In the watched namespaces. */}}
 {{- $watches := include "lldap-operator.file" (list . "operator/clusterrole.yaml") | fromYaml }}
 {{- if .Values.generatedPasswords.enabled }}
@@ -14,6 +18,12 @@
   {{- $documents := regexSplit "(?m)^---" (include "lldap-operator.file" (list . "components/generated-passwords/policy.yaml")) -1 }}
   {{- include "lldap-operator.own" (list . (first $documents | fromYaml) dict) }}
   {{- include "lldap-operator.own" (list . (last $documents | fromYaml) (dict "spec" (dict "policyName" (printf "%s-secrets" $name)))) }}
+{{- end }}
+{{- range $role.rules }}
+  {{- if and $createsGroupsAnywhere (has "lldapgroups" .resources) }}
+    {{- $_ := set $watches "rules" (append $watches.rules .) }}
+    {{- $_ := set $role "rules" (without $role.rules .) }}
+  {{- end }}
 {{- end }}
 {{- include "lldap-operator.own" (list . $watches dict) }}
 {{- if .Values.watchNamespaces }}
@@ -41,7 +51,6 @@
 {{- end }}
 
 {{- /* In its own namespace, and in that of the built-in groups. */}}
-{{- $role := include "lldap-operator.file" (list . "operator/role.yaml") | fromYaml }}
 {{- $rulesByNamespace := dict }}
 {{- range $role.rules }}
   {{- if and (has "leases" .resources) .resourceNames }}

@@ -1,0 +1,19 @@
+# For one admin whose lldap has people already: see docs/start.md. Name this file first, and your
+# own values after it. deploy/one-admin is the same for Kustomize.
+lldap:
+  existingSecret: lldap-operator
+
+# Objects in this namespace may manage every account and group, and can make admins.
+virtualGroupNamespace: people
+
+generatedPasswords:
+  enabled: true
+
+settings:
+  # Memberships may name people and groups that were made in lldap's web UI.
+  LLDAP_ALLOW_UNMANAGED_REFERENCES: "true"
+  # A deleted account works for five more minutes, and can be restored for a week.
+  LLDAP_DELETION_DELAY_SECONDS: 5m
+  LLDAP_RECYCLE_BIN_SECONDS: 7d
+
+replicaCount: 1

@@ -1,0 +1,70 @@
+"""What a reader has before a page begins. A page names its setup: `<!-- setup: moved in -->`."""
+
+from dataclasses import asdict
+
+import yaml
+
+from controller.api import API_VERSION
+from controller.configuration.config import load
+from controller.configuration.rules import Rules
+from tests.support.bed import CLUSTER
+from tests.support.docpages import ROOT
+from tests.support.lldap_session import log_in
+from tests.support.migration import apply_object, client_of
+
+PEOPLE = "people"
+VALUES = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_text())
+ONE_ADMIN = {**VALUES["settings"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": VALUES["virtualGroupNamespace"]}
+"""The operator's settings, as the shipped values make them."""
+
+
+def rules_of(settings):
+    """The rules of an operator with these settings, for `Bed.start`."""
+    enough = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": "x"}
+    detected = {"leader_elect": "true", "log_format": "json", "pod_namespace": "a", "pod_name": "p"}
+    return asdict(Rules.of(load(enough | settings, {}, detected), CLUSTER))
+
+
+def own_password(user):
+    return f"what {user} chose"
+
+
+def install(bed, **settings):
+    """The operator runs for one admin. Authelia runs in `auth`, other applications in `apps`."""
+    for name in (PEOPLE, "auth", "apps"):
+        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
+    bed.start(rules=rules_of(ONE_ADMIN | settings))
+    bed.settle()
+
+
+def make_family(bed):
+    """alice and bob were made in lldap's web UI. Both are in `family`, and alice is an admin."""
+    client, admin = client_of(bed), log_in(bed.lldap)
+    family = client.create_group_with_details("family")
+    for user in ("alice", "bob"):
+        client.create_user(user, f"{user}@example.org")
+        client.add_user_to_group(user, family.id)
+        assert admin.register(user, own_password(user), stretch=bed.stretch) == (200, 200)
+    client.add_user_to_group("alice", client.find_group_by_name("lldap_admin"))
+
+
+def one_admin(bed):
+    make_family(bed)
+    install(bed)
+
+
+def moved_in(bed):
+    one_admin(bed)
+    _declare(bed, "LldapGroup", "family", displayName="family")
+    for user, groups in (("alice", ["family", "lldap_admin"]), ("bob", ["family"])):
+        spec = {"username": user, "email": f"{user}@example.org", "passwordPolicy": "Ignore"}
+        _declare(bed, "LldapUser", user, groups=groups, **spec)
+    bed.run(3)
+
+
+def _declare(bed, kind, name, **spec):
+    metadata = {"name": name, "namespace": PEOPLE}
+    apply_object(bed, {"apiVersion": API_VERSION, "kind": kind, "metadata": metadata, "spec": spec})
+
+
+SETUPS = {"installed": install, "one admin": one_admin, "moved in": moved_in}
