@@ -27,6 +27,14 @@ IDLE_SECONDS = 1.0
 ADDRESS_SECONDS = 1.0
 """An address that does not answer holds up the next one for so long."""
 
+Reach = Callable[[str, int], tuple[str, int]]
+"""Returns the address to connect to for a host and port, such as a tunnel's. Raises OSError."""
+
+
+def directly(host: str, port: int) -> tuple[str, int]:
+    """Reach a server at its own address."""
+    return host, port
+
 
 @dataclass(slots=True)
 class Call:
@@ -53,14 +61,18 @@ CALL: ContextVar[Call] = ContextVar("call")
 class Adapter(HTTPAdapter):
     """Sends to the server of `url`, within `CALL`. Raises OSError for a CA file that is none."""
 
-    def __init__(self, url: str, clock: Clock, ca_file: Path | None, pool_size: int) -> None:
+    def __init__(
+        self, url: str, clock: Clock, ca_file: Path | None, pool_size: int, reach: Reach = directly
+    ) -> None:
         super().__init__()
         parts = parse_url(url)
         trust = _Trust(ca_file) if parts.scheme == "https" else None
         host, port = parts.host or "", parts.port or (443 if trust else 80)
         self._origin = "/".join(url.split("/")[:3])
         self.address = f"{host}:{port}"
-        self._pool = HTTPConnectionPool(host, port, maxsize=pool_size, clock=clock, trust=trust)
+        self._pool = HTTPConnectionPool(
+            host, port, maxsize=pool_size, clock=clock, trust=trust, reach=reach
+        )
         self._pool.ConnectionCls = _Connection
 
     def get_connection_with_tls_context(self, *_: object, **__: object) -> HTTPConnectionPool:
@@ -137,12 +149,13 @@ class _Trust:
 
 class _Connection(HTTPConnection):
     def __init__(
-        self, host: str, port: int, *, clock: Clock, trust: _Trust | None, **_: object
+        self, host: str, port: int, *, clock: Clock, trust: _Trust | None, reach: Reach, **_: object
     ) -> None:
         super().__init__(host, port)
         self._name = host  # self.host drops a last dot, which the resolver needs
         self._clock = clock
         self._trust = trust
+        self._reach = reach
         self._used = -math.inf
         self._unsent: list[bytes] = []
 
@@ -153,7 +166,7 @@ class _Connection(HTTPConnection):
         return self._clock.monotonic() - self._used < IDLE_SECONDS and super().is_connected
 
     def connect(self) -> None:
-        self.sock = _connect_to_any(self._name, self.port)
+        self.sock = _connect_to_any(*self._reach(self._name, self.port))
         if self._trust:
             context = self._trust.context()
             self.sock.settimeout(CALL.get().left())

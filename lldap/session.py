@@ -273,6 +273,8 @@ class Session:
             under_way, is_ours = self._under_way, self._under_way is None
             if under_way is None:
                 under_way = self._under_way = Future()
+        if deadline.left() > self._call_seconds:  # A long read gives its login no more time.
+            deadline = Deadline(self._clock, self._call_seconds)
         if is_ours:
             self._log_in(under_way, deadline)
         try:

@@ -13,7 +13,7 @@ from requests import PreparedRequest, Request, Response
 from urllib3.exceptions import HTTPError
 
 from lldap.clock import Clock, Deadline
-from lldap.connection import CALL, Adapter, Call
+from lldap.connection import CALL, Adapter, Call, Reach, directly
 from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, Unavailable
 
 BeforeSend = Callable[[float], None]
@@ -69,7 +69,7 @@ class HttpTransport:
     `ca_file` (default: what the system trusts) is read again when it changes; one that is gone or
     broken leaves the last good one in use. Names are looked up by the system's resolver, which
     has its own time limit. Raises ValueError for a URL that is none, OSError for a CA file that
-    is none.
+    is none. `reach` may lead through a tunnel; the certificate is still checked for the URL's host.
     """
 
     def __init__(
@@ -79,6 +79,7 @@ class HttpTransport:
         clock: Clock,
         ca_file: Path | None = None,
         pool_size: int = 20,
+        reach: Reach = directly,
     ) -> None:
         self._url = _prepare_url(base_url)
         # A last dot is for the resolver: virtual hosts are named without it.
@@ -86,7 +87,7 @@ class HttpTransport:
         self._headers = {"Host": host, "User-Agent": "lldap-operator"}
         self._clock = clock
         # No Session: it adds only cookies, redirects and the environment's settings.
-        self._adapter = Adapter(self._url, clock, ca_file, pool_size)
+        self._adapter = Adapter(self._url, clock, ca_file, pool_size, reach)
 
     def send(
         self,

@@ -177,7 +177,11 @@ def read_file(path: Path) -> bytes:
 
 def read_password(path: Path) -> str:
     """The password in a file, without one line end at its end."""
-    content = read_file(path)
+    return password_in(read_file(path))
+
+
+def password_in(content: bytes) -> str:
+    """The password in the content of a file."""
     try:
         text = content.decode() if content.startswith(codecs.BOM_UTF8) else decoded(content)
     except UnicodeDecodeError:

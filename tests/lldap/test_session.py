@@ -3,6 +3,7 @@
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import pytest
 
@@ -302,3 +303,9 @@ def test_a_read_that_lldap_was_too_busy_to_take_is_repeated_once_and_a_write_nev
     for call, replies in ((READ, [busy, busy, OK]), (WRITE, [busy, OK])):
         with pytest.raises(BadAnswer):
             session_of(ScriptedTransport(*replies)).graphql(*call)
+
+
+def test_a_long_read_gives_its_login_no_more_time_than_any_call():
+    transport = ScriptedTransport(OK)
+    session_of(transport, call_seconds=2.0).graphql(replace(READ[0], min_seconds=300.0), *READ[1:])
+    assert [each.timeout for each in transport.sent] == [2.0, 300.0]

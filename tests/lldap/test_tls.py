@@ -2,7 +2,7 @@
 
 import ssl
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 import pytest
 
@@ -112,3 +112,18 @@ def test_an_authority_that_is_none_at_the_start_is_a_mistake(trusted, content):
     trusted.unlink() if content is None else trusted.write_bytes(content)
     with pytest.raises(OSError, match=r".+"):
         HttpTransport("https://lldap", clock=SystemClock(), ca_file=trusted)
+
+
+@pytest.mark.parametrize("host", ["127.0.0.2", "127.0.0.3"])
+def test_through_a_tunnel_the_certificate_must_be_for_the_host_of_the_url(trusted, host):
+    with connected(trusted, host="127.0.0.2") as (_, server):
+        tunnel = {(host, 443): ("127.0.0.1", int(server.url.rpartition(":")[2]))}
+        transport = HttpTransport(
+            f"https://{host}", clock=SystemClock(), ca_file=trusted, reach=lambda *to: tunnel[to]
+        )
+        with closing(transport):
+            if host == "127.0.0.2":
+                assert send(transport).status == 200
+            else:
+                with pytest.raises(ConnectionFailed, match="is for another name"):
+                    send(transport)
