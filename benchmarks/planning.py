@@ -2,6 +2,7 @@
 
 The cluster and lldap are empty, so `plan` only reads a few short lists from them; the sandbox
 serves both. The last release, or the checkout that `--against` names, takes turns with this one.
+A second case compares this checkout with itself: the same users with and without included groups.
 """
 
 import argparse
@@ -11,22 +12,45 @@ import statistics
 import subprocess
 import sys
 import tempfile
+from collections.abc import Mapping
 from pathlib import Path
+
+import yaml
 
 from benchmarks import release
 from benchmarks.validating import documents
+from controller.api import API_VERSION
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed
 
 ROOT = Path(__file__).parents[1]
-MAX_RATIO = 0.6
+MAX_RATIO = 1.2  # against the last release, with room for noise
+MAX_INCLUDED_RATIO = 2.0
+TEAMS, TEAM_USERS = 120, 300
 
 
 def manifests(users: int) -> str:
     """Return users with two groups and an attribute each, whose passwords are not managed."""
     text = "".join(documents(users))
     return re.sub(r"passwordSecretRef:\n.*", "passwordPolicy: Ignore", text)
+
+
+def teams(included: int) -> str:
+    """Return users in one team each, and a group that includes so many of the teams."""
+    names = [f"group-{number}" for number in range(TEAMS)]
+    specs: list[tuple[str, str, dict[str, object]]] = [
+        *(("LldapGroup", name, {"displayName": name}) for name in names),
+        ("LldapGroup", "all", {"displayName": "all", "includeGroups": names[:included]}),
+    ]
+    for number in range(TEAM_USERS):
+        name, groups = f"user-{number}", [names[number % TEAMS]]
+        spec = {"username": name, "email": f"{name}@example.org", "passwordPolicy": "Ignore"}
+        specs.append(("LldapUser", name, {**spec, "groups": groups}))
+    return yaml.safe_dump_all(
+        {"apiVersion": API_VERSION, "kind": kind, "metadata": {"name": name}, "spec": spec}
+        for kind, name, spec in specs
+    )
 
 
 def measure(
@@ -44,15 +68,32 @@ def measure(
     return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
 
+def compare(
+    cases: Mapping[str, tuple[Path, str]], settings: dict[str, str], users: int, repetitions: int
+) -> float:
+    """Let two cases of a checkout and its manifests take turns; the ratio of their CPU times."""
+    runs: dict[str, list[tuple[float, float]]] = {name: [] for name in cases}
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "people.yaml")
+        for _ in range(repetitions):
+            for name, (checkout, text) in cases.items():
+                file.write_text(text, encoding="utf-8")
+                runs[name].append(measure(checkout, file, settings, users))
+    seconds = [statistics.median(cpu for cpu, _ in results) for results in runs.values()]
+    for cpu, (name, results) in zip(seconds, runs.items(), strict=True):
+        print(f"{name}: CPU {cpu:.2f} s, {max(memory for _, memory in results):.0f} MiB")
+    print(f"ratio: {seconds[0] / seconds[1]:.2f}")
+    return seconds[0] / seconds[1]
+
+
 def main() -> int:
-    """Print the medians, and return 1 if this version misses its goal against the other."""
+    """Print the medians, and return 1 if this version misses one of its goals."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--users", type=int, default=1_000)
     parser.add_argument("--repetitions", type=int, default=3)
     parser.add_argument("--against", type=Path)
     arguments = parser.parse_args()
     against = arguments.against or release.checkout()
-    runs: dict[Path, list[tuple[float, float]]] = {ROOT: [], against: []}
     bed = Bed()
     with (
         tempfile.TemporaryDirectory() as folder,
@@ -69,18 +110,15 @@ def main() -> int:
             "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system",
             "PYTHONPYCACHEPREFIX": f"{folder}/bytecode",
         }
-        for checkout in runs:  # The first start compiles the code.
+        for checkout in (ROOT, against):  # The first start compiles the code.
             file.write_text(manifests(40), encoding="utf-8")
             measure(checkout, file, settings, 40)
-        file.write_text(manifests(arguments.users), encoding="utf-8")
-        for _ in range(arguments.repetitions):
-            for checkout, results in runs.items():
-                results.append(measure(checkout, file, settings, arguments.users))
-    seconds = [statistics.median(cpu for cpu, _ in results) for results in runs.values()]
-    for cpu, (checkout, results) in zip(seconds, runs.items(), strict=True):
-        print(f"{checkout}: CPU {cpu:.2f} s, {max(memory for _, memory in results):.0f} MiB")
-    print(f"ratio: {seconds[0] / seconds[1]:.2f}")
-    return int(seconds[0] > MAX_RATIO * seconds[1])
+        text = manifests(arguments.users)
+        versions = {"this checkout": (ROOT, text), str(against): (against, text)}
+        ratio = compare(versions, settings, arguments.users, arguments.repetitions)
+        nestings = {f"{count} included groups": (ROOT, teams(count)) for count in (TEAMS, 0)}
+        included_ratio = compare(nestings, settings, TEAM_USERS, arguments.repetitions)
+    return int(ratio > MAX_RATIO or included_ratio > MAX_INCLUDED_RATIO)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 """Builds the facts about one account from the caches, and recovers what the record lacks."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from functools import cache, partial
 
 from controller.access.declarations import Account, Declarations, is_finalized
 from controller.access.edge import Edge
@@ -16,6 +17,7 @@ from controller.access.facts import (
 from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Author, Grant, Source
 from controller.access.privileges import may_write
+from controller.access.reach import names_in_reach
 from controller.access.specs import (
     KEPT_AT_GENERATION,
     allows,
@@ -44,14 +46,15 @@ from lldap.names import group_key
 def gather_facts(
     declared: Declarations, account: Account, groups: Iterable[Group], overdue: Group | None = None
 ) -> AccountFacts:
-    """Return the facts for deciding `groups`, which cover the groups that these include."""
+    """Return the facts for deciding `groups`, and for the included groups that can matter."""
     found: dict[int, GroupFacts] = {}
     waiting, renamed = list(groups), _names_of_renamed_groups(declared, account)
+    reach = cache(partial(names_in_reach, declared, account))  # Most groups include none.
     while waiting:
         group = waiting.pop()
         if group.id not in found:
             is_overdue = overdue is not None and overdue.id == group.id
-            facts = _group_facts(declared, account, group, renamed, is_overdue=is_overdue)
+            facts = _group_facts(declared, account, group, renamed, reach, is_overdue=is_overdue)
             found[group.id] = facts
             waiting += (each.group for each in facts.inclusions)
     user, owner, rules = account.user, account.owner, declared.rules
@@ -103,6 +106,7 @@ def _group_facts(
     account: Account,
     group: Group,
     renamed: dict[str, int],
+    reach: Callable[[], set[str]],
     *,
     is_overdue: bool,
 ) -> GroupFacts:
@@ -142,7 +146,9 @@ def _group_facts(
         foreign_reasons=tuple(foreign),
         spec_name=_spec_name(declared, account, names, memberships, written),
         memberships=written,
-        inclusions=tuple(_inclusions(declared, owner, reasons)) if owner and is_active else (),
+        inclusions=tuple(_inclusions(declared, owner, reasons, reach))
+        if owner and is_active
+        else (),
         new_for_seconds=_new_for_seconds(declared, owner),
         keeps_old_members=owner is not None and _keeps_old_members(owner),
         is_overdue=is_overdue,
@@ -186,13 +192,13 @@ def _spec_name(
 
 
 def _inclusions(
-    declared: Declarations, owner: Resource, reasons: list[Grant]
+    declared: Declarations, owner: Resource, reasons: list[Grant], reach: Callable[[], set[str]]
 ) -> Iterator[Inclusion]:
     recorded = [each for each in reasons if each.source is Source.INCLUDE]
     # Only reasons that 0.2 stored have no author. It stored one for each group, of any source.
     stored = recorded or reasons
     is_from_release = bool(stored) and all(each.author is None for each in stored)
-    for name in included_groups(owner):
+    for name in (each for each in included_groups(owner) if group_key(each) in reach()):
         group = declared.mirror.group_by_name(name)
         adds = not owner.deleting
         renamed = [_renamed_included_group(declared, each, name, group) for each in recorded]

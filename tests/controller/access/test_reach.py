@@ -1,0 +1,27 @@
+"""Included groups that have nothing to do with an account are not looked at."""
+
+from controller.access import gather
+from tests.support.manifestfiles import group, membership, user
+from tests.support.planning import apply, lines
+
+
+def test_only_the_included_groups_of_the_account_are_looked_at(bed, monkeypatch):
+    teams = [f"team{number}" for number in range(10)]
+    groups = [
+        *map(group, teams),
+        group("floor", includeGroups=teams[:5]),
+        group("everybody", includeGroups=["floor", *teams[5:]]),
+    ]
+    apply(bed, groups)
+    seen, group_facts = set(), gather._group_facts
+
+    def note(declared, account, found, *others, **options):
+        seen.add(found.display_name)
+        return group_facts(declared, account, found, *others, **options)
+
+    monkeypatch.setattr(gather, "_group_facts", note)
+    alice = [user("alice", groups=["team1"]), membership("alice", "team7")]
+    assert "joins team1, team7, everybody (through" in lines(bed, alice)[0]
+    apply(bed, alice)
+    assert seen - {"lldap_admin"} == {"team1", "team7", "floor", "everybody"}
+    assert lines(bed, alice) == ["nothing to do"]
