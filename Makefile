@@ -109,16 +109,46 @@ lock: $(UV) ## new versions of all dependencies
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' controller/version.py)
 IMAGE = dist/lldap-operator-$(VERSION).tar
 BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap-operator:$(VERSION) --output type=oci,dest=$(IMAGE) .
+HELM = helm=$$($(PYTHON) -m tests.tools.helm) && "$$helm"
+CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 
 release: $(STAMP) ## what a release consists of, into dist/: wheel, image, install.yaml, chart, schemas, notes, checksums
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
 	for folder in crds policies user-roles operator; do echo --- && kubectl kustomize deploy/$$folder || exit 1; done > dist/install.yaml
-	helm=$$($(PYTHON) -m tests.tools.helm) && "$$helm" package deploy/chart --destination dist
+	$(HELM) package deploy/chart --destination dist
 	$(BIN)/python -m controller.commands.generate --schemas dist
 	awk '/^## / && ++sections > 1 {exit} sections' CHANGELOG.md > dist/notes.md
 	$(BUILD_IMAGE)
-	cd dist && sha256sum *.* > SHA256SUMS
+	$(CHECKSUMS)
+
+# A registry takes only lower case, and the name of an account on GitHub may have capitals.
+TARGET = $(shell printf %s '$(REGISTRY)' | tr A-Z a-z | sed 's|/*$$||')
+DIGEST = $$(cat build/publish/digest)
+
+check-publish: ## whether REGISTRY= and TAG= fit, before anything is built
+	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/releases.md" >&2; exit 2; }
+	@test "$${TAG:-v$(VERSION)}" = "v$(VERSION)" || { echo "the tag $$TAG is not v$(VERSION), the version in controller/version.py" >&2; exit 2; }
+
+publish: check-publish ## build a release, and push its image and chart; REGISTRY=HOST/PATH, PLAIN_HTTP=1 (needs skopeo)
+	@command -v skopeo >/dev/null || { echo "make publish pushes the image with skopeo: install it" >&2; exit 2; }
+	$(MAKE) release
+	rm -rf build/publish && mkdir -p build/publish && cp -R deploy/chart build/publish/chart
+	skopeo copy --all $(if $(PLAIN_HTTP),--dest-tls-verify=false) --digestfile build/publish/digest oci-archive:$(IMAGE) docker://$(TARGET)/lldap-operator:$(VERSION)
+	sed -e 's|^  repository: lldap-operator$$|  repository: $(TARGET)/lldap-operator|' -e "s|^  digest: \"\"$$|  digest: $(DIGEST)|" deploy/chart/values.yaml > build/publish/chart/values.yaml
+	sed "s|image: lldap-operator:$(VERSION)$$|image: $(TARGET)/lldap-operator:$(VERSION)@$(DIGEST)|" dist/install.yaml > build/publish/install.yaml
+	grep -q "$(DIGEST)" build/publish/chart/values.yaml && grep -q "$(DIGEST)" build/publish/install.yaml
+	mv build/publish/install.yaml dist
+	$(HELM) package build/publish/chart --destination dist
+	$(CHECKSUMS)
+	$(HELM) push $(if $(PLAIN_HTTP),--plain-http) dist/lldap-operator-$(VERSION).tgz oci://$(TARGET)/charts
+	@echo "Published. The chart is oci://$(TARGET)/charts/lldap-operator, version $(VERSION)."
+
+github-release: ## make a release on GitHub of what make publish left in dist/ (needs gh)
+	gh release create v$(VERSION) --verify-tag --title $(VERSION) --notes-file dist/notes.md dist/*
+
+workflows: ## check .github/workflows (needs actionlint)
+	actionlint
 
 linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, LLDAP_SERVERS)
 	$(BIN)/python -m tests.linux

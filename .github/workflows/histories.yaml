@@ -1,0 +1,17 @@
+# Pull requests always play the same histories. Each run of this workflow plays new ones.
+name: Histories
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  histories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: make sequences ONLY=access COUNT=5000 SEED="${GITHUB_RUN_NUMBER}000000"

@@ -1,0 +1,21 @@
+name: Test
+on:
+  pull_request:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0 # The upgrade tests run older releases from the history.
+          persist-credentials: false
+      # .ci/run builds a real API server with Go.
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version-file: tests/tools/modules/kubernetes/go.mod
+          cache-dependency-path: tests/tools/modules/*/go.sum
+      - run: .ci/run
