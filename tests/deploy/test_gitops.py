@@ -93,6 +93,9 @@ USER_CASES = CASES | {
     ),
     "in its groups, not ready": Case(obj(PROGRESSING, IN_GROUPS), "Progressing", "in progress"),
     "stalled, in no group": Case(obj(PROGRESSING, STALLED, NO_GROUP), "Degraded", "failed"),
+    "its address is taken": Case(
+        obj(condition("Ready", "False", "EmailConflict")), "Degraded", "failed"
+    ),
     "disabled": Case(obj(READY | {"reason": "Disabled"}, IN_GROUPS), "Healthy", "current"),
     "expired": Case(obj(READY | {"reason": "Expired"}, IN_GROUPS), "Healthy", "current"),
 }
@@ -164,7 +167,7 @@ def test_every_way_to_install_the_operator_switches_the_recycle_bin_on(tmp_path)
     (text,) = (b.text for b in blocks(GUIDE) if b.file == "lldap-operator/kustomization.yaml")
     for manifests in (render(**values), overlay(tmp_path, text.replace("../deploy", "DEPLOY"))):
         settings = settings_of(manifests)
-        assert settings["LLDAP_DELETION_DELAY_SECONDS"] == "120"
+        assert settings["LLDAP_DELETION_DELAY_SECONDS"] == "300"
         assert settings["LLDAP_RECYCLE_BIN_SECONDS"] == "7d"
 
 
@@ -175,6 +178,14 @@ def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
     ]
     assert sum(int(people[name].removesuffix("s")) for name in ("timeout", "retryInterval")) < delay
     assert not people["force"]
+
+
+@pytest.mark.parametrize("folder", ["all-in-one", "monitoring", "../docs/examples/gitops"])
+def test_what_looks_like_a_variable_of_flux_is_kept_from_substitution(folder):
+    for each in build(folder):
+        if "${" in json.dumps(each):
+            annotations = each["metadata"].get("annotations", {})
+            assert annotations.get("kustomize.toolkit.fluxcd.io/substitute") == "disabled"
 
 
 @pytest.mark.parametrize("folder", ["all-in-one", "second-instance", "../docs/examples/gitops"])

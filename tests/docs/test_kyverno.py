@@ -36,7 +36,7 @@ def test_whoever_becomes_a_user_is_in_the_default_group():
     (membership,) = evaluated(spec["variables"][0], stored)
     apply_object(bed, membership)
     bed.settle()
-    name = "alice-object--everybody"
+    name = f"alice-object--everybody-{stored['metadata']['uid']}"
     assert bed.ready("LldapMembership", name, "people") == ("True", "Verified")
     assert Directory(bed).members("everybody") == {"alice"}
     assert bed.get("LldapMembership", name, "people")["metadata"]["ownerReferences"]
@@ -45,6 +45,24 @@ def test_whoever_becomes_a_user_is_in_the_default_group():
     bed.run(10)
     assert not bed.exists("LldapMembership", name, "people")
     assert Directory(bed).members("everybody") == set()
+
+
+def test_deleting_a_membership_of_the_former_name_takes_nobody_out():
+    bed = Bed()
+    bed.group("everybody")
+    bed.user("alice")
+    bed.membership("alice", "everybody", name="alice--everybody")
+    bed.run(5)
+    variable = policy("default-group")["spec"]["variables"][0]
+    (membership,) = evaluated(variable, bed.get("LldapUser", "alice"))
+    apply_object(bed, membership)
+    bed.run(5)
+    assert bed.ready("LldapMembership", membership["metadata"]["name"]) == ("False", "Conflict")
+    bed.clear_logs()
+    bed.delete("LldapMembership", "alice--everybody")
+    bed.run(10)
+    assert bed.ready("LldapMembership", membership["metadata"]["name"]) == ("True", "Verified")
+    assert "removeUserFromGroup" not in bed.mutations()
 
 
 def test_no_background_scan_deletes_the_memberships():

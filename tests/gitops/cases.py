@@ -204,6 +204,19 @@ def lock_out_with_kubectl(team):
     return "outlasts the next sync; undone if Git says disabled: false"
 
 
+def committed_lock_out_and_a_rename(team):
+    uuids = team.start()
+    run_block(team.kubeconfig, '"disabled": true', people=team.name)
+    team.edit("people/bob", disabled=True)
+    team.sync()
+    team.edit("people/bob", {"name": "robert"})
+    team.sync()
+    assert team.app.verdicts()["robert"] == ("Healthy", "Disabled")
+    time.sleep(AFTER_THE_DELAY)
+    assert (team.groups("bob"), team.bob_logs_in(), team.uuids()) == (set(), False, uuids)
+    return "the account stays disabled under its new object"
+
+
 def health_verdicts(team):
     dry, paused = annotated("dry-run"), annotated("paused")
     for name in ("dry-off", "paused-off", "paused-ready"):
@@ -221,6 +234,7 @@ def health_verdicts(team):
     team.add_user("typo", groups=["no-such-group"])
     team.add_user("no-secret", passwordPolicy="Manage", passwordSecretRef={"name": "missing"})
     team.add_user("twin", username=team.full("bob"))
+    team.add_user("same-address", email=f"{team.full('bob')}@example.org")
     team.app.commit()
     names_by_verdict = {
         ("Healthy", "Verified"): ("alice", "bob", "developers"),
@@ -232,6 +246,7 @@ def health_verdicts(team):
         ("Progressing", "GroupsMissing"): ("typo",),
         ("Progressing", "SecretNotFound"): ("no-secret",),
         ("Degraded", "Conflict"): ("twin",),
+        ("Degraded", "EmailConflict"): ("same-address",),
     }
     expected = {name: verdict for verdict, names in names_by_verdict.items() for name in names}
     wait(team.app.verdicts, expected)
@@ -286,6 +301,7 @@ CASES = (
     move_to_another_application,
     move_to_another_namespace,
     move_without_a_successor,
+    committed_lock_out_and_a_rename,
     revert_within_the_delay,
     revert_after_the_delay,
     stop_the_operator,

@@ -30,7 +30,7 @@
   {{- $dashboard := dict
     "apiVersion" "v1"
     "kind" "ConfigMap"
-    "metadata" (dict "name" "lldap-operator-dashboard" "namespace" .Release.Namespace "labels" (dict "grafana_dashboard" "1"))
+    "metadata" (dict "name" "lldap-operator-dashboard" "namespace" .Release.Namespace "labels" (dict "grafana_dashboard" "1") "annotations" (dict "kustomize.toolkit.fluxcd.io/substitute" "disabled"))
     "data" (dict "lldap-operator.json" (include "lldap-operator.file" (list . "monitoring/dashboard/dashboard.json")))
   }}
   {{- include "lldap-operator.own" (list . $dashboard (dict "metadata" $metadata)) }}

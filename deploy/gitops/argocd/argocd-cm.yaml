@@ -47,6 +47,10 @@ data:
     if stalled ~= nil and stalled.status == "True" and current(stalled) then
       return verdict("Degraded", ready)
     end
+    -- The operator keeps trying, but somebody has to give one of the two accounts another address.
+    if ready.reason == "EmailConflict" then
+      return verdict("Degraded", ready)
+    end
     if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
       return verdict("Progressing", ready)
     end
@@ -94,6 +98,10 @@ data:
       return verdict("Suspended", ready)
     end
     if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    -- The operator keeps trying, but somebody has to give one of the two accounts another address.
+    if ready.reason == "EmailConflict" then
       return verdict("Degraded", ready)
     end
     if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
@@ -145,6 +153,10 @@ data:
     if stalled ~= nil and stalled.status == "True" and current(stalled) then
       return verdict("Degraded", ready)
     end
+    -- The operator keeps trying, but somebody has to give one of the two accounts another address.
+    if ready.reason == "EmailConflict" then
+      return verdict("Degraded", ready)
+    end
     if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
       return verdict("Progressing", ready)
     end
@@ -192,6 +204,10 @@ data:
       return verdict("Suspended", ready)
     end
     if stalled ~= nil and stalled.status == "True" and current(stalled) then
+      return verdict("Degraded", ready)
+    end
+    -- The operator keeps trying, but somebody has to give one of the two accounts another address.
+    if ready.reason == "EmailConflict" then
       return verdict("Degraded", ready)
     end
     if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then

@@ -35,6 +35,10 @@ end
 if stalled ~= nil and stalled.status == "True" and current(stalled) then
   return verdict("Degraded", ready)
 end
+-- The operator keeps trying, but somebody has to give one of the two accounts another address.
+if ready.reason == "EmailConflict" then
+  return verdict("Degraded", ready)
+end
 if ready.status ~= "True" or obj.metadata.deletionTimestamp ~= nil then
   return verdict("Progressing", ready)
 end

@@ -33,7 +33,8 @@ spec:
         (c.status == 'True' && c.observedGeneration == metadata.generation))
       failed: >-
         has(status.observedGeneration) && status.observedGeneration == metadata.generation &&
-        status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')
+        status.conditions.exists(c, (c.type == 'Stalled' && c.status == 'True') ||
+        (c.type == 'Ready' && c.reason == 'EmailConflict'))
     - apiVersion: lldap-operator.lukidoescode.com/v1alpha1
       kind: LldapGroup
       current: >-

@@ -29,5 +29,5 @@ spec:
     generatedPasswords:
       enabled: true
     settings:
-      LLDAP_DELETION_DELAY_SECONDS: 120
+      LLDAP_DELETION_DELAY_SECONDS: 300
       LLDAP_RECYCLE_BIN_SECONDS: 7d

@@ -12,5 +12,8 @@ configMapGenerator:
       - lldap-operator.json=dashboard.json
     options:
       disableNameSuffixHash: true
+      annotations:
+        # Flux would take the dashboard's own variables for those of postBuild, and fail.
+        kustomize.toolkit.fluxcd.io/substitute: disabled
       labels:
         grafana_dashboard: "1"

@@ -27,13 +27,15 @@ spec:
     - name: is-not-being-deleted
       expression: "!has(object.metadata.deletionTimestamp)"
   variables:
+    # The uid is in the name, because the membership of a deleted user may still be there when the
+    # user is created again.
     - name: memberships
       expression: >-
         [{
           "apiVersion": dyn("lldap-operator.lukidoescode.com/v1alpha1"),
           "kind": dyn("LldapMembership"),
           "metadata": dyn({
-            "name": dyn(object.metadata.name + "--everybody"),
+            "name": dyn(object.metadata.name + "--everybody-" + object.metadata.uid),
             "namespace": dyn(object.metadata.namespace),
             "ownerReferences": dyn([{
               "apiVersion": dyn(object.apiVersion),
