@@ -1,4 +1,4 @@
-"""What the last release stored works after an upgrade, and that release works after a rollback.
+"""What 0.2.0 stored works after an upgrade, and that release works after a rollback.
 
 The release's own code, taken from Git, runs on the same API server and lldap as today's.
 """
@@ -36,9 +36,13 @@ USER, ADMINS = "LldapUser", "default--lldap-admin"
 
 @pytest.fixture(scope="module")
 def release(tmp_path_factory):
-    folder = tmp_path_factory.mktemp(RELEASE)
+    return check_out(RELEASE, tmp_path_factory)
+
+
+def check_out(commit, tmp_path_factory):
+    folder = tmp_path_factory.mktemp(commit)
     paths = [*PRODUCT, "deploy/crds", *(f"{name.replace('.', '/')}.py" for name in GLUE)]
-    command = ["git", "archive", RELEASE, *paths]
+    command = ["git", "archive", commit, *paths]
     archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
         pytest.skip("needs the Git history with the last release")
