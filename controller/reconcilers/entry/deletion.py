@@ -1,57 +1,36 @@
-"""Decides and carries out what becomes of a user or group when its object is deleted."""
+"""Carries out what becomes of a user or group when its object is deleted."""
 
-import enum
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.privileges import may_write, protecting_groups
+from controller.access.specs import says_retain
 from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Resource, StaleObject, fail, reread, seconds_since
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import is_suspended
+from controller.kubernetes.resource import can_inherit, is_suspended
 from controller.ownership.adoption import Standing
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
-from controller.ownership.mark import Origin, mark_of
+from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, refuse_while_suspended
-from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import entry_locks
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import is_repeated_dry_run
+from controller.reconcilers.entry.decision import Action, Deletion, DeletionFacts, decide_deletion
 from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
-
-
-class Action(enum.Enum):
-    """What is done with the entry."""
-
-    DELETE = enum.auto()
-    RECYCLE = enum.auto()  # it goes into the recycle bin
-    RETAIN = enum.auto()  # it stays without an owner
-    TRANSFER = enum.auto()  # it stays with the successor
-    PROTECT = enum.auto()  # it is the object's, which may not change it
-    IGNORE = enum.auto()  # it is not the object's
-
-
-@dataclass(frozen=True, slots=True)
-class Deletion:
-    """The plan for one entry. `refusal` says why it is left alone."""
-
-    entry: Entry
-    action: Action
-    successor: Resource | None = None
-    refusal: tuple[Reason, str] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -96,22 +75,10 @@ class EntryDeletion:
             with self.directory.reading(resource, entry_locks(resource, [entry])):
                 self.directory.reread(entry)
 
-    def preview(self, resource: Resource) -> list[Change]:
-        """Say from the caches what would become of the entry, unless the spec just retains it."""
+    def preview(self, resource: Resource) -> Deletion | None:
+        """Decide from the caches what would become of the entry, if the object has one."""
         entry = self.entry_of(resource)
-        if entry is None or self._built_in(entry):
-            return []
-        words = describe_entry(entry)
-        if heirs := self.transfers.heirs(resource, entry):
-            return [Change(f"hand {words} over to {heirs[0].key}")]
-        if invitation := self.retains(resource) and self.transfers.invitation(resource):
-            return [Change(f"keep {words} for {invitation.key}")]
-        if resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN:
-            return []
-        if self.retains(resource) or not may_write(self.declarations(), resource.namespace, entry):
-            return [Change(f"leave {words} in lldap")]
-        recycles = self.rules.recycle_bin_seconds > 0
-        return [Change(f"move {words} to the recycle bin" if recycles else f"delete {words}")]
+        return entry and decide_deletion(self._facts(resource, entry, is_owned=True))
 
     def release(self, resource: Resource) -> None:
         """Hand the entry over or take its owner attribute off, and change nothing else."""
@@ -139,42 +106,41 @@ class EntryDeletion:
         The API server is asked for a successor. Raises ReasonedError Deleting if the answer depends
         on an object that is paused or in dry-run.
         """
-        if binned(entry):
-            return Deletion(entry, Action.IGNORE)
-        refusal = self._built_in(entry)
-        if refusal is not None or not self.ownership.is_ours(resource, entry):
-            return Deletion(
-                entry, Action.IGNORE, refusal=None if retain else refusal or _not_owned(entry)
-            )
-        if groups := protecting_groups(self.declarations(), resource.namespace, entry):
-            if may_wait:
-                self._wait_for_built_in_groups(entry, groups)
-            why = (
-                f"it is in a built-in group of lldap ({', '.join(groups)}), and this namespace "
-                "may not change it. To end its login, delete it in lldap"
-            )
-            return Deletion(entry, Action.PROTECT, refusal=(Reason.PROTECTED_ACCOUNT, why))
-        successor = self.transfers.successor(resource, entry)
-        if successor is not None:
-            return Deletion(entry, Action.TRANSFER, successor)
-        if retain or self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN:
-            return Deletion(entry, Action.RETAIN)
-        return Deletion(entry, Action.RECYCLE if self.rules.recycle_bin_seconds else Action.DELETE)
-
-    def _wait_for_built_in_groups(self, entry: Entry, names: list[str]) -> None:
-        """Wait while the objects that say who may change the account are paused or in dry-run."""
-        declared = self.declarations()
-        groups = filter(None, map(declared.mirror.group_by_name, names))
-        owners = [declared.owner(group) for group in groups]
-        suspended = [each.key for each in owners if each is not None and is_suspended(each)]
-        if suspended and len(suspended) == len(owners):
+        facts = self._facts(resource, entry, is_owned=self.ownership.is_ours(resource, entry))
+        facts = replace(facts, retains=retain or facts.retains)
+        deletion = decide_deletion(facts)
+        if deletion.action is Action.PROTECT and deletion.waits_for and may_wait:
             raise fail(
                 Reason.DELETING,
-                f"{describe_entry(entry)} is in {', '.join(names)}, and its deletion waits while "
-                f"LldapGroup {', '.join(suspended)} is paused or in dry-run: the allowedNamespaces "
-                "there decide whether this namespace may change the account. Remove the annotation",
+                f"{describe_entry(entry)} is in {', '.join(facts.protecting_groups)}, and its "
+                f"deletion waits while LldapGroup {', '.join(e.key for e in deletion.waits_for)} "
+                "is paused or in dry-run: the allowedNamespaces there decide whether this "
+                "namespace may change the account. Remove the annotation",
                 after=SUSPENDED_SECONDS,
             )
+        if deletion.action in {Action.IGNORE, Action.PROTECT}:
+            return deletion
+        return decide_deletion(replace(facts, successor=self.transfers.successor(resource, entry)))
+
+    def _facts(self, resource: Resource, entry: Entry, *, is_owned: bool) -> DeletionFacts:
+        declared, heirs = self.declarations(), self.transfers.heirs(resource, entry)
+        protecting = protecting_groups(declared, resource.namespace, entry)
+        groups = filter(None, map(declared.mirror.group_by_name, protecting))
+        owners = [declared.owner(group) for group in groups]
+        suspended = tuple(each for each in owners if each is not None and is_suspended(each))
+        return DeletionFacts(
+            entry=entry,
+            is_owned=is_owned,
+            built_in=self._built_in(entry),
+            protecting_groups=tuple(protecting),
+            suspended_groups=suspended if len(suspended) == len(owners) else (),
+            successor=next(filter(can_inherit, heirs), None),
+            suspended_heirs=tuple(filter(is_suspended, heirs)),
+            invitation=self.transfers.invitation(resource),
+            retains=self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN,
+            says_retain=says_retain(resource),
+            has_recycle_bin=self.rules.recycle_bin_seconds > 0,
+        )
 
     def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
         """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
@@ -279,10 +245,3 @@ class EntryDeletion:
         note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
         for each in (resource, successor):
             self.publisher.events.normal(each, EventReason.HANDED_OVER, note)
-
-
-def _not_owned(entry: Entry) -> tuple[Reason, str]:
-    mark = mark_of(entry.attributes)
-    if mark is None:
-        return Reason.NOT_ADOPTED, "lldap does not name this object as its owner"
-    return Reason.CONFLICT, f'it is another\'s ("{mark}")'

@@ -9,7 +9,8 @@ from controller.reconcilers.common.changes import Change, Leave
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import list_names
-from controller.reconcilers.entry.deletion import Action, EntryDeletion
+from controller.reconcilers.entry.decision import Action
+from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group
@@ -36,7 +37,8 @@ class GroupDeletion:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List who would leave the group, and what would become of it."""
-        return [*self._revocations(resource), *self.entries.preview(resource)]
+        deletion = self.entries.preview(resource)
+        return [*self._revocations(resource), *([Change(deletion.words)] if deletion else [])]
 
     def finalize(self, resource: Resource) -> None:
         """Revoke first, because the group may stay or may have to wait for its turn."""

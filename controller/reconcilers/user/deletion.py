@@ -24,7 +24,8 @@ from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import list_names
-from controller.reconcilers.entry.deletion import Action, EntryDeletion
+from controller.reconcilers.entry.decision import Action
+from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
@@ -70,8 +71,11 @@ class UserDeletion:
         """List what would become of the account, and the groups that it would leave if it stays."""
         if self.deletion_effect(resource) is Effect.ACCESS:
             self.entries.reread_for_dry_run(resource)
-        user, changes = self.entries.entry_of(resource), self.entries.preview(resource)
-        if isinstance(user, User) and self.entries.retains(resource):
+        deletion = self.entries.preview(resource)
+        if deletion is None:
+            return []
+        user, changes = deletion.entry, [Change(deletion.words)]
+        if isinstance(user, User) and deletion.action in {Action.RETAIN, Action.PROTECT}:
             declared = self._declared(resource, user, retaining=True)
             declared, _ = self.memberships.ask_admission(declared, resource)
             ended = ended_reasons(plan_access(declared, user))

@@ -1,0 +1,35 @@
+"""A deletion in dry-run says what the deletion does without the annotation."""
+
+import pytest
+
+from controller.api import PAUSED_ANNOTATION
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+PAUSED = {"annotations": {PAUSED_ANNOTATION: "true"}}
+
+
+@pytest.mark.parametrize(
+    ("heir", "group", "words", "events"),
+    [
+        ({}, "club", "hand user alice over to team-a/alice2", {"HandedOver"}),
+        ({}, "lldap_admin", "leave user alice in lldap", {"LeftAlone"}),
+        (PAUSED, "club", "wait while LldapUser team-a/alice2 is paused or in dry-run", set()),
+        (None, "club", "delete user alice", {"Deleted"}),
+    ],
+)
+def test_the_dry_run_and_the_deletion_agree(heir, group, words, events):
+    bed = Bed()
+    Directory(bed).make_group("club")
+    bed.user("alice")
+    bed.settle()
+    Directory(bed).add("alice", group)
+    if heir is not None:
+        bed.user("alice", object="alice2", **heir)
+    bed.annotate("LldapUser", "alice", "dry-run")
+    bed.delete("LldapUser", "alice")
+    bed.run(2)
+    assert f"would do: {words};" in bed.message("LldapUser", "alice")
+    bed.annotate("LldapUser", "alice", "dry-run", None)
+    bed.run(2)
+    assert {"HandedOver", "LeftAlone", "Deleted"} & set(bed.events.reasons()) == events
