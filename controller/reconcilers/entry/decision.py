@@ -7,7 +7,7 @@ from controller.api.reasons import Reason
 from controller.harness import Resource
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry
-from controller.ownership.mark import Invitation, mark_of
+from controller.ownership.mark import Invitation, Mark, mark_of
 
 Refusal = tuple[Reason, str]
 
@@ -99,7 +99,12 @@ def _waiting(suspended: tuple[Resource, ...]) -> str:
 
 
 def _not_owned(entry: Entry) -> Refusal:
-    mark = mark_of(entry.attributes)
-    if mark is None:
-        return Reason.NOT_ADOPTED, "lldap does not name this object as its owner"
-    return Reason.CONFLICT, f'it is another\'s ("{mark}")'
+    match mark := mark_of(entry.attributes):
+        case None:
+            return Reason.NOT_ADOPTED, "lldap does not name this object as its owner"
+        case Mark():
+            where = f"cluster {mark.cluster}, instance {mark.instance}"
+            return Reason.CONFLICT, f"it belongs to {mark.key} ({where})"
+        case Invitation():
+            return Reason.CONFLICT, f"it is kept for {mark.key}"
+    return Reason.CONFLICT, f'it has an owner that this operator does not know ("{mark}")'

@@ -33,3 +33,15 @@ def test_the_dry_run_and_the_deletion_agree(heir, group, words, events):
     bed.annotate("LldapUser", "alice", "dry-run", None)
     bed.run(2)
     assert {"HandedOver", "LeftAlone", "Deleted"} & set(bed.events.reasons()) == events
+
+
+def test_deleting_an_object_without_the_account_names_the_owner():
+    bed = Bed()
+    bed.user("alice")
+    bed.settle()
+    bed.user("alice", "team-b")
+    bed.settle()
+    bed.delete("LldapUser", "alice", "team-b")
+    bed.settle()
+    (note,) = {note for _, _, reason, note in bed.events.seen if reason == "LeftAlone"}
+    assert note.startswith("user alice stays in lldap: it belongs to team-a/alice (cluster ")
