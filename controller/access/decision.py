@@ -1,5 +1,6 @@
 """Joins the answers of the sources into one verdict on an account in a group."""
 
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
 
@@ -8,6 +9,21 @@ from controller.access.grants import Grant, Source
 from controller.access.sources import include, membership, spec_groups
 from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
+
+
+def decide_all(account: AccountFacts, group_ids: Iterable[int]) -> list[Decision]:
+    """Decide the groups as they are to be in the end, when each removal has had its effects."""
+    decisions = {key: decide(account, account.groups[key]) for key in group_ids}
+    while left := {
+        key
+        for key, each in decisions.items()
+        if each.verdict is Verdict.LEAVE and account.groups[key].is_member
+    }:
+        account = account.after_leaving(left)
+        for key, each in decisions.items():
+            if each.verdict is not Verdict.LEAVE and account.groups[key].inclusions:
+                decisions[key] = decide(account, account.groups[key])
+    return list(decisions.values())
 
 
 def decide(account: AccountFacts, group: GroupFacts) -> Decision:
@@ -25,6 +41,8 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     if decision.verdict is Verdict.LEAVE and _is_out_of_reach(account, group):
         kept = (decision.reasons or recorded) if group.is_member else ()
         return replace(decision, verdict=Verdict.IGNORE, cause=Cause.PROTECTED, reasons=kept)
+    if decision.cause is Cause.NOT_ALLOWED and _is_included_once_admitted(account, group):
+        return Decision(group.group, Verdict.KEEP, Cause.UNADMITTED, account.owner, recorded)
     return decision
 
 
@@ -36,9 +54,7 @@ def _join(account: AccountFacts, group: GroupFacts, included: list[Answer]) -> D
     answers += [_weigh_inclusion(group, each, answers) for each in included]
     answers = _without_superseded(answers)
     standing = [each for each in answers if each.state is not State.ENDED]
-    # An ended reason stays in the record until another one is recorded. Else a member that only
-    # waits for admission or a finalizer could pass for one that was added in lldap.
-    reasons = _reasons(standing) or _reasons(answers)
+    reasons = _reasons(_to_record(standing, answers))
     if not standing and answers:
         first = min(answers, key=lambda each: each.cause is not Cause.NOT_ALLOWED)
         return Decision(group.group, Verdict.LEAVE, first.cause, first.source, reasons, (*answers,))
@@ -67,6 +83,20 @@ def _strongest(standing: list[Answer]) -> tuple[Verdict, Answer]:
         if each.is_declared or each.cause is Cause.UNADMITTED:
             return Verdict.KEEP, each
     return Verdict.IGNORE, Answer(State.HOLDS, Cause.NONE)
+
+
+def _to_record(standing: list[Answer], answers: list[Answer]) -> list[Answer]:
+    """Keep an ended reason while a name or a membership waits to take its place.
+
+    Else a member that only waits for admission or a finalizer could pass for one that was added in
+    lldap, or for one that is only included.
+    """
+    if not any(each.reason for each in standing):
+        return answers
+    direct = [each for each in standing if each.cause is not Cause.INCLUDED]
+    if direct and not any(each.reason for each in direct):
+        return [each for each in answers if each.cause is not Cause.NOT_INCLUDED]
+    return standing
 
 
 def _reasons(answers: list[Answer]) -> tuple[Grant, ...]:
@@ -163,6 +193,15 @@ def _obstacle(account: AccountFacts, group: GroupFacts) -> Cause | None:
     if group.is_built_in and account.is_from_other_namespace:
         return Cause.OTHER_NAMESPACE
     return account.joining_blocked
+
+
+def _is_included_once_admitted(account: AccountFacts, group: GroupFacts) -> bool:
+    """Tell whether a member would be added again as soon as admission has answered."""
+    if not (group.is_member and group.inclusions):
+        return False
+    admitted = account.once_admitted()
+    included = include.answers(admitted, group, partial(_passes_up, admitted))
+    return any(each.state is State.ASKS for each in included)
 
 
 def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:

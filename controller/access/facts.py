@@ -1,9 +1,9 @@
 """The input of the decision: frozen facts about one account and the groups that concern it."""
 
 import enum
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 from controller.access.grants import Author, Grant, Source
 from controller.access.specs import allows, says_retain
@@ -185,3 +185,36 @@ class AccountFacts:
         owner = self.owner
         is_deleted = owner is not None and owner.deleting and not says_retain(owner)
         return is_deleted and self.is_active and not self.is_finalizing
+
+    def after_leaving(self, group_ids: Collection[int]) -> Self:
+        """Return the facts as they are once the account has left these groups."""
+        left = {key: replace(self.groups[key], is_member=False, reasons=()) for key in group_ids}
+        return replace(self, groups={**self.groups, **left})
+
+    def once_admitted(self) -> Self:
+        """Return the facts as they are if admission agrees to each name that waits for it."""
+        admitted = {
+            key: replace(each, spec_name=each.spec_name._replace(admission=Admission.ADMITTED))
+            for key, each in self.groups.items()
+            if each.spec_name and each.spec_name.admission is Admission.PENDING
+        }
+        return replace(self, groups={**self.groups, **admitted})
+
+    def without_owner(self) -> Self:
+        """Return the facts as they are once the LldapUser is gone and the account is unmanaged."""
+        groups = {
+            key: replace(each, memberships=tuple(map(_without_user, each.memberships)))
+            for key, each in self.groups.items()
+        }
+        return replace(
+            self,
+            groups=groups,
+            owner=None,
+            is_active=False,
+            is_finalizing=False,
+            joining_blocked=None,
+        )
+
+
+def _without_user(membership: Written) -> Written:
+    return membership._replace(may_name_user=False)

@@ -1,9 +1,9 @@
 """Turns the decisions for one account into what has to change in lldap."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 
-from controller.access.decision import decide
+from controller.access.decision import decide, decide_all
 from controller.access.declarations import Account, Declarations
 from controller.access.facts import AccountFacts
 from controller.access.gather import gather_facts
@@ -81,6 +81,16 @@ class AccessPlan:
         facts = replace(self.facts, joining_blocked=None)
         return decide(facts, facts.groups[decision.group.id]).verdict is not Verdict.LEAVE
 
+    @property
+    def joins_without_owner(self) -> list[Decision]:
+        """Return the including groups that wait only for the LldapUser, which is about to go."""
+        if self.facts.joining_blocked is None:
+            return []
+        facts = self.facts.after_leaving([each.group.id for each in self.leave]).without_owner()
+        decisions = decide_all(facts, (each.group.id for each in self.decisions))
+        joins = (each for each in decisions if each.verdict is Verdict.JOIN)
+        return [each for each in joins if not facts.groups[each.group.id].is_member]
+
     def __bool__(self) -> bool:
         return bool(self.leave or self.join) or self.changes_record
 
@@ -107,7 +117,7 @@ def plan_access(
         declared, account, _groups_of(declared, account) if groups is None else groups
     )
     facts = gather_facts(declared, account, scope, overdue)
-    decisions = [decide(facts, facts.groups[group.id]) for group in scope]
+    decisions = decide_all(facts, (group.id for group in scope))
     reasons, sessions = dict(account.record.reasons), dict(account.record.sessions)
     leave: list[Decision] = []
     join: list[Decision] = []
@@ -193,7 +203,7 @@ def _groups_of(declared: Declarations, account: Account) -> list[Group]:
 
 def _with_including_groups(
     declared: Declarations, account: Account, groups: Collection[Group]
-) -> Iterable[Group]:
+) -> Collection[Group]:
     if not groups:
         return ()
     above = declared.cache.groups_above(map(name_of, groups))

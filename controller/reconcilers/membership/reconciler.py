@@ -322,8 +322,8 @@ def _user_taking_over(declared: Declarations, resource: Resource) -> Resource | 
     """Return the LldapUser whose spec.groups replaces an ended membership if admission agrees."""
     if is_generated(resource) or not (resource.deleting or has_expired(resource, declared.now)):
         return None
-    waiting = (each for each in _decisions(declared, resource) if each.cause is Cause.UNADMITTED)
-    return next((each.source for each in waiting), None)
+    answers = (each for decision in _decisions(declared, resource) for each in decision.answers)
+    return next((each.source for each in answers if each.cause is Cause.UNADMITTED), None)
 
 
 def _held_groups(declared: Declarations, resource: Resource) -> list[int]:

@@ -82,6 +82,12 @@ def ended_reasons(plan: AccessPlan) -> list[Change]:
     return changes
 
 
+def later_joins(plan: AccessPlan) -> list[Change]:
+    """Name the groups that their own objects add the account to once its LldapUser is gone."""
+    user = plan.account.user.id
+    return [Change(f"add {user} to {each.group.display_name}") for each in plan.joins_without_owner]
+
+
 def grants(plan: AccessPlan) -> list[Change]:
     """Return the changes of a plan that give access, the record first."""
     user = plan.account.user.id

@@ -19,7 +19,14 @@ from controller.api import DeletionPolicy
 from controller.harness import ReasonedError, Resource, StaleObject
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
-from controller.ownership.passwordrecord import ENFORCING, GENERATING, Stage, policy_of, read_record
+from controller.ownership.passwordrecord import (
+    ENFORCING,
+    GENERATING,
+    Stage,
+    awaits_new_password,
+    policy_of,
+    read_record,
+)
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
@@ -32,7 +39,13 @@ from controller.reconcilers.membership.generated import (
     assume_admitted,
     plan_missing_memberships,
 )
-from controller.reconcilers.membership.writer import Members, ended_reasons, grants, revocations
+from controller.reconcilers.membership.writer import (
+    Members,
+    ended_reasons,
+    grants,
+    later_joins,
+    revocations,
+)
 from controller.reconcilers.user.disabling import Disabling
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.user.password import UserPasswords
@@ -69,7 +82,10 @@ class UserDeletion:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List what would become of the account, and the groups that it would leave if it stays."""
-        if self.deletion_effect(resource) is Effect.ACCESS:
+        cached = self.entries.entry_of(resource)
+        # While an account waits for its password, a group given in lldap decides what it joins.
+        waits = isinstance(cached, User) and awaits_new_password(resource, cached)
+        if waits or self.deletion_effect(resource) is Effect.ACCESS:
             self.entries.reread_for_dry_run(resource)
         deletion = self.entries.preview(resource)
         if deletion is None:
@@ -78,8 +94,9 @@ class UserDeletion:
         if isinstance(user, User) and deletion.action in {Action.RETAIN, Action.PROTECT}:
             declared = self._declared(resource, user, retaining=True)
             declared, _ = self.memberships.ask_admission(declared, resource)
-            ended = ended_reasons(plan_access(declared, user))
-            return [*self._plan_last_spec(declared, resource, user), *ended, *changes]
+            plan = plan_access(declared, user)
+            later = [*ended_reasons(plan), *later_joins(plan)]
+            return [*self._plan_last_spec(declared, resource, user), *later, *changes]
         return changes
 
     def finalize(self, resource: Resource) -> None:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from controller.access.decision import decide
+from controller.access.decision import decide, decide_all
 from controller.access.facts import (
     AccountFacts,
     Admission,
@@ -263,6 +263,17 @@ def test_an_included_group(account, facts, outcome):
         "KEEP MEMBERSHIP: m ended",
     ),
     row(
+        "an inclusion does not make up for that",
+        group(
+            BY_M,
+            BY_TEAM,
+            spec_name=named(Admission.PENDING),
+            memberships=[written(deleting=True)],
+            inclusions=INCLUDES_TEAM,
+        ),
+        "JOIN INCLUDED: include, m ended",
+    ),
+    row(
         "a written membership replaces the name",
         group(BY_NAME, spec_name=named(Admission.REPLACED), memberships=[written()]),
         "JOIN MEMBERSHIP: m",
@@ -301,6 +312,18 @@ def test_several_reasons(account, facts, outcome):
         "a namespace is taken off",
         group(SHARED, spec_name=named(), owner=AWAY),
         "LEAVE NOT_ALLOWED",
+    ),
+    row(
+        "a member waits for the admission of an included group",
+        group(SHARED, spec_name=named(), owner=AWAY, inclusions=INCLUDES_TEAM),
+        "KEEP UNADMITTED: groups",
+        team=group(name="team", spec_name=named(Admission.PENDING, "team")),
+    ),
+    row(
+        "and leaves if that is denied",
+        group(SHARED, spec_name=named(), owner=AWAY, inclusions=INCLUDES_TEAM),
+        "LEAVE NOT_ALLOWED",
+        team=group(name="team", spec_name=named(Admission.DENIED, "team")),
     ),
     row("also for a paused user", group(SHARED, owner=AWAY), "LEAVE NOT_ALLOWED", **PAUSED),
     row(
@@ -455,3 +478,16 @@ def test_exact_members(account, facts, outcome):
 )
 def test_the_state_of_the_account(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
+
+
+def test_a_group_that_the_account_leaves_passes_it_up_no_more():
+    keeps_admins = Inclusion(in_lldap("lldap_admin"), "lldap_admin", adds=False)
+    team = group(name="team", is_member=True, owner=EXACT, is_overdue=True)
+    groups = {
+        7: group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        8: replace(team, inclusions=(keeps_admins,)),
+        1: admins(is_member=True),
+    }
+    alice = AccountFacts(author=US, groups=groups)
+    assert outcome_of(alice, groups[7]) == "JOIN INCLUDED: include"
+    assert [each.verdict.name for each in decide_all(alice, [7, 8])] == ["LEAVE", "LEAVE"]

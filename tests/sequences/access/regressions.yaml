@@ -567,3 +567,52 @@ a dry run that enables an account says that its Secret is somebody else's:
     - [settle]
     - [rest, ann, '']
     - [settle]
+an account of another namespace stays in a group that is about to include it:
+  steps:
+    - [create, green, {includeGroups: [red]}]
+    - [create, red, {allowedNamespaces: ['*']}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green]}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+    - [adopt_elsewhere, bob, {groups: [green, red]}]
+    - [settle]
+a deletion in dry-run waits if the account would join an including group:
+  steps:
+    - [make_by_hand, cyd]
+    - [write_secret, cyd-1]
+    - [create, green, {includeGroups: [red]}]
+    - [create, red, {}]
+    - [create, cyd, {deletionPolicy: Retain, passwordPolicy: Generate}]
+    - [settle]
+    - [add_by_hand, cyd, red]
+    - [rest, cyd, dry-run]
+    - [delete, cyd, background]
+    - [settle]
+a retained name outlasts its membership beside an inclusion:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [make_by_hand, bob]
+    - [create, green, {}]
+    - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green, red]}]
+    - [settle]
+    - [create, bob-red, {}]
+    - [settle]
+    - [delete_namespace, team-b]
+    - [settle]
+    - [create, bob, {}]
+    - [settle]
+exact members in a cycle take a user out of the including group too:
+  steps:
+    - [create, red, {allowedNamespaces: ['*'], exactMembers: true, includeGroups: [green, blue]}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, blue, {}]
+    - [create, ann, {deletionPolicy: Retain, groups: [red]}]
+    - [settle]
+    - [add_by_hand, ann, blue]
+    - [settle]
+    - [rename_group, blue, '']
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
