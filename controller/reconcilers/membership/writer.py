@@ -307,8 +307,11 @@ class Members:
             with failures.deferred():
                 self._remove_member(declared, user, group_id)
         failures.raise_first()
-        record = declared.account(user).record
-        self._write_record(declared, user, record.without(record.group_ids))
+        self.erase_reasons(declared, user, declared.account(user).record.group_ids)
+
+    def erase_reasons(self, declared: Declarations, user: User, group_ids: set[int]) -> None:
+        """Write the record without these groups."""
+        self._write_record(declared, user, declared.account(user).record.without(group_ids))
 
     def add_by_hand(self, declared: Declarations, user: User, group: Group) -> None:
         """Add the account to a group without a reason, as an lldap admin would."""
