@@ -78,7 +78,9 @@ class EntryDeletion:
     def preview(self, resource: Resource) -> Deletion | None:
         """Decide from the caches what would become of the entry, if the object has one."""
         entry = self.entry_of(resource)
-        return entry and decide_deletion(self._facts(resource, entry, is_owned=True))
+        if entry is None:
+            return None
+        return decide_deletion(self._facts(resource, entry, is_owned=True))
 
     def release(self, resource: Resource) -> None:
         """Hand the entry over or take its owner attribute off, and change nothing else."""
