@@ -2,7 +2,10 @@
 
 import json
 import re
+from collections.abc import Sequence
 from typing import Final
+
+SHOWN: Final = 20  # names in a list
 
 # What YAML takes for a line's end, a byte order mark or no character at all.
 _NOT_IN_YAML: Final = re.compile(
@@ -23,6 +26,12 @@ def quoted(text: str) -> str:
 def counted(number: int, thing: str) -> str:
     """`3 groups`, `1 group`."""
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
+
+
+def list_names(names: Sequence[str]) -> str:
+    """Join the first names with commas, and count the rest."""
+    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
+    return f"{', '.join(names[:SHOWN])}{more}"
 
 
 def _escaped(character: str) -> str:

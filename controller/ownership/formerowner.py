@@ -33,6 +33,11 @@ def former_owner(resource: Resource, entry: Entry) -> Mark | None:
     mark = mark_of(entry.attributes)
     if isinstance(mark, Mark) and (mark.uid != resource.uid or binned(entry)):
         return mark
+    return noted_owner(entry)
+
+
+def noted_owner(entry: Entry) -> Mark | None:
+    """Return the owner that left the entry in lldap when it was deleted."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
     return next((each for each in noted if isinstance(each, Mark)), None)
 

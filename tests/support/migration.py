@@ -2,13 +2,18 @@
 
 import argparse
 import io
+from contextlib import contextmanager
+from unittest.mock import patch
 
 import yaml
 
+from controller.commands.connections import own_credentials
+from controller.commands.migrate import commands as migration_commands
 from controller.commands.migrate.commands import add_commands, run_migration
 from controller.commands.migrate.export import Selection, read_content
 from controller.commands.migrate.manifests import Place, manifests
 from controller.commands.migrate.report import Report
+from controller.configuration.config import mistaken
 from lldap import AttributeSchema, AttributeType, Client, Credentials, Session, Target
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD
@@ -38,6 +43,37 @@ class Outcome:
     @property
     def said(self):
         return self.err.getvalue()
+
+
+@contextmanager
+def on_servers_of(bed, module, *, cluster=True):
+    """Let the command in a module reach the servers of a bed, and yield the operator's settings."""
+
+    @contextmanager
+    def api_server(*_):
+        if not cluster:
+            raise mistaken("KUBECONFIG", "names no file")
+        yield bed.admin
+
+    @contextmanager
+    def lldap_server(config, _clock):
+        own = own_credentials(config)
+        transport = InProcessTransport(bed.lldap, caller="command")
+        yield Session(transport, own, clock=bed.clock, call_seconds=8.0), own
+
+    rules = bed.operator.rules
+    with patch.multiple(module, api_server=api_server, lldap_server=lldap_server):
+        yield {
+            "LLDAP_URL": "http://lldap",
+            "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
+            "LLDAP_CLUSTER_ID": rules.cluster,
+            "LLDAP_VIRTUAL_GROUP_NAMESPACE": rules.virtual_group_namespace,
+        }
+
+
+def export(bed, *arguments, cluster=True, **environ):
+    with on_servers_of(bed, migration_commands, cluster=cluster) as settings:
+        return Outcome("export", *arguments, **(settings | environ))
 
 
 class Run:
@@ -90,7 +126,7 @@ def client_of(bed):
 def exported(bed, place=PLACE, *, secrets=False, own_user="admin", **patterns):
     run = Run()
     client, selection = client_of(bed), Selection(**patterns)
-    content = read_content(client, own_user, selection, run.report, secrets=secrets)
+    content = read_content(client, own_user, selection, place, run.report, secrets=secrets)
     run.manifests = manifests(content, place, run.report)
     return run
 

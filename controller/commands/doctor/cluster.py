@@ -9,10 +9,11 @@ from controller.api.schema import custom_resource_definition
 from controller.commands.connections import (
     listed,
 )
-from controller.commands.doctor.findings import Findings, list_names
+from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.release import marked, words_of
 from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
+from controller.commands.words import list_names
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.harness import Resource, Service

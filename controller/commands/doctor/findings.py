@@ -1,10 +1,8 @@
 """The lines that `doctor` prints."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 
 from controller.commands.words import printable
-
-SHOWN = 20
 
 
 class Findings:
@@ -48,9 +46,3 @@ class Findings:
         self._say(printable(f"{verdict:8}{subject}: {found}"))
         if fix:
             self._say(printable(f"{'':8}-> {fix}"))
-
-
-def list_names(names: Sequence[str]) -> str:
-    """Join the first names with commas, and count the rest."""
-    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
-    return f"{', '.join(names[:SHOWN])}{more}"

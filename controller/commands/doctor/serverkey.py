@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable
 
-from controller.commands.doctor.findings import Findings, list_names
+from controller.commands.doctor.findings import Findings
+from controller.commands.words import list_names
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
 from controller.ownership.passwordverdict import KEY

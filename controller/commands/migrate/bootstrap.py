@@ -185,7 +185,7 @@ class _Reading:
         return Content(
             directory=Directory(users, groups, self._schema),
             passwords=self._passwords,
-            undeclared=self._undeclared,
+            groups_without_manifest=self._undeclared,
             has_all_memberships=True,
         )
 

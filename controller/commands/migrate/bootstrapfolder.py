@@ -160,7 +160,8 @@ class BootstrapFolder:
         self._has_json = False
         try:
             self._folders = {part: self._folder(part, folders.get(part)) for part in PARTS}
-            is_one = any(folder.is_dir() for folder in self._folders.values())
+            usual = (path / part for part in PARTS)
+            is_one = any(folder.is_dir() for folder in (*self._folders.values(), *usual))
         except OSError as error:
             raise FolderError(f"{error.filename}: {error.strerror}") from None
         if not is_one:
@@ -228,8 +229,27 @@ class BootstrapFolder:
             return folder
         if part in self._required:
             raise FolderError(f"{given}: there is no such folder. Correct --{part}")
-        self._report.note(f"{PARTS[part]} is skipped: there is no folder {quoted(given)}")
+        # The variable has the path in a container, which may have had the folder anywhere.
+        if folder := next(filter(Path.is_dir, self._endings(given)), None):
+            self._report.note(
+                f"{PARTS[part]} names {quoted(given)}, which is not here: "
+                f"{quoted(str(folder))} is read in its place"
+            )
+            return folder
+        missing = f"there is no folder {quoted(given)}"
+        if (self._path / part).is_dir():
+            why = f"{PARTS[part]} names another one, and {missing}: correct or unset the variable"
+            self._report.left_out(f"folder {quoted(part)}", why)
+            self._used.add((self._path / part).resolve())
+        else:
+            self._report.note(f"{PARTS[part]} is skipped: {missing}")
         return Path(os.devnull)
+
+    def _endings(self, name: str) -> Iterator[Path]:
+        """Yield the ends of an absolute path below this folder, the longest first."""
+        path = PurePosixPath(name)
+        if path.is_absolute() and ".." not in path.parts:
+            yield from (self._path.joinpath(*path.parts[n:]) for n in range(1, len(path.parts)))
 
     def _candidates(self, name: str) -> Iterator[Path]:
         """Yield where a path may lead: bootstrap.sh runs in a container, in /bootstrap."""

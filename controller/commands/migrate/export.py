@@ -11,9 +11,11 @@ from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
+from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.fitting import Fitting
 from controller.commands.migrate.manifest import LARGEST_OBJECT
-from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.report import Report, group_words, user_words
+from controller.commands.migrate.manifests import Content, Place
+from controller.commands.migrate.report import Report, entry_words, user_words
 from controller.commands.words import quoted
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import Entry
@@ -52,14 +54,24 @@ class Selection:
 
 
 def read_content(
-    client: Client, own_user: str, selection: Selection, report: Report, *, secrets: bool
+    client: Client,
+    own_user: str,
+    selection: Selection,
+    place: Place,
+    report: Report,
+    *,
+    secrets: bool,
+    read_declared: Callable[[], Declared] | None = None,
 ) -> Content:
     """Read the selected part of lldap. Each picture or long text takes one more request.
 
-    `secrets`: each user gets a Secret to fill in. Raises NotAdmin if `own_user` may not see
-    everything, and what `client` raises.
+    `secrets`: each user gets a Secret to fill in. With `read_declared`, what has an object is left
+    out. Raises NotAdmin if `own_user` may not see everything, and what `client` raises.
     """
     directory, own = whole_directory(client, own_user), user_key(own_user)
+    # The objects are listed after lldap, or an owner that has just come would seem to be gone.
+    declared = read_declared() if read_declared else Declared()
+    fitting = Fitting(directory, declared, place, report, undeclared=read_declared is not None)
     report.note(
         f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
         "object manages, and left out"
@@ -67,14 +79,16 @@ def read_content(
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     names = {str(group.id): group.display_name for group in directory.groups}
     directory = _without_recycle_bin(directory, report)
-    directory = _whole(_selected(directory, selection, report), selection, client, report)
+    directory = fitting.without_declared_users(_selected(directory, selection, report))
+    directory = _whole(directory, selection, client, report)
     directory, includes = _without_included_members(directory, names, report)
-    return Content(
+    content = Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
         disabled=_disabled_users(directory, report),
         includes=includes,
     )
+    return fitting.fit(content)
 
 
 # --- what the operator has done -----------------------------------------------------------------
@@ -191,17 +205,13 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
             except NotFound:
                 report.note(f"{words(each)} was deleted in lldap meanwhile")
 
-    users = completed(directory.users, lambda each: client.user(each.id), _words)
-    groups = completed(directory.groups, lambda each: client.group(each.id), _words)
+    users = completed(directory.users, lambda each: client.user(each.id), entry_words)
+    groups = completed(directory.groups, lambda each: client.group(each.id), entry_words)
     return replace(directory, users=list(users), groups=list(groups))
 
 
 def _size(value: Sequence[str]) -> int:
     return sum(text.size if isinstance(text, Digest) else len(text) for text in value)
-
-
-def _words(each: User | GroupWithMembers) -> str:
-    return user_words(each.id) if isinstance(each, User) else group_words(each.display_name)
 
 
 def _with_attributes(directory: Directory, selection: Selection, report: Report) -> Directory:
@@ -253,7 +263,7 @@ def _declarable(
         value = of.attributes.get(name)
         if value and _size(value) > LARGEST_OBJECT:
             report.left_out(
-                f"attribute {quoted(name)} of {_words(of)}",
+                f"attribute {quoted(name)} of {entry_words(of)}",
                 f"it has {_size(value)} bytes, and Kubernetes stores at most {LARGEST_OBJECT}: "
                 "make the picture smaller, or leave it to lldap",
             )
@@ -263,7 +273,7 @@ def _declarable(
                 found[name] = value
         except InvalidValue as error:
             report.left_out(
-                f"attribute {quoted(name)} of {_words(of)}",
+                f"attribute {quoted(name)} of {entry_words(of)}",
                 f"no object can declare the value that lldap holds (it {error.reason}): set or "
                 "remove it there",
             )

@@ -1,51 +1,96 @@
-"""`export --invite`: reserves accounts and groups in lldap for the objects that were exported."""
+"""`export --invite`: reserves accounts and groups in lldap for objects."""
 
-from collections import Counter
-from collections.abc import Iterable
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Sequence
 
-from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
+from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api.names import FORMER_OWNER_ATTRIBUTE
+from controller.commands.migrate.declared import Declared
 from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.report import Report, group_words, user_words
-from controller.commands.words import counted, quoted
+from controller.commands.migrate.report import Report, entry_words
+from controller.commands.words import counted, list_names, quoted
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.formerowner import TAKEN_FROM
 from controller.ownership.mark import SHAPE, Invitation, Mark, mark_of
 from lldap import Client, Directory, NotFound, Target, User
-from lldap.names import BUILT_IN_GROUPS, group_key
+from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 
 _TOLD_EVERY = 500
 
+Wanted = Sequence[tuple[Entry, Invitation]]
+
+
+def invitations_for(
+    entries: Iterable[Entry], objects: Iterable[tuple[Manifest, str]], instance: str
+) -> Wanted:
+    """Return the invitations for manifests, each with the name under which it will be applied."""
+    by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
+    return [
+        (by_name[claim], Invitation(instance, manifest.namespace, name))
+        for manifest, name in objects
+        if (claim := _claim_of(manifest)) and claim in by_name
+    ]
+
+
+def note_other_invitations(wanted: Wanted, report: Report) -> None:
+    """Say which exported objects will be refused, for an export that writes no invitations."""
+    kept = [
+        entry_words(entry)
+        for entry, invitation in wanted
+        if isinstance(mark := mark_of(entry.attributes), Invitation) and mark != invitation
+    ]
+    if kept:
+        report.note(
+            f"an unused invitation keeps these for other objects: {list_names(kept)}. Add "
+            "--invite to replace it, or the exported objects say Conflict"
+        )
+
 
 class Inviter:
-    """Writes an invitation for each exported account and group that has no owner.
+    """Writes invitations for accounts and groups without an owner, and replaces unused ones.
 
-    An owner, an invitation for another object, or a value that is not understood is never replaced.
+    The owner attribute of another object that may exist, or a value that is not understood, is
+    never replaced. `declared` reads the cluster, which few invitations need.
     """
 
-    def __init__(self, client: Client, instance: str, report: Report, *, dry_run: bool) -> None:
+    def __init__(
+        self, client: Client, declared: Callable[[], Declared], report: Report, *, dry_run: bool
+    ) -> None:
         self._client = client
-        self._instance = instance
+        self._declared = declared
         self._report = report
         self._dry_run = dry_run
         self._invited: Counter[str] = Counter()
+        self._replaced: dict[tuple[str, str], list[str]] = defaultdict(list)
         self._owned = 0
 
-    def invite(self, directory: Directory, objects: Iterable[tuple[Manifest, str]]) -> None:
-        """Invite `objects`, each a manifest with the name under which it will be applied.
+    def invite_one(
+        self, directory: Directory, kind: Kind, name: str, invitation: Invitation, own_user: str
+    ) -> None:
+        """Invite one object to the user or group of exactly this name."""
+        is_user = kind is LLDAP_USER
+        key = user_key(name) if is_user else group_key(name)
+        entries: Sequence[Entry] = directory.users if is_user else directory.groups
+        entry = next((each for each in entries if name_of(each) == key), None)
+        what = f"the invitation of {'user' if is_user else 'group'} {quoted(name)}"
+        if entry is None:
+            self._report.left_out(what, "lldap has none of this name: correct it")
+        elif key in ({user_key(own_user)} if is_user else BUILT_IN_GROUPS):
+            self._report.left_out(what, "no object can adopt it: choose another one")
+        else:
+            self.invite([(entry, invitation)], is_named=True)
+
+    def invite(self, wanted: Wanted, *, is_named: bool = False) -> None:
+        """Write the invitations. `is_named`: the command line names the entry and its object.
 
         Raises what the client raises. The invitations that were written until then stay.
         """
-        entries: list[Entry] = [*directory.users, *directory.groups]
-        by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
-        wanted = [
-            (by_name[claim], Invitation(self._instance, manifest.namespace, name))
-            for manifest, name in objects
-            if (claim := _claim_of(manifest))
-        ]
         if wanted and not self._prepare_schema():
             return
         try:
             for number, (entry, invitation) in enumerate(wanted, 1):
-                self._invite(entry, invitation)
+                self._invite(entry, invitation, is_named=is_named)
                 if number % _TOLD_EVERY == 0:
                     self._report.say(f"invitations: {number} of {len(wanted)} looked at")
         finally:
@@ -64,8 +109,8 @@ class Inviter:
                 self._client.add_attribute(target, SHAPE)
         return True
 
-    def _invite(self, entry: Entry, invitation: Invitation) -> None:
-        what = f"the invitation of {_describe(entry)}"
+    def _invite(self, entry: Entry, invitation: Invitation, *, is_named: bool) -> None:
+        what = f"the invitation of {entry_words(entry)}"
         try:
             # An object may have adopted it since the export read it.
             now = self._read_again(entry)
@@ -73,16 +118,40 @@ class Inviter:
                 self._report.left_out(what, "it was replaced or renamed meanwhile: export again")
                 return
             match mark := mark_of(now.attributes):
+                case _ if binned(now):
+                    self._report.left_out(what, "it is in the recycle bin: restore or purge it")
                 case None:
-                    self._write(entry, invitation)
-                    self._invited[kind_of(entry).kind] += 1
+                    self._write(now, invitation)
+                case Invitation() if mark != invitation:
+                    self._write(now, invitation)
+                    self._replaced[mark.instance, mark.namespace].append(entry_words(now))
+                case Invitation():
+                    pass
+                case Mark() if mark == mark_of(entry.attributes) and self._may_replace(
+                    now, mark, invitation, is_named=is_named
+                ):
+                    self._write(now, invitation)
+                case Mark() if is_named and mark.key != invitation.key:
+                    self._report.left_out(what, f"it belongs to {mark.key}: transfer it from there")
                 case Mark():
                     self._owned += 1
-                case _ if mark != invitation:
+                case _:
                     why = f"its {MARK_ATTRIBUTE} is {quoted(str(mark))}: to invite {invitation.key}"
                     self._report.left_out(what, f"{why} instead, remove that value in lldap")
         except NotFound:
             self._report.left_out(what, "it was deleted meanwhile: remove its manifest")
+
+    def _may_replace(
+        self, entry: Entry, mark: Mark, invitation: Invitation, *, is_named: bool
+    ) -> bool:
+        """Tell whether the owner is gone, or is the invited object and has come uninvited."""
+        if not (is_named or FORMER_OWNER_ATTRIBUTE in entry.attributes):
+            return False
+        declared = self._declared()
+        if (owner := declared.owner(entry)) is None:
+            return is_named and declared.is_gone(entry)
+        is_invited = (mark.instance, mark.key) == (invitation.instance, invitation.key)
+        return is_invited and bool(owner.recorded.get(TAKEN_FROM))
 
     def _read_again(self, entry: Entry) -> Entry:
         if isinstance(entry, User):
@@ -90,19 +159,25 @@ class Inviter:
         return self._client.group(entry.id)
 
     def _write(self, entry: Entry, invitation: Invitation) -> None:
-        if self._dry_run:
-            return
         values = {MARK_ATTRIBUTE: [str(invitation)]}
-        if isinstance(entry, User):
+        if self._dry_run:
+            pass
+        elif isinstance(entry, User):
             self._client.update_user(entry.id, insert=values)
         else:
             self._client.update_group(entry.id, insert=values)
+        self._invited[kind_of(entry).kind] += 1
 
     def _summarize(self) -> None:
         users = counted(self._invited[LLDAP_USER.kind], "user")
         groups = counted(self._invited[LLDAP_GROUP.kind], "group")
         verb = "to write" if self._dry_run else "written"
         self._report.say(f"invitations {verb} in lldap: {users}, {groups}")
+        for (instance, namespace), names in self._replaced.items():
+            self._report.note(
+                f"unused invitations for the namespace {namespace} of instance {instance} "
+                f"{'to replace' if self._dry_run else 'were replaced'}: {list_names(names)}"
+            )
         if self._owned:
             self._report.note(f"not invited, because they have an owner already: {self._owned}")
 
@@ -115,7 +190,3 @@ def _claim_of(manifest: Manifest) -> tuple[str, str] | None:
         name = group_key(manifest.body["spec"]["displayName"])
         return None if name in BUILT_IN_GROUPS else (manifest.kind, name)
     return None
-
-
-def _describe(entry: Entry) -> str:
-    return user_words(entry.id) if isinstance(entry, User) else group_words(entry.display_name)

@@ -1,10 +1,11 @@
 """Builds the manifests for the content of lldap or of a bootstrap folder."""
 
 import base64
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from controller.access.specs import ALLOWED_NAMESPACES, EXACT_MEMBERS, allows, is_exact
 from controller.api import (
     API_VERSION,
     DEFAULT_INSTANCE,
@@ -15,16 +16,19 @@ from controller.api import (
     LLDAP_USER,
     MAX_GROUPS,
     AttributeType,
+    DeletionPolicy,
     Kind,
     PasswordPolicy,
 )
 from controller.api import Target as ApiTarget
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import SECRET, Manifest, fit
-from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
+from controller.commands.migrate.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
 from controller.commands.migrate.report import Report, group_words, user_words
 from controller.commands.words import quoted
-from controller.ownership.entries import virtual_name
+from controller.harness import Resource
+from controller.kubernetes.cache import attribute_claim, names_in
+from controller.ownership.entries import Entry, virtual_name
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
 from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem
 
@@ -39,7 +43,7 @@ _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
 class Content:
     """What lldap holds or is to hold, without the operator's own account.
 
-    Groups that are `undeclared` have members and get no object.
+    The `groups_without_manifest` are only named by their members.
 
     `passwords` by user: b"" is one that somebody has to fill in before the operator uses it, None
     one whose Secret somebody makes. Of who is not there the operator leaves the password alone.
@@ -50,10 +54,26 @@ class Content:
 
     directory: Directory
     passwords: Mapping[str, bytes | None] = field(repr=False)
-    undeclared: Collection[str] = ()
+    groups_without_manifest: Collection[str] = ()
     has_all_memberships: bool = False
     disabled: Collection[str] = ()
     includes: Mapping[str, Collection[str]] = field(default_factory=dict)
+    as_read: Sequence[Entry] = ()
+    """The users and groups with all their attributes, if they were read from lldap."""
+    omitted_memberships: Collection[tuple[str, str]] = ()
+    """The memberships that get no manifest, each as a user and the key of a group."""
+    omitted_schemas: Collection[str] = ()
+    """The claims of the attributes that get no manifest."""
+    allowed_namespaces: Mapping[str, Collection[str]] = field(default_factory=dict)
+    """The namespaces that each group has to go on allowing."""
+    built_in: Mapping[str, Resource] = field(default_factory=dict)
+    """The objects of the built-in groups, if the cluster was read."""
+    once_created: Collection[str] = ()
+    """The uuids of the accounts and groups that an operator has created."""
+    taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """By kind, the names of the objects that exist, each with the name in lldap that it owns."""
+    deletion_policy: DeletionPolicy | None = None
+    """The policy that was asked for, of all users and groups."""
 
     @property
     def members(self) -> dict[str, frozenset[str]]:
@@ -68,6 +88,7 @@ class Place:
     instance: str
     namespace: str
     virtual_namespace: str
+    operator_namespace: str = ""
 
 
 # --- the objects --------------------------------------------------------------------------------
@@ -117,8 +138,13 @@ class _Making:
         self._report = report
         self._existing = existing
         self._groups = {group_key(each.display_name): each for each in content.directory.groups}
-        self._names = ObjectNames("group").give(self._groups.keys() - BUILT_IN_GROUPS)
+        self._names = self._object_names(LLDAP_GROUP, "group").give(
+            self._groups.keys() - BUILT_IN_GROUPS
+        )
         self._names |= {name: name.replace("_", "-") for name in BUILT_IN_GROUPS}
+
+    def _object_names(self, kind: Kind, stem: str, longest: int = LONGEST) -> ObjectNames:
+        return ObjectNames(stem, longest, self._content.taken_names.get(kind.kind))
 
     def schemas(self) -> Iterator[Manifest]:
         for target in Target:
@@ -127,8 +153,12 @@ class _Making:
                 f"{prefix}-{name}": attribute
                 for name, attribute in self._content.directory.schema.of(target).items()
                 if not attribute.is_hardcoded
+                and attribute_claim(ApiTarget[target.name], name)
+                not in self._content.omitted_schemas
             }
-            for key, name in ObjectNames(prefix).give(attributes).items():
+            for key, name in (
+                self._object_names(LLDAP_ATTRIBUTE_SCHEMA, prefix).give(attributes).items()
+            ):
                 spec = _schema_spec(target, attributes[key])
                 words = f"attribute {quoted(attributes[key].name)} of {prefix}s"
                 yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, words)
@@ -140,35 +170,59 @@ class _Making:
                 self._report.note(f"{words}: {problem}")
             joining = {users[user].namespace for user in group.members if user in users}
             for made in self._group(key, words):
-                guests = sorted(joining - {made.namespace})
-                if guests:
-                    made.body["spec"]["allowedNamespaces"] = guests
-                    self._report.note(
-                        f"{words} allows {', '.join(guests)}: whoever may write objects there can "
-                        "put accounts into it. If its object in the cluster allows other "
-                        "namespaces, add them before you apply, or their users leave the group"
-                    )
-                if guests or key not in BUILT_IN_GROUPS:  # the operator makes these itself
+                live = self._content.built_in.get(key)
+                needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
+                if needed or key not in BUILT_IN_GROUPS:  # the operator makes these itself
+                    self._allow(made, key, needed, words)
                     yield made
+
+    def _allow(self, group: Manifest, key: str, needed: set[str], words: str) -> None:
+        """Let the group allow the needed namespaces, and keep what is known of its object."""
+        spec, live = group.body["spec"], self._content.built_in.get(key)
+        listed = names_in(live.spec, ALLOWED_NAMESPACES) if live else []
+        guests = {*needed, *listed, *self._content.allowed_namespaces.get(key, ())}
+        if guests := guests - {group.namespace}:
+            spec[ALLOWED_NAMESPACES] = sorted(guests)
+            self._report.note(
+                f"{words} allows {', '.join(sorted(guests))}: whoever may write objects there can "
+                "put accounts into it"
+            )
+        if live is None and key in BUILT_IN_GROUPS:
+            self._report.note(
+                "the manifest of a built-in group keeps the namespaces that have members in it. "
+                "With --undeclared it keeps all that its object in the cluster says"
+            )
+        if live is not None and is_exact(live):
+            spec[EXACT_MEMBERS] = True
 
     def _group(self, key: str, words: str) -> Iterator[Manifest]:
         if key in BUILT_IN_GROUPS:
             name, namespace = virtual_name(self._place.instance, key), self._place.virtual_namespace
             yield from self._made(LLDAP_GROUP, name, {"displayName": key}, words, namespace)
-        elif key not in self._content.undeclared:
-            spec = _group_spec(self._groups[key])
+        elif key not in self._content.groups_without_manifest:
+            spec = _group_spec(self._groups[key]) | self._deletion_spec(self._groups[key])
             if included := self._content.includes.get(key):
                 spec["includeGroups"] = sorted(included)
             yield from self._made(LLDAP_GROUP, self._names[key], spec, words)
 
     def users(self) -> Iterator[Manifest]:
         users = {user.id: user for user in self._content.directory.users}
-        names = ObjectNames("user", LONGEST_OF_USERS).give(users)
+        names = self._object_names(LLDAP_USER, "user", LONGEST_OF_USERS).give(users)
         for key, user in sorted(users.items()):
             spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
             if key in self._content.disabled:
                 spec["disabled"] = True
-            yield from self._made(LLDAP_USER, names[key], spec, words)
+            yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
+
+    def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
+        policy = self._content.deletion_policy
+        if policy is None and entry.uuid in self._content.once_created:
+            policy = DeletionPolicy.RETAIN
+            self._report.note(
+                "accounts and groups that an operator has created get deletionPolicy: Retain, so "
+                "that they too stay when their objects are deleted"
+            )
+        return {"deletionPolicy": policy.value} if policy else {}
 
     def _password_spec(self, user: str, name: str) -> dict[str, Any]:
         password = self._content.passwords.get(user, b"")
@@ -187,8 +241,9 @@ class _Making:
     def memberships(
         self, users: Mapping[str, Manifest], *, groups_in_users: bool
     ) -> Iterator[Manifest]:
-        names = ObjectNames("membership")
+        names = self._object_names(LLDAP_MEMBERSHIP, "membership")
         edges = [(user, key) for key, group in self._groups.items() for user in group.members]
+        edges = [edge for edge in edges if edge not in self._content.omitted_memberships]
         for user_id, key in sorted(edge for edge in edges if edge[0] in users):
             user, group = users[user_id], self._groups[key].display_name
             words = f"{user_words(user_id)} in {group_words(group)}"

@@ -12,6 +12,7 @@ from controller.api.names import ALL_NAMESPACES
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
 from controller.kubernetes.cache import names_in
+from controller.ownership.passwordrecord import GENERATING
 from lldap import AttributeSchema, InvalidValue
 from lldap.names import attribute_key, group_key
 from lldap.values import equal
@@ -28,12 +29,15 @@ class Merger:
         self._schema = content.directory.schema
         self._members = content.members
         self._has_all_memberships = content.has_all_memberships
+        self._is_policy_asked_for = content.deletion_policy is not None
 
     def merge(self, written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
         """Return the written object with the changes that the manifest brings."""
         if manifest.kind == SECRET:
             return _merge_secret(written, manifest)
         spec, new = dict(written["spec"]), manifest.body["spec"]
+        if self._is_policy_asked_for and "deletionPolicy" in new:
+            spec["deletionPolicy"] = new["deletionPolicy"]
         if manifest.kind == LLDAP_USER.kind:
             self._merge_user(spec, new)
         elif manifest.kind == LLDAP_GROUP.kind:
@@ -47,7 +51,8 @@ class Merger:
         for name in _NAMES:
             _set_field(spec, name, new.get(name))
         _merge_attributes(spec, new, self._schema.user)
-        if "passwordSecretRef" in new and not spec.get("passwordSecretRef"):
+        has_secret = spec.get("passwordSecretRef") or spec.get("passwordPolicy") in GENERATING
+        if "passwordSecretRef" in new and not has_secret:
             spec["passwordSecretRef"] = new["passwordSecretRef"]
             if new["passwordPolicy"] != PasswordPolicy.IGNORE:
                 spec["passwordPolicy"] = new["passwordPolicy"]

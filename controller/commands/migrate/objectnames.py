@@ -3,12 +3,12 @@
 import hashlib
 import re
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 # Characters before the digest. A membership has a user's, a group's, a digest for each and one for
 # both in its name, which stays below Kubernetes' 253, and with a suffix below a file name's 255.
-_LONGEST: Final = 80
+LONGEST: Final = 80
 LONGEST_OF_USERS: Final = 64
 
 _DIGITS: Final = (8, 16, 32)  # the longer ones for names that were made to look like a digest's
@@ -24,8 +24,14 @@ class ObjectNames:
     it and the beginning of a digest, so that it does not depend on what else there is.
     """
 
-    def __init__(self, kind: str, longest: int = _LONGEST) -> None:
-        """`kind` stands for a name of which nothing is left."""
+    def __init__(
+        self, kind: str, longest: int = LONGEST, reserved: Mapping[str, str] | None = None
+    ) -> None:
+        """`kind` stands for a name of which nothing is left.
+
+        `reserved` has the names of objects that exist, each with the only name that may get it.
+        """
+        self._reserved = reserved or {}
         self._kind = kind
         self._longest = longest
         self._taken: set[str] = set()
@@ -57,6 +63,10 @@ class ObjectNames:
         digest = hashlib.sha256(name.encode()).hexdigest()
         candidates = [stem] if plain else []
         candidates += [f"{stem}-{digest[:digits]}" for digits in _DIGITS]
-        free = next(each for each in candidates if each not in self._taken)
+        free = next(
+            each
+            for each in candidates
+            if each not in self._taken and self._reserved.get(each, name) == name
+        )
         self._taken.add(free)
         return free

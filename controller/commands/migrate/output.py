@@ -21,7 +21,7 @@ from controller.commands.words import counted
 
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
-_OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
+OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 _SHOWN: Final = 10
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
@@ -96,7 +96,7 @@ class Folder:
         if written is None:
             return None if self._path_of(manifest) in self.existing.files else manifest.name
         name = written.body["metadata"].get("name")
-        if isinstance(name, str) and _OBJECT_NAME.fullmatch(name):
+        if isinstance(name, str) and OBJECT_NAME.fullmatch(name):
             return name
         if manifest.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind}:
             what = f"the invitation for {manifest.kind} {manifest.name}"

@@ -3,6 +3,7 @@
 from typing import TextIO
 
 from controller.commands.words import printable, quoted
+from lldap import Group, User
 
 
 class Report:
@@ -32,6 +33,11 @@ class Report:
         """Write the lines of `text` now."""
         self._stream.write("".join(f"# {printable(line)}\n" for line in text.splitlines()))
         self._stream.flush()
+
+
+def entry_words(entry: User | Group) -> str:
+    """Name an account or a group in a message."""
+    return user_words(entry.id) if isinstance(entry, User) else group_words(entry.display_name)
 
 
 def user_words(user_id: str) -> str:

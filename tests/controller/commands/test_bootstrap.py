@@ -345,6 +345,19 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     assert command(folder, "--namespace=").code == 2
 
 
+@pytest.mark.parametrize("parts", [["user"], ["user", "group"]])
+def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, parts):
+    folder.user()
+    folder.group("crew")
+    moved = {f"{part.upper()}_CONFIGS_DIR": f"/data/bootstrap/{part}-configs" for part in parts}
+    ran = command(folder, **moved)
+    assert (ran.code, ran.kinds) == (0, ["LldapGroup", "LldapUser"])
+    ran = command(folder, **dict.fromkeys(moved, "/data/other"))
+    assert (ran.code, "LldapUser" in ran.kinds) == (1, False)
+    assert "USER_CONFIGS_DIR names another one" in ran.said
+    assert "none of" not in ran.said
+
+
 def test_one_kind_of_entry_is_never_taken_for_another(folder):
     folder.group("crew")
     folder.schema("phone", part="group-configs")

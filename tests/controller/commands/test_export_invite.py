@@ -90,9 +90,7 @@ def test_a_dry_run_counts_and_a_second_run_changes_nothing():
     assert "written in lldap: 0 users, 0 groups" in again.said
 
 
-@pytest.mark.parametrize(
-    ("value", "code"), [(mark("uid", "zoe"), 0), ("invite default team-b/zoe", 1), ("mine", 1)]
-)
+@pytest.mark.parametrize(("value", "code"), [(mark("uid", "zoe"), 0), ("mine", 1)])
 def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monkeypatch):
     bed, directory = peopled()
     monkeypatch.setattr(commands, "print_documents", lambda *_: directory.set_mark("zoe", value))

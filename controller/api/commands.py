@@ -1,0 +1,30 @@
+"""Writes the commands that messages recommend, so that people can run them as printed."""
+
+import shlex
+
+from controller.api.fields import Kind
+from controller.api.names import DEFAULT_INSTANCE
+from controller.api.user import LLDAP_USER
+
+
+def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) -> str:
+    """Return a command of the plugin in backticks, with its words quoted for a shell."""
+    chosen = () if instance == DEFAULT_INSTANCE else ("--lldap-instance", instance)
+    return f"`{shlex.join(('kubectl', 'lldap', command, *words, *chosen))}`"
+
+
+def entry_option(kind: Kind, name: str) -> tuple[str, ...]:
+    """Return `--user NAME` or `--group NAME`, in a form in which no name passes for an option."""
+    option = "--user" if kind is LLDAP_USER else "--group"
+    return (f"{option}={name}",) if name.startswith("-") else (option, name)
+
+
+def invite_command(kind: Kind, name: str, key: str, instance: str) -> str:
+    """Return the command that lets the object `key` adopt one account or group."""
+    words = ("--invite", *entry_option(kind, name), "--for", key)
+    return command_line("export", *words, instance=instance)
+
+
+def purge_command(kind: Kind, name: str, instance: str) -> str:
+    """Return the command that deletes one account or group that is in the recycle bin."""
+    return command_line("purge", *entry_option(kind, name), instance=instance)

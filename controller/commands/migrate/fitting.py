@@ -1,0 +1,189 @@
+"""Fits an export to what the operator manages already, so that applying it takes nothing away."""
+
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import replace
+
+from controller.access.grants import Grant, Source, parse_record, stored_values
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, Target
+from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.manifests import Content, Place
+from controller.commands.migrate.report import Report, entry_words, group_words
+from controller.commands.words import counted, list_names
+from controller.kubernetes.cache import attribute_claim
+from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.formerowner import noted_owner
+from controller.ownership.mark import Mark, Origin, mark_of
+from lldap import Directory, GroupWithMembers, User
+from lldap.names import BUILT_IN_GROUPS
+
+
+class Fitting:
+    """Compares the selected part of lldap with the `whole` of it, and with the objects.
+
+    With `undeclared`, what has an object already gets no manifest.
+    """
+
+    def __init__(
+        self,
+        whole: Directory,
+        declared: Declared,
+        place: Place,
+        report: Report,
+        *,
+        undeclared: bool,
+    ) -> None:
+        self._whole = whole
+        self._declared = declared
+        self._place = place
+        self._report = report
+        self._undeclared = undeclared
+        self._groups = {group.id: group for group in whole.groups}
+
+    def without_declared_users(self, selected: Directory) -> Directory:
+        """Leave out the users that have objects. Such groups stay, for their other members."""
+        entries: list[Entry] = [*selected.users, *selected.groups]
+        found = [each for each in entries if self._is_declared(each)]
+        if not self._undeclared:
+            if found:
+                self._report.note(
+                    f"accounts and groups that have an object already: {len(found)}. Their "
+                    "manifests replace an object of the same name, and otherwise say Conflict: "
+                    "--undeclared leaves them out"
+                )
+            return selected
+        if found:
+            self._report.note(f"left out, because they have an object already: {len(found)}")
+        for entry in found:
+            claimant = self._declared.claimant(kind_of(entry), name_of(entry))
+            if claimant and not isinstance(mark_of(entry.attributes), Mark):
+                self._report.note(
+                    f"{entry_words(entry)} is left out, because {claimant.kind} {claimant.key} "
+                    "names it. That object has not adopted it, and its condition Ready says why"
+                )
+        return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
+
+    def fit(self, content: Content) -> Content:
+        """Add to the content what the manifests must leave out, and what they must keep."""
+        directory, declared = self._with_own_attributes(content.directory), self._declared
+        left_out = {name_of(g) for g in directory.groups if self._gets_no_manifest(g)}
+        left_out |= self._included_elsewhere({name_of(g) for g in directory.groups} - left_out)
+        omitted = set(self._omitted_memberships(directory)) if self._undeclared else set()
+        everything: list[Entry] = [*self._whole.users, *self._whole.groups]
+        entries: list[Entry] = [*directory.users, *directory.groups]
+        return replace(
+            content,
+            as_read=entries,
+            groups_without_manifest=left_out,
+            omitted_memberships=omitted,
+            omitted_schemas={
+                claim
+                for target, names in (
+                    (Target.USER, directory.schema.user),
+                    (Target.GROUP, directory.schema.group),
+                )
+                for claim in (attribute_claim(target, name) for name in names)
+                if declared.claimant(LLDAP_ATTRIBUTE_SCHEMA, claim)
+            },
+            allowed_namespaces=self._namespaces_in_use(directory, omitted),
+            built_in={key: found for key in BUILT_IN_GROUPS if (found := declared.built_in(key))},
+            once_created={each.uuid for each in entries if _was_created(each)},
+            taken_names=declared.taken_names(self._place.namespace, everything),
+        )
+
+    def _with_own_attributes(self, directory: Directory) -> Directory:
+        """Give back the operator's attributes, which the content lacks."""
+        users = {user.id: user for user in self._whole.users}
+        return replace(
+            directory,
+            users=[users[each.id] for each in directory.users],
+            groups=[self._groups[each.id].with_members(each.members) for each in directory.groups],
+        )
+
+    def _is_declared(self, entry: Entry) -> bool:
+        is_built_in = not isinstance(entry, User) and name_of(entry) in BUILT_IN_GROUPS
+        return not is_built_in and self._declared.has_object(entry)
+
+    def _gets_no_manifest(self, group: GroupWithMembers) -> bool:
+        return self._undeclared and self._is_declared(group)
+
+    def _omitted_memberships(self, directory: Directory) -> Iterator[tuple[str, str]]:
+        """Yield the memberships that have an object, and those that the group would refuse."""
+        users, namespace = {user.id: user for user in directory.users}, self._place.namespace
+        for group in directory.groups:
+            members = sorted(group.members & users.keys())
+            left_out = [m for m in members if self._declared.has_membership(users[m], group)]
+            is_closed = self._is_declared(group) and not self._declared.admits(group, namespace)
+            if is_closed and (refused := sorted({*members} - {*left_out})):
+                self._report.note(
+                    f"no manifest names {group_words(group.display_name)}, whose LldapGroup is not "
+                    f"known to allow the namespace {namespace}. These members stay in it, as added "
+                    f"in lldap: {list_names(refused)}"
+                )
+                left_out = members
+            yield from ((member, name_of(group)) for member in left_out)
+
+    def _reasons(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
+        """Yield each reason for which this operator keeps somebody in a group."""
+        for user in self._whole.users:
+            for reason in parse_record(stored_values(user)).all_reasons():
+                group = self._groups.get(reason.group_id)
+                is_member = group and group.uuid == reason.group_uuid and user.id in group.members
+                if (
+                    group
+                    and is_member
+                    and self._declared.is_recorded_here(reason, self._place.instance)
+                ):
+                    yield user, group, reason
+
+    def _included_by(self, reason: Grant) -> GroupWithMembers | None:
+        is_inclusion = reason.source is Source.INCLUDE and reason.by.isdecimal()
+        return self._groups.get(int(reason.by[:10])) if is_inclusion else None
+
+    def _namespaces_in_use(
+        self, directory: Directory, omitted: set[tuple[str, str]]
+    ) -> dict[str, set[str]]:
+        """Return by group the namespaces whose members would leave if it did not allow them."""
+        moving_in = {user.id for user in directory.users if not self._declared.has_object(user)}
+        found: dict[str, set[str]] = defaultdict(set)
+        for user, group, reason in self._reasons():
+            key = name_of(group)
+            if reason.source is not Source.INCLUDE:
+                is_replaced = user.id in moving_in and (user.id, key) not in omitted
+                # A built-in group never gets a namespace that it has not allowed before.
+                if reason.shared or not (is_replaced or key in BUILT_IN_GROUPS):
+                    found[key].add(reason.namespace)
+            elif included := self._included_by(reason):
+                if name_of(included) in BUILT_IN_GROUPS:
+                    found[name_of(included)].add(reason.namespace)
+                    found[key].add(self._place.virtual_namespace)
+                elif isinstance(mark := mark_of(included.attributes), Mark):
+                    found[key].add(mark.namespace)
+        return {key: namespaces - {""} for key, namespaces in found.items()}
+
+    def _included_elsewhere(self, exported: set[str]) -> set[str]:
+        """Return the groups whose members would lose another group if the namespace had them."""
+        namespace, found = self._place.namespace, {}
+        for _, group, reason in self._reasons():
+            included = self._included_by(reason)
+            if included is None or name_of(included) not in exported - BUILT_IN_GROUPS:
+                continue
+            mark = mark_of(group.attributes)
+            is_closed = self._is_declared(group) and not self._declared.admits(group, namespace)
+            if isinstance(mark, Mark) and is_closed and not self._is_declared(included):
+                found[name_of(included)] = included, mark
+        for included, mark in found.values():
+            self._report.left_out(
+                group_words(included.display_name),
+                f"{LLDAP_GROUP.kind} {mark.key} includes it, and would lose its "
+                f"{counted(len(included.members), 'member')}: add {namespace} to "
+                "spec.allowedNamespaces of that object, then export with --undeclared",
+            )
+        return set(found)
+
+
+def _was_created(entry: Entry) -> bool:
+    """Tell whether an object that takes the entry back would delete it by default."""
+    mark = mark_of(entry.attributes)
+    former = mark if isinstance(mark, Mark) else noted_owner(entry)
+    return former is not None and former.origin is Origin.CREATED

@@ -1,0 +1,220 @@
+"""Applying an export takes nothing away from what the operator manages already."""
+
+import pytest
+import yaml
+
+from controller.api import MARK_ATTRIBUTE
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+from tests.support.manifestfiles import validate
+from tests.support.migration import VIRTUAL, apply_object, apply_text, export, objects_in
+
+MANAGER = "default--lldap-password-manager"
+VERIFIED = ("True", "Verified")
+EITHER = pytest.mark.parametrize("flags", [(), ("--undeclared",)], ids=["plain", "undeclared"])
+
+
+def declare(bed, name, namespace, **spec):
+    """Apply a group with the field manager that applies the export too."""
+    metadata = {"name": name, "namespace": namespace}
+    head = {"apiVersion": "lldap-operator.lukidoescode.com/v1alpha1", "kind": "LldapGroup"}
+    apply_object(bed, {**head, "metadata": metadata, "spec": spec})
+
+
+def connected(**rules):
+    """An application in team-b has its account; alice and bob are made by hand."""
+    bed = Bed(allow_unmanaged_references=True, **rules)
+    directory = Directory(bed)
+    directory.make_user("alice", "lldap_admin")
+    directory.make_user("bob", "lldap_password_manager")
+    directory.make_group("family", "alice", "bob")
+    bed.start()
+    bed.settle()
+    home = bed.operator.rules.virtual_group_namespace
+    declare(bed, MANAGER, home, displayName="lldap_password_manager", allowedNamespaces=["team-b"])
+    bed.user("app", "team-b", groups=["lldap_password_manager", "family"])
+    bed.run(5)
+    assert directory.members("family") == {"alice", "bob", "app"}
+    return bed, directory
+
+
+def move_in(bed, *flags, **options):
+    found = export(bed, "--namespace=team-a", "--groups-in-users", "--invite", *flags, **options)
+    apply_text(bed, found.out.getvalue())
+    bed.run(200, step=50)
+    return found
+
+
+def names(found):
+    return [each["metadata"]["name"] for each in objects_in(found.out.getvalue())]
+
+
+@pytest.mark.parametrize("home", [VIRTUAL, "team-a"])
+@pytest.mark.parametrize("cluster", [True, False])
+@EITHER
+def test_an_application_keeps_its_groups(flags, cluster, home):
+    bed, directory = connected(virtual_group_namespace=home)
+    bed.clear_logs()
+    found = move_in(bed, *flags, cluster=cluster)
+    assert found.code == 0
+    assert "removeUserFromGroup" not in bed.mutations()
+    assert directory.members("lldap_password_manager") == {"app", "bob"}
+    assert bed.condition("LldapUser", "app", "GroupsReady", "team-b")["status"] == "True"
+    assert bed.condition("LldapUser", "bob", "GroupsReady")["status"] == "True"
+    assert ("app" in names(found)) == (not flags)
+    assert ("the cluster cannot be read" in found.said) == (bool(flags) and not cluster)
+
+
+def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
+    bed, _ = connected()
+    spec = {"displayName": "lldap_password_manager", "allowedNamespaces": ["idle", "team-b"]}
+    declare(bed, MANAGER, VIRTUAL, **spec, exactMembers=True)
+    found = export(bed, "--undeclared", "-n", "team-a")
+    written = {each["metadata"]["name"]: each for each in objects_in(found.out.getvalue())}
+    assert written[MANAGER]["spec"] == spec | {
+        "allowedNamespaces": ["idle", "team-a", "team-b"],
+        "exactMembers": True,
+    }
+
+
+def test_no_built_in_group_is_opened_for_an_account_that_has_an_object():
+    bed, directory = connected()
+    directory.delete_user("bob")
+    assert MANAGER not in names(export(bed, "--undeclared", "-n", "team-a"))
+
+
+def test_a_second_export_of_what_is_undeclared_is_empty():
+    bed, _ = connected()
+    bed.schema("phone")
+    bed.run(3)
+    assert "user-phone" not in names(move_in(bed, "--undeclared"))
+    again = export(bed, "--undeclared", "-n", "team-a", "--invite")
+    assert (again.code, again.out.getvalue()) == (0, "")
+
+
+@pytest.mark.parametrize(("cluster", "more"), [(True, ["open"]), (False, [])])
+def test_a_membership_that_has_an_object_or_would_be_refused_is_not_declared(cluster, more):
+    bed, directory = connected()
+    bed.group("guests")
+    bed.group("closed", "team-b")
+    bed.group("open", "team-b", allowedNamespaces=["team-a"])
+    bed.membership("alice", "guests", expiresAt="2999-01-01T00:00:00Z")
+    bed.run(5)
+    for group in ("closed", "open"):
+        directory.add("alice", group)
+    found = move_in(bed, "--undeclared", cluster=cluster)
+    assert not {"guests", "closed", "open"} & set(names(found))
+    assert bed.get("LldapUser", "alice")["spec"]["groups"] == ["family", "lldap_admin", *more]
+    assert "These members stay in it, as added in lldap: alice" in found.said
+    assert all(directory.members(each) == {"alice"} for each in ("guests", "closed", "open"))
+
+
+@EITHER
+def test_a_group_is_not_taken_from_under_the_group_that_includes_it(flags):
+    bed, directory = connected()
+    bed.group("wiki", "team-b", includeGroups=["family"])
+    bed.run(5)
+    found = move_in(bed, *flags)
+    assert found.code == 1
+    assert "LldapGroup team-b/wiki includes it, and would lose its 3 members" in found.said
+    assert directory.members("wiki") == {"alice", "bob", "app"}
+    bed.group("wiki", "team-b", includeGroups=["family"], allowedNamespaces=["team-a"])
+    assert move_in(bed, "--undeclared").code == 0
+    assert bed.ready("LldapGroup", "family") == VERIFIED
+    assert directory.members("wiki") == {"alice", "bob", "app"}
+
+
+@EITHER
+def test_no_manifest_gets_the_name_of_another_groups_object(flags):
+    bed, directory = connected()
+    declare(bed, "family", "team-a", displayName="Relatives")
+    bed.run(3)
+    move_in(bed, *flags)
+    assert bed.get("LldapGroup", "family")["spec"]["displayName"] == "Relatives"
+    assert " team-a/family-" in directory.group_mark("family")
+
+
+def test_the_account_of_an_object_that_vanished_is_undeclared():
+    bed, _ = connected()
+    bed.merge("LldapUser", "app", {"metadata": {"finalizers": None}}, "team-b")
+    bed.delete("LldapUser", "app", "team-b")
+    assert "app" in names(export(bed, "--undeclared"))
+    assert "app" not in names(export(bed, "--undeclared", LLDAP_CLUSTER_ID="another"))
+    assert "app" not in names(export(bed, "--undeclared", WATCH_NAMESPACES="team-a"))
+
+
+@pytest.mark.parametrize(("flags", "stays"), [((), True), (("--deletion-policy=Delete",), False)])
+def test_deleting_an_exported_object_keeps_also_what_was_once_created(flags, stays):
+    bed, directory = connected()
+    bed.user("carol", deletionPolicy="Retain")
+    bed.group("club", deletionPolicy="Retain")
+    bed.run(3)
+    for kind, name in (("LldapUser", "carol"), ("LldapGroup", "club")):
+        bed.delete(kind, name)
+    bed.run(3)
+    found = move_in(bed, "--undeclared", *flags)
+    assert validate(found.out.getvalue())[1][-1].endswith("0 mistakes, 0 warnings")
+    for kind in ("LldapUser", "LldapGroup"):
+        bed.delete(kind, "")
+    bed.run(100, step=10)
+    with bed.lldap.database() as store:
+        there = {*store.state.users.rows, *store.state.groups.keys}
+    asked = {"bob", "carol", "club", "family"}
+    assert asked & there == (asked if stays else set())
+    assert directory.members("lldap_admin") >= {"admin"}
+
+
+def test_a_deletion_policy_changes_a_file_only_if_it_is_asked_for(tmp_path):
+    bed, _ = connected()
+    file = tmp_path / "team-a/users/bob.yaml"
+    for flags, policy in [((), None), (("--deletion-policy=Delete",), "Delete"), ((), "Delete")]:
+        export(bed, "--undeclared", "-n", "team-a", f"--output={tmp_path}", *flags)
+        assert yaml.safe_load(file.read_text())["spec"].get("deletionPolicy") == policy
+
+
+def test_a_later_export_replaces_unused_invitations_and_says_so():
+    bed, directory = connected()
+    export(bed, "--undeclared", "--invite", "-n", "users")
+    assert "an unused invitation keeps these" in export(bed, "-n", "team-a").said
+    export(bed, "--undeclared", "--invite", "-n", "team-a", "--dry-run")
+    assert directory.mark("bob") == "invite default users/bob"
+    found = move_in(bed, "--undeclared")
+    assert found.code == 0
+    assert (
+        "unused invitations for the namespace users of instance default were replaced: "
+        'group "family", user "alice", user "bob"'
+    ) in found.said
+    assert bed.ready("LldapUser", "alice") == VERIFIED
+
+
+@pytest.mark.parametrize(
+    ("words", "code", "says"),
+    [
+        ("--user=app", 1, "it belongs to team-b/app"),
+        ("--user=admin", 1, "no object can adopt it"),
+        ("--group=lldap_admin", 1, "no object can adopt it"),
+        ("--user=*", 1, "lldap has none of this name"),
+        ("--user=bob --group=family", 2, "exactly one --user or --group"),
+        ("--user=bob --undeclared", 2, "leave out --undeclared"),
+        ("--user=bob --dry-run", 0, "to write in lldap: 1 user, 0 groups"),
+    ],
+)
+def test_an_invitation_for_one_object_is_written_only_where_it_fits(words, code, says):
+    bed, _ = connected()
+    before = bed.lldap.snapshot().users.rows
+    found = export(bed, "--invite", "--for=team-a/x", *words.split())
+    assert (found.code, found.out.getvalue()) == (code, "")
+    assert says in found.said
+    for name, row in bed.lldap.snapshot().users.rows.items():
+        assert row.attributes.get(MARK_ATTRIBUTE) == before[name].attributes.get(MARK_ATTRIBUTE)
+
+
+@pytest.mark.parametrize("word", ["yaml", "-", "JSON"])
+def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    bed, _ = connected()
+    with pytest.raises(SystemExit, match="2"):
+        export(bed, "--output", word)
+    assert f"write ./{word} for a folder" in capsys.readouterr().err
+    assert not any(tmp_path.iterdir())
+    assert [export(bed, "--output", each).code for each in (f"./{word}", word)] == [0, 0]
