@@ -43,10 +43,11 @@ def stream_of(content):
     return io.BytesIO(text.encode() if isinstance(text, str) else text)
 
 
-def validate(content="", *flags, paths=("-",)):
-    """The exit code and the lines that it prints."""
+def validate(content="", *flags, paths=("-",), namespace="default"):
+    """The exit code and the lines that it prints. With `namespace=None` it has to assume one."""
     parser, said = argparse.ArgumentParser(), []
     add_validate(parser)
-    arguments = parser.parse_args([*map(str, paths), *flags])
+    named = [f"--namespace={namespace}"] if namespace else []
+    arguments = parser.parse_args([*map(str, paths), *named, *flags])
     code = run_validate(arguments, {}, stream_of(content), said.append)
     return code, "\n".join(said).split("\n")

@@ -36,16 +36,18 @@ def sources_of(bed, answer=lambda _call: None, hash_key=HASH_KEY):
     return sources, writes
 
 
-def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY):
+def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY, context=None):
     """Plan objects on standard input, or with None those that the flags name.
 
     Returns the exit code and the output. It must not try to write, which nothing here prevents.
-    `answer` may answer a call in the place of the API server.
+    `answer` may answer a call in the place of the API server. With `context`, the namespace of
+    the kubeconfig's context, no --namespace is given.
     """
     sources, writes = sources_of(bed, answer, hash_key)
     parser, said = argparse.ArgumentParser(), []
     add_plan(parser)
-    inputs = [] if objects is None else ["-", f"--namespace={bed.home}"]
+    inputs = [] if objects is None else ["-"] if context else ["-", f"--namespace={bed.home}"]
+    parser.set_defaults(context_namespace=context)
     arguments, stdin = parser.parse_args([*inputs, *map(str, flags)]), stream_of(objects or "")
     code = run_plan(arguments, nullcontext(sources), stdin, said.append, said.append)
     assert writes == []

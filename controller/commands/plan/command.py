@@ -49,7 +49,8 @@ _LOG = logging.getLogger("controller.commands.plan")
 
 def add_plan(parser: argparse.ArgumentParser) -> None:
     """Add the arguments for `run_plan`."""
-    add_input_arguments(parser)
+    add_input_arguments(parser, assumed="that of the context")
+    parser.set_defaults(context_namespace=None)
     parser.add_argument(
         "--prune",
         action="store_true",
@@ -106,7 +107,7 @@ def _explain_failed_read(error: Exception) -> str:
     server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
     if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
         return f"{server} cannot be read: {error}. {_BIND_THE_ROLE}"
-    advice = "" if "doctor" in str(error) else ". lldap-operator doctor says more"
+    advice = "" if "doctor" in str(error) else ". kubectl lldap doctor says more"
     return f"{server} cannot be read: {error}{advice}"
 
 
@@ -117,10 +118,11 @@ def _check_and_plan(
     findings: Findings,
 ) -> Plan | None:
     scope = Scope(arguments.prune, arguments.selector, arguments.namespace)
-    loaded = load_objects(Inputs.of(arguments), stdin, findings, may_be_empty=scope.is_explicit)
+    inputs = Inputs.of(arguments, "plan", arguments.context_namespace)
+    loaded = load_objects(inputs, stdin, findings, may_be_empty=scope.is_explicit)
     check_objects(loaded, findings)
     check_secrets(loaded, findings)
-    if findings.count() or loaded.needs_build:
+    if findings.count() or loaded.needs_build or not (loaded.objects or scope.is_explicit):
         return None
     with _only_errors_logged(), connecting as sources:
         return make_plan(sources, loaded, findings, scope)

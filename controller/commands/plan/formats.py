@@ -10,8 +10,11 @@ from controller.commands.plan.result import Action, Entry, GroupChange, Plan
 from controller.commands.words import counted, printable, quoted
 
 MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
+MAX_LINE_CHARACTERS: Final = 1_000  # of a comment that is too long
 
-_RANKS: Final = {"! ": 0, "- ": 2, "~ ": 3, "+ ": 4}
+_GRAVE: Final = ("- ", "! ", "may be deleted: ")
+# Lines are kept in this order. Those that begin otherwise are errors, and come first.
+_KEPT_FIRST: Final = (*_GRAVE, "~ ", "blocked: ", "unknown: ", "warning: ", "+ ", "still blocked: ")
 _SIGNS: Final = {Action.CREATE: "+", Action.CHANGE: "~", Action.DELETE: "-"}
 _PLAIN: Final = re.compile(r"[\w@.:+*/-]+")
 _NAME_WIDTHS: Final = (8, 30)
@@ -44,16 +47,27 @@ def _comment(headline: str, lines: Iterable[str]) -> str:
 
 
 def _shortened(lines: list[str]) -> list[str]:
-    """Leave out lines that do not fit into a comment; creations and ordinary changes go first."""
+    """Leave out lines that do not fit into a comment; deletions and `!` lines go last."""
+    if sum(len(line) + 1 for line in lines) <= MAX_COMMENT_CHARACTERS:
+        return lines
+    lines = [
+        f"{line[:MAX_LINE_CHARACTERS]}…" if line[MAX_LINE_CHARACTERS:] else line for line in lines
+    ]
     room, kept = MAX_COMMENT_CHARACTERS, set()
-    for index in sorted(range(len(lines)), key=lambda each: _RANKS.get(lines[each][:2], 1)):
+    for index in sorted(range(len(lines)), key=lambda each: _rank(lines[each])):
         room -= len(lines[index]) + 1
         if room < 0:
             break
         kept.add(index)
-    more = len(lines) - len(kept)
-    note = [f"{counted(more, 'more line')}: see them with --output text"] if more else []
+    cut = [line for index, line in enumerate(lines) if index not in kept]
+    grave = sum(line.startswith(_GRAVE) for line in cut)
+    among = f", {grave} of them deletions or privileged changes" if grave else ""
+    note = [f"{counted(len(cut), 'more line')}{among}: see them with --output text"] if cut else []
     return [line for index, line in enumerate(lines) if index in kept] + note
+
+
+def _rank(line: str) -> int:
+    return next((rank for rank, start in enumerate(_KEPT_FIRST) if line.startswith(start)), -1)
 
 
 def as_json(plan: Plan) -> str:
@@ -76,6 +90,7 @@ def _lines(plan: Plan) -> Iterator[str]:
     for entry, name in zip(plan.changes, names, strict=True):
         sign = "!" if entry.privileged else _SIGNS[entry.action]
         yield f"{sign} {name:{width}}  {'; '.join(_phrases(entry))}"
+    yield from (f"may be deleted: {each.object}: {each.why}" for each in plan.may_be_deleted)
     for each in plan.blocked:
         yield f"{'' if each.new else 'still '}blocked: {each.object}: {each.reason}: {each.message}"
     yield from (f"warning: {text}" for text in plan.warnings)
@@ -107,6 +122,8 @@ def _shown(value: object) -> str:
 def _summary(plan: Plan) -> str:
     counts = ", ".join(f"{plan.count(action)} to {action}" for action in Action)
     blocked = f", {len(plan.blocked)} blocked" if plan.blocked else ""
+    if plan.may_be_deleted:
+        counts += f", {len(plan.may_be_deleted)} may be deleted"
     if plan.has_changes:
         return counts + blocked
     if plan.unknown:

@@ -167,9 +167,10 @@ def is_left_alone_by_flux(obj: Object) -> bool:
 def is_protected_from_pruning(live: Object) -> bool:
     """Return whether an object tells the tool that applies it not to prune it."""
     tool = application_of(live).partition(" ")[0]
+    annotations = mapping_in(live["metadata"], "annotations")
     if tool == "Flux":
         return setting_of(live, f"{FLUX}/prune") == "disabled" or is_left_alone_by_flux(live)
     if tool == "Argo":
-        options = mapping_in(live["metadata"], "annotations").get("argocd.argoproj.io/sync-options")
+        options = annotations.get("argocd.argoproj.io/sync-options")
         return "Prune=false" in map(str.strip, str(options).split(","))
-    return tool == "Helm" and setting_of(live, "helm.sh/resource-policy") == "keep"
+    return tool == "Helm" and annotations.get("helm.sh/resource-policy") == "keep"

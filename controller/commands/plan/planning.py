@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import Final
 
 from controller.api import KINDS, LLDAP_USER
 from controller.api.reasons import Reason
@@ -10,7 +11,7 @@ from controller.commands.plan.lldapdiff import diff_lldap
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
 from controller.commands.plan.pruning import Scope
-from controller.commands.plan.result import Action, Entry, Plan
+from controller.commands.plan.result import Action, Entry, Plan, PossibleDeletion
 from controller.commands.plan.simulation import PlanClock, Simulation, Sources
 from controller.commands.plan.staging import Staging
 from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
@@ -19,6 +20,8 @@ from controller.commands.validate.loading import Loaded
 from controller.harness import Resource
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
+
+MAX_READS: Final = 3
 
 
 def make_plan(sources: Sources, loaded: Loaded, findings: Findings, scope: Scope) -> Plan | None:
@@ -39,11 +42,16 @@ def _simulate(
     sources: Sources, loaded: Loaded, findings: Findings, scope: Scope
 ) -> tuple[Staging, Plan | None]:
     clock = PlanClock(sources.now)
-    staging = Staging(sources.rest, sources.rules, clock, findings)
-    staging.stage(loaded, scope)
-    if findings.count():
-        return staging, None
-    simulation = Simulation(sources, staging.cluster, clock)
+    # The cluster is read before lldap. If it changed in between, the operator in the copy would
+    # undo what the real one has just done: it would restore a user who was just removed.
+    for _ in range(MAX_READS):
+        staging = Staging(sources.rest, sources.rules, clock, findings)
+        staging.stage(loaded, scope)
+        if findings.count():
+            return staging, None
+        simulation = Simulation(sources, staging.cluster, clock)
+        if not (is_outdated := staging.is_outdated()):
+            break
     try:
         simulation.run()
     finally:
@@ -54,10 +62,16 @@ def _simulate(
     unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
     plan = Plan(
         changes=_find_changes(staging, simulation, unseen),
-        blocked=list(find_blocked(staging)),
+        blocked=list(map(staging.assumed.without_advice, find_blocked(staging))),
         warnings=sorted(simulation.warnings | staging.warnings),
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
+        may_be_deleted=[PossibleDeletion(*each) for each in sorted(staging.may_be_deleted.items())],
     )
+    if is_outdated:
+        plan.unknown.append(
+            "which of these changes are yours: objects kept changing while they were read. Plan "
+            "again when the sync is over"
+        )
     return staging, _with_doubtful_dependencies(plan) if staging.left_out else plan
 
 
@@ -103,8 +117,8 @@ def _with_doubtful_dependencies(plan: Plan) -> Plan:
 def _unknowns(
     sources: Sources, loaded: Loaded, staging: Staging, unseen: dict[str, str]
 ) -> Iterator[str]:
-    for file in loaded.skipped:
-        yield f"what {file} declares: only .yaml, .yml and .json files are read"
+    for file, why in loaded.skipped.items():
+        yield f"what {file} declares: {why}"
     yield from staging.unknowns()
     yield from _unknown_passwords(unseen.items())
     yield from refusals_to_retry(staging)

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
+from typing import Final
 
 from controller.access.generated import is_generated
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_MEMBERSHIP
@@ -14,8 +15,11 @@ from controller.commands.plan.managers import (
 )
 from controller.commands.plan.selector import Selector
 from controller.commands.reading.files import mapping_in
+from controller.commands.reading.variables import variables_in
 from controller.harness import Object, Resource
 from controller.reconcilers.common.publisher import list_names
+
+_SAY_WHICH: Final = "Give --selector without --namespace to say which objects the files own"
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +37,14 @@ class Scope:
 
     def applies(self, manifest: Object) -> bool:
         """Return whether a manifest is applied: kubectl skips those that the selector misses."""
-        return self.selector is None or self.selector.matches(_labels(manifest), TOOL_LABELS)
+        labels = _labels(manifest)
+        known = {key: value for key, value in labels.items() if not variables_in(value)}
+        added_later = TOOL_LABELS | labels.keys() - known.keys()
+        return self.selector is None or self.selector.matches(known, added_later)
+
+    def selects(self, live: Object) -> bool:
+        """Return whether an object of the cluster has the labels of the selector."""
+        return self.selector is None or self.selector.matches(_labels(live))
 
 
 class Pruning:
@@ -48,10 +59,12 @@ class Pruning:
         self._origins = {_origin(each) for each in declared} if scope.prune else set()
         self._applications = {application for application, _ in self._origins}
         self._undecided: dict[str, list[str]] = defaultdict(list)
+        self.possible: dict[str, str] = {}
+        """The objects that the tool would prune, although the flags leave them out, and why."""
 
     def prunes(self, live: Resource) -> bool:
         """Return whether an object of our kinds is deleted because the files lack it."""
-        if not self._is_candidate(live) or not _is_from_a_manifest(live):
+        if not self._is_candidate(live) or not is_from_a_manifest(live):
             return False
         selector, application = self._scope.selector, application_of(live.raw)
         is_ours = bool(selector) or not self._applications or application in self._applications
@@ -60,6 +73,11 @@ class Pruning:
             origin = application or "no Flux, Argo CD or Helm application"
             why = f"unlike the files' objects, that belongs to {origin}"
             self._undecided[why].append(f"{live.kind} {live.key}")
+        elif is_ours and not is_near and (selector or (application and self._applications)):
+            origin = "it matches --selector" if selector else f"it belongs to {application}"
+            self.possible[f"{live.kind} {live.key}"] = (
+                f"{origin}, and the files have no object in its namespace. {_SAY_WHICH}"
+            )
         elif is_ours and not is_near:
             why = "the files have no object there"
             self._undecided[why].append(f"the objects of namespace {live.namespace}")
@@ -76,18 +94,15 @@ class Pruning:
     def unknowns(self) -> Iterator[str]:
         """Yield a line for the objects of which it is not known whether the files own them."""
         for why, names in self._undecided.items():
-            yield (
-                f"whether {list_names(sorted(set(names)))} would be pruned: {why}. "
-                "Give --selector without --namespace to say which objects the files own"
-            )
+            yield f"whether {list_names(sorted(set(names)))} would be pruned: {why}. {_SAY_WHICH}"
 
     def _is_candidate(self, live: Resource) -> bool:
-        selector = self._scope.selector
-        is_selected = self._scope.prune and (not selector or selector.matches(_labels(live.raw)))
+        is_selected = self._scope.prune and self._scope.selects(live.raw)
         return is_selected and not live.owners and not is_protected_from_pruning(live.raw)
 
 
-def _is_from_a_manifest(live: Resource) -> bool:
+def is_from_a_manifest(live: Resource) -> bool:
+    """Return False for the objects that the operator has made."""
     if BUILT_IN_ANNOTATION in live.annotations:
         return bool(find_appliers(live.raw))
     return not (live.kind == LLDAP_MEMBERSHIP.kind and is_generated(live))

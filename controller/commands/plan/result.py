@@ -58,6 +58,14 @@ class Blocked:
 
 
 @dataclass(frozen=True, slots=True)
+class PossibleDeletion:
+    """An object that applying may delete. The plan's changes do not include that."""
+
+    object: str
+    why: str
+
+
+@dataclass(frozen=True, slots=True)
 class Plan:
     """What applying would do, and what is `unknown` about it."""
 
@@ -65,11 +73,12 @@ class Plan:
     blocked: list[Blocked]
     warnings: list[str]
     unknown: list[str]
+    may_be_deleted: list[PossibleDeletion] = field(default_factory=list)
 
     @property
     def has_changes(self) -> bool:
-        """Whether there is anything to do."""
-        return bool(self.changes) or any(each.new for each in self.blocked)
+        """Whether there is anything to do, or a deletion cannot be ruled out."""
+        return bool(self.changes or self.may_be_deleted) or any(each.new for each in self.blocked)
 
     def count(self, action: Action) -> int:
         """Count the entries that have this action."""

@@ -1,16 +1,18 @@
 """Reads the cluster into its copy, and applies the files to that copy."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from controller.api import LLDAP_USER, InvalidSpec
 from controller.commands.connections import listed
 from controller.commands.plan.applying import Applied, apply_manifest, refused_changes
 from controller.commands.plan.managers import is_left_alone_by_flux
-from controller.commands.plan.pruning import Pruning, Scope
+from controller.commands.plan.namespaces import AssumedNamespace
+from controller.commands.plan.pruning import Pruning, Scope, is_from_a_manifest
 from controller.commands.plan.secrets import StagedSecrets
 from controller.commands.plan.substitution import is_identified, may_stand_for, without_variables
-from controller.commands.validate.findings import FileObject, Findings
+from controller.commands.validate.findings import NAME_THE_NAMESPACE, FileObject, Findings
 from controller.commands.validate.loading import KINDS_BY_NAME, Loaded
 from controller.configuration.rules import Rules
 from controller.harness import Object, Resource
@@ -33,30 +35,40 @@ class Staging:
         self.declared: dict[ObjectId, Object] = {}
         self.pruned: set[ObjectId] = set()
         self.left_out: list[FileObject] = []
-        """The manifests that cannot be applied without the values of their variables."""
+        """The manifests that cannot be applied without their namespace or variables."""
+        self.may_be_deleted: dict[str, str] = {}
+        """The objects that are not pruned in the copy and may be in the cluster, and why."""
+        self.assumed = AssumedNamespace([], {})
         self.warnings: set[str] = set()
         self._rest = rest
         self._rules = rules
         self._findings = findings
+        self._versions: dict[ObjectId, str] = {}
         self._notes: set[str] = set()
         self._variables: dict[tuple[str, str], list[str]] = defaultdict(list)
 
     def stage(self, loaded: Loaded, scope: Scope) -> None:
         """Fill the copy. What the API server would refuse becomes a finding."""
         live = dict(self._load())
-        files = [each for each in loaded.objects if scope.applies(each.resource.raw)]
-        if skipped := sorted(map(str, set(loaded.objects).difference(files))):
-            self.warnings.add(f"--selector does not match {list_names(skipped)}: not applied")
-        if not loaded.objects and scope.prune:
-            self.warnings.add("the files have no lldap object, so all that is selected is pruned")
+        served = {object_id: each for object_id, each in live.items() if self._serves(each)}
+        files = self._select(loaded.objects, scope, served.values())
+        self.assumed = AssumedNamespace(files, served)
         declared = []
         for file in files:
-            found = live.pop((file.resource.kind, file.resource.key), None)
+            object_id = file.resource.kind, file.resource.key
+            if doubt := self.assumed.doubt(file):
+                self._leave_out(file, f"{doubt}. {NAME_THE_NAMESPACE}")
+                continue
+            served.pop(object_id, None)
+            found = live.get(object_id)
             declared += [found.raw] if found else []
             self._apply(file, found.raw if found else None)
-        served = {each.resource.namespace for each in files if self._serves(each.resource)}
-        pruning = Pruning(scope, served, declared)
-        self._prune(live, pruning)
+        namespaces = {each.resource.namespace for each in files if self._serves(each.resource)}
+        pruning = Pruning(scope, namespaces, declared)
+        self._prune(served, pruning)
+        if scope.prune and scope.selector:
+            unselected = Pruning(replace(scope, selector=None), namespaces, declared)
+            self._doubt_selector(scope, declared, served.values(), unselected)
         users = map(Resource, self.cluster.objects[LLDAP_USER.kind].values())
         for key in self.secrets.apply(users, loaded, scope, pruning.prunes_secret):
             self.warnings.add(f"Secret {key} is pruned: it was applied, and the files lack it")
@@ -67,8 +79,17 @@ class Staging:
         differs = new is not None and (old is None or old["spec"] != new["spec"])
         return differs or object_id in self.pruned
 
+    def is_outdated(self) -> bool:
+        """List our objects again, and return whether one has changed since they were copied."""
+        return self._versions != {
+            (kind.kind, live.key): live.metadata["resourceVersion"]
+            for namespace in self._rules.namespaces or [""]
+            for kind, live in listed(self._rest, namespace or None)
+        }
+
     def unknowns(self) -> Iterator[str]:
         """Yield what the files and the cluster do not tell."""
+        yield from self.assumed.unknowns()
         yield from sorted(self._notes)
         for (path, variables), names in sorted(self._variables.items()):
             yield f"whether {path} of {list_names(names)} changes: it has the variable {variables}"
@@ -78,17 +99,60 @@ class Staging:
             self.secrets.load(namespace)
             for kind, live in listed(self._rest, namespace or None):
                 live.raw["kind"] = kind.kind
+                self._versions[kind.kind, live.key] = live.metadata["resourceVersion"]
                 stored = self.before[kind.kind, live.key] = _slim(live.raw)
                 self.cluster.load(stored)
                 yield (kind.kind, live.key), live
 
+    def _select(
+        self, objects: Sequence[FileObject], scope: Scope, live: Iterable[Resource]
+    ) -> list[FileObject]:
+        """Return the manifests that are applied."""
+        files = [each for each in objects if scope.applies(each.resource.raw)]
+        # A repository may have lost the last object of one application, and keep those of others.
+        if objects and not files and not (scope.prune and any(scope.selects(e.raw) for e in live)):
+            why = "--selector matches no manifest: correct it, or give the manifests its labels"
+            self._findings.add(objects[0].file, 0, why)
+        if skipped := sorted(map(str, set(objects).difference(files))):
+            self.warnings.add(f"--selector does not match {list_names(skipped)}: not applied")
+        if not objects and scope.prune:
+            self.warnings.add("the files have no lldap object, so all that is selected is pruned")
+        return files
+
     def _prune(self, others: dict[ObjectId, Resource], pruning: Pruning) -> None:
+        meant = {(e.kind, e.key): f for f in self.left_out for e in self.assumed.namesakes(f)}
+        unnamed = [each for each in self.left_out if not is_identified(each)]
+        meant |= {(each.resource.kind, each.resource.key): each for each in self.left_out}
         for object_id, live in sorted(others.items()):
-            is_declared = any(may_stand_for(file, live) for file in self.left_out)
-            if self._serves(live) and not is_declared and pruning.prunes(live):
+            if not pruning.prunes(live):
+                continue
+            matching = (each for each in unnamed if may_stand_for(each, live))
+            if file := meant.get(object_id) or next(matching, None):
+                why = f"it stays only if {file}, which cannot be planned, is its manifest"
+                self.may_be_deleted[" ".join(object_id)] = why
+            else:
                 self.pruned.add(object_id)
                 self.cluster.delete(self.before[object_id])
+        self.may_be_deleted |= pruning.possible
         self._notes.update(pruning.unknowns())
+
+    def _doubt_selector(
+        self,
+        scope: Scope,
+        declared: Sequence[Object],
+        others: Collection[Resource],
+        unselected: Pruning,
+    ) -> None:
+        """If the selector seems to be wrong, name what would be pruned without it."""
+        expected = declared or [each.raw for each in others if is_from_a_manifest(each)]
+        if not expected or any(map(scope.selects, expected)):
+            return
+        which = "none of the files' objects" if declared else "no object"
+        why = f"--selector matches {which} in the cluster"
+        self.warnings.add(f"{why}: compare it with kubectl get lldapusers -A --show-labels")
+        for each in others:
+            if (each.kind, each.key) not in self.pruned and unselected.prunes(each):
+                self.may_be_deleted[f"{each.kind} {each.key}"] = f"the files lack it, and {why}"
 
     def _serves(self, resource: Resource) -> bool:
         is_ours = instance_of(resource.raw) == self._rules.instance
@@ -121,10 +185,12 @@ class Staging:
         self._note_doubts(file, applied)
         self.declared[kind.kind, new.key] = self.cluster.put(_slim(new.raw))
 
-    def _leave_out(self, file: FileObject) -> None:
+    def _leave_out(self, file: FileObject, why: str = "") -> None:
         self.left_out.append(file)
-        variables = ", ".join(dict.fromkeys(file.unknown.values()))
-        self._notes.add(f"all that {file} does: it cannot be planned without {variables}")
+        why = (
+            why or f"it cannot be planned without {', '.join(dict.fromkeys(file.unknown.values()))}"
+        )
+        self._notes.add(f"all that {file} does: {why}")
 
     def _note_doubts(self, file: FileObject, applied: Applied) -> None:
         new = Resource(applied.object)

@@ -1,7 +1,9 @@
 """Files and folders of manifests, and the objects in them."""
 
+import gzip
 import os
 import re
+import zlib
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, BinaryIO, Final
@@ -14,9 +16,9 @@ SUFFIXES: Final = (".yaml", ".yml", ".json")
 
 
 def walk_files(
-    folder: Path, is_excluded: Callable[[Path], bool] = lambda _: False
+    folder: Path, is_excluded: Callable[[Path], bool] = lambda _: False, *, hidden: bool = False
 ) -> Iterator[Path]:
-    """Yield the files below a folder that are not hidden, in a fixed order. Raises OSError."""
+    """Yield the files below a folder in a fixed order, `hidden` ones if asked. Raises OSError."""
     waiting, seen = [folder], set()
     while waiting:
         current = waiting.pop()
@@ -24,7 +26,7 @@ def walk_files(
         if real in seen:  # links may lead in a circle
             continue
         seen.add(real)
-        visible = (path for path in current.iterdir() if not path.name.startswith("."))
+        visible = (path for path in current.iterdir() if hidden or not path.name.startswith("."))
         paths = sorted(path for path in visible if not is_excluded(path))
         waiting += reversed([path for path in paths if path.is_dir()])
         # A link that leads nowhere is given too: reading it says so. A FIFO would never end.
@@ -60,6 +62,16 @@ def contains(file: Path, pattern: re.Pattern[str]) -> bool:
     except OSError as error:
         raise UnreadableError(0, f"it cannot be read ({error.strerror})") from None
     return False
+
+
+def archive_contains(file: Path, pattern: re.Pattern[str]) -> bool:
+    """Search a .tgz file. One that is damaged or too large to search may contain anything."""
+    try:
+        with gzip.open(file) as stream:
+            content = stream.read(MAX_MANIFEST_BYTES + 1)
+    except (OSError, EOFError, zlib.error):
+        return True
+    return len(content) > MAX_MANIFEST_BYTES or bool(pattern.search(content.decode("latin-1")))
 
 
 def decode_text(content: bytes) -> str:

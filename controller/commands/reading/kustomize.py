@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -12,8 +13,11 @@ BUILD_SECONDS: Final = 300
 _PROGRAMS: Final = {"kubectl": "kustomize", "kustomize": "build"}
 
 
-def build_kustomization(folder: str) -> bytes:
-    """Return what `kubectl kustomize` or `kustomize build` prints. Raises UnreadableError."""
+def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> bytes:
+    """Return what `kubectl kustomize` or `kustomize build` prints. Raises UnreadableError.
+
+    `pipe_from` writes the command line with which users give their own build of a folder.
+    """
     if not Path(folder).is_dir():
         raise UnreadableError(0, "-k needs a folder with a kustomization.yaml")
     program = next(filter(shutil.which, _PROGRAMS), None)
@@ -39,6 +43,10 @@ def build_kustomization(folder: str) -> bytes:
         raise UnreadableError(0, f"{name} cannot be started ({error.strerror})") from None
     if built.returncode:
         # Kustomize quotes the manifest that it cannot parse, which may be a Secret.
-        why = f"{name} failed with exit code {built.returncode}: run it on this folder to see why"
+        why = (
+            f"{name} failed with exit code {built.returncode}: run it on this folder to see why. "
+            "If the build needs flags, such as --enable-helm or --enable-alpha-plugins, add them "
+            f"to this command: {pipe_from(name, folder)}"
+        )
         raise UnreadableError(0, why)
     return built.stdout

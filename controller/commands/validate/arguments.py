@@ -1,6 +1,7 @@
 """The arguments that tell `validate` and `plan` which manifests to read."""
 
 import argparse
+import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -20,15 +21,32 @@ class Inputs:
     namespace: str = "default"
     kustomize: Sequence[str] = ()
     exclude: Sequence[str] = ()
+    is_namespace_assumed: bool = False
+    """Whether `namespace` is a guess, since --namespace was not given."""
+    command: str = "validate"
 
     @classmethod
-    def of(cls, arguments: argparse.Namespace) -> Self:
+    def of(
+        cls, arguments: argparse.Namespace, command: str = "validate", assumed: str | None = None
+    ) -> Self:
         """Take the inputs from a command line. Raises ConfigError if it names none."""
-        if not arguments.paths and not arguments.kustomize:
+        paths = [*arguments.paths, *arguments.filename]
+        if not paths and not arguments.kustomize:
             why = "is missing: give a file, a folder, - for standard input, or -k FOLDER"
             raise mistaken("PATH", why)
-        namespace = arguments.namespace or "default"
-        return cls(arguments.paths, namespace, arguments.kustomize, arguments.exclude)
+        return cls(
+            paths,
+            arguments.namespace or assumed or "default",
+            arguments.kustomize,
+            arguments.exclude,
+            is_namespace_assumed=not arguments.namespace,
+            command=command,
+        )
+
+    def pipe_from(self, tool: str, folder: object) -> str:
+        """Return the command line that gives this command a tool's build of a folder."""
+        namespace = "" if self.is_namespace_assumed else f" --namespace {self.namespace}"
+        return f"{tool} {shlex.quote(str(folder))} | kubectl lldap {self.command} -{namespace}"
 
     def is_excluded(self, path: Path) -> bool:
         """Return whether a pattern matches the end of the path, such as its last name."""
@@ -37,7 +55,7 @@ class Inputs:
         return any(fnmatchcase(end, str(Path(each))) for each in self.exclude for end in endings)
 
 
-def add_input_arguments(parser: argparse.ArgumentParser) -> None:
+def add_input_arguments(parser: argparse.ArgumentParser, assumed: str = "default") -> None:
     """Add the arguments that `Inputs.of` reads."""
     parser.add_argument(
         "paths",
@@ -46,6 +64,15 @@ def add_input_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="PATH",
         help=f"A file, a folder (all {', '.join(SUFFIXES)} files below it), or - for standard "
         "input.",
+    )
+    parser.add_argument(
+        "-f",
+        "--filename",
+        action="append",
+        default=[],
+        type=_not_empty,
+        metavar="PATH",
+        help="The same as PATH. May be repeated.",
     )
     parser.add_argument(
         "-k",
@@ -71,7 +98,7 @@ def add_input_arguments(parser: argparse.ArgumentParser) -> None:
         "--namespace",
         type=values.namespace,
         metavar="NAME",
-        help="Namespace of objects whose manifest names none. Default: default.",
+        help=f"Namespace of objects whose manifest names none. Default: {assumed}.",
     )
 
 

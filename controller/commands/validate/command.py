@@ -31,7 +31,7 @@ def add_validate(parser: argparse.ArgumentParser) -> None:
         "--lldap-virtual-group-namespace",
         metavar="NAME",
         help="Namespace of the built-in groups. Default: LLDAP_VIRTUAL_GROUP_NAMESPACE, else that "
-        "of their manifests, else lldap-operator.",
+        "of their manifests.",
     )
 
 

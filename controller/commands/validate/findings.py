@@ -5,6 +5,7 @@ import enum
 import re
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
+from pathlib import PurePath
 from typing import Any, Final, NamedTuple
 
 from controller.commands.reading.documents import Fields, Items
@@ -12,6 +13,7 @@ from controller.commands.words import counted, printable
 from controller.harness import Resource
 
 MAX_SUGGESTIONS: Final = 100  # each compares with all names
+NAME_THE_NAMESPACE: Final = "Give --namespace, or pipe in what your tool builds"
 _SHOWN_CHARACTERS: Final = 1000
 _INDEX: Final = re.compile(r"\[[0-9]+\]")
 _STEP: Final = re.compile(r"\[([0-9]{1,9})\]|\.?([^.\[]+)")
@@ -24,6 +26,8 @@ class FileObject:
     file: str
     body: Fields
     resource: Resource
+    is_namespace_assumed: bool = False
+    """Neither the manifest nor --namespace names one, so the tool that applies it decides."""
     unknown: dict[str, str] = field(default_factory=dict)
     """The fields that a tool fills in or changes later, each with its variables if it has any."""
     builds: set[str] = field(default_factory=set)
@@ -44,6 +48,19 @@ class FileObject:
         """Return False if the two objects may belong to different overlays, and so clusters."""
         is_moved = "" in (*self.unknown.values(), *other.unknown.values())
         return not is_moved or not self.builds.isdisjoint(other.builds)
+
+    def shares_namespace(self, other: "FileObject") -> bool:
+        """Return whether both get to one namespace, wherever a tool puts those that name none."""
+        if self.resource.namespace != other.resource.namespace:
+            return False
+        if not (self.is_namespace_assumed and other.is_namespace_assumed):
+            return self.is_namespace_assumed == other.is_namespace_assumed
+        return self.source == other.source or not self.builds.isdisjoint(other.builds)
+
+    @property
+    def source(self) -> str:
+        """The folder, build or stream. Tools give one namespace to all that it holds."""
+        return self.file if self.file.startswith("<") else str(PurePath(self.file).parent)
 
     def line_of(self, path: str) -> int:
         """Return the line of a field such as `spec.groups[2]`, or of its nearest parent."""
@@ -112,6 +129,10 @@ class Findings:
     def not_checked(self, at: FileObject, path: str, why: str) -> None:
         """Report a field that cannot be checked. Objects with the same cause share a line."""
         self._unchecked.setdefault((_INDEX.sub("", path), why), []).append((at, path))
+
+    def depends_on_namespace(self, at: FileObject, path: str) -> None:
+        """Report a field that would be a mistake only in a namespace that is assumed."""
+        self.not_checked(at, path, "it depends on a namespace that no manifest names")
 
     def nearest(self, name: str, spellings: Iterable[tuple[str, str]]) -> str | None:
         """Return the name whose spelling is most like `name`, until the limit is reached."""

@@ -3,17 +3,25 @@
 import io
 import os
 import re
-from collections.abc import Iterator, Sequence
+import shlex
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import BinaryIO, Final
 
 from controller.api import KINDS
 from controller.commands.reading.documents import UnreadableError
-from controller.commands.reading.files import SUFFIXES, contains, mapping_in, walk_files
+from controller.commands.reading.files import (
+    SUFFIXES,
+    archive_contains,
+    contains,
+    mapping_in,
+    walk_files,
+)
 from controller.commands.reading.kustomize import build_kustomization
 from controller.commands.validate.arguments import Inputs
-from controller.commands.validate.findings import FileObject, Findings, Level
+from controller.commands.validate.findings import NAME_THE_NAMESPACE, FileObject, Findings, Level
 from controller.commands.validate.kustomizations import (
     FLUX_GROUP,
     KUSTOMIZATION_NAMES,
@@ -46,27 +54,28 @@ class Loaded:
     """The Secrets whose values the inputs do not show, each with the reason."""
     unread: list[str] = field(default_factory=list)
     """The files that may declare further objects, but were not read or not understood."""
-    skipped: list[str] = field(default_factory=list)
-    """The files that name our kinds and that kubectl does not read, such as `people.yaml.j2`."""
+    skipped: dict[str, str] = field(default_factory=dict)
+    """The files that seem to have objects which were not read, each with the reason."""
     needs_build: bool = False
-    """Whether Kustomize may change, add or leave out one of the objects."""
+    """Whether Kustomize or Helm may change, add or leave out one of the objects."""
 
 
 def load_objects(
     inputs: Inputs, stdin: BinaryIO, findings: Findings, *, may_be_empty: bool = False
 ) -> Loaded:
-    """Read all inputs. Finding no object is a mistake, unless they `may_be_empty`."""
+    """Read all inputs. Finding no object is reported, unless they `may_be_empty`."""
     loader = _Loader(inputs, findings)
     loader.read_files()
     for folder in inputs.kustomize:
         loader.read_build(folder)
     if "-" in inputs.paths:
-        loader.add(read_manifests(_STDIN, stdin, inputs.namespace))
+        loader.add(read_manifests(_STDIN, stdin, inputs))
     loaded = loader.finish()
     if not (loaded.objects or may_be_empty or loaded.needs_build or findings.count()):
         why = f"there is no object of the kinds {', '.join(KINDS_BY_NAME)}: give your manifests"
         names = (_STDIN if path == "-" else path for path in (*inputs.paths, *inputs.kustomize))
-        findings.add(" ".join(names), 0, why)
+        level = Level.WARNING if loader.has_left_out else Level.MISTAKE
+        findings.add(" ".join(names), 0, why, level)
     return loaded
 
 
@@ -74,6 +83,8 @@ class _Loader:
     """Decides which files are ours, and collects what they hold."""
 
     def __init__(self, inputs: Inputs, findings: Findings) -> None:
+        self.has_left_out = False
+        """Whether objects may be in what is excluded or named as not checked."""
         self._loaded = Loaded()
         self._inputs = inputs
         self._findings = findings
@@ -84,6 +95,7 @@ class _Loader:
         """Read the files and folders, except patches and the files of other programs."""
         kustomizations, files = Kustomizations(self._objects_in), {}
         listed = self._list_files()
+        self._name_hidden_files(listed)
         for real, file in listed.items():
             if file.name in KUSTOMIZATION_NAMES:
                 kustomizations.add_file(file)
@@ -106,11 +118,11 @@ class _Loader:
         """Read what Kustomize builds of a folder."""
         name = f"<kustomize {folder}>"
         try:
-            built = io.BytesIO(build_kustomization(folder))
+            built = io.BytesIO(build_kustomization(folder, self._inputs.pipe_from))
         except UnreadableError as error:
             self._unreadable(folder, 0, str(error))
         else:
-            self.add(read_manifests(name, built, self._inputs.namespace))
+            self.add(read_manifests(name, built, self._inputs))
 
     def add(self, manifests: Manifests) -> None:
         """Add what a file or stream holds, and report what is wrong with its form."""
@@ -120,6 +132,9 @@ class _Loader:
         self._unreadable_secrets += [(manifests.name, text) for text in manifests.broken_secrets]
         for line, why in manifests.errors:
             self._unreadable(manifests.name, line, why)
+        for line in manifests.embedded:
+            why = "it holds lldap objects as values: pipe in what Helm or your tool makes of them"
+            self._not_checked(manifests.name, line, why)
 
     def finish(self) -> Loaded:
         """Report the fields that cannot be checked, and return all that was read."""
@@ -128,6 +143,9 @@ class _Loader:
             for path, variables in each.unknown.items():
                 if variables:
                     self._findings.not_checked(each, path, f"it has the variable {variables}")
+            if each.is_namespace_assumed and each.knows("metadata.namespace"):
+                why = f"{each.resource.namespace} is assumed. {NAME_THE_NAMESPACE}"
+                self._findings.not_checked(each, "metadata.namespace", why)
             if self._unreadable_secrets:
                 self._find_unreadable_secret(each)
         return loaded
@@ -146,23 +164,45 @@ class _Loader:
 
     def _list_files(self) -> dict[Path, Path]:
         """Return each file once, by its real path."""
-        given = (Path(path) for path in self._inputs.paths if path != "-")
-        files = (
-            file
-            for path in given
-            if not self._inputs.is_excluded(path)
-            for file in self._walk(path)
-        )
+        files = (file for path in self._given() for file in self._walk(path))
         return {Path(os.path.realpath(file)): file for file in files}
+
+    def _given(self) -> list[Path]:
+        paths = (Path(path) for path in self._inputs.paths if path != "-")
+        return [path for path in paths if not self._is_excluded(path)]
+
+    def _is_excluded(self, path: Path) -> bool:
+        is_excluded = self._inputs.is_excluded(path)
+        self.has_left_out |= is_excluded
+        return is_excluded
+
+    def _name_hidden_files(self, listed: Collection[Path]) -> None:
+        """Name the hidden manifests, which kubectl applies, and which mostly are another tool's."""
+
+        def is_skipped(path: Path) -> bool:
+            return path.name == ".git" or self._inputs.is_excluded(path)
+
+        for folder in filter(os.path.isdir, self._given()):
+            with suppress(OSError):  # A visible folder that cannot be read is reported already.
+                for file in walk_files(folder, is_skipped, hidden=True):
+                    is_new = file.suffix in SUFFIXES and Path(os.path.realpath(file)) not in listed
+                    if is_new and _may_be_ours(file):
+                        why = "hidden files are not read: give its path, or --exclude it"
+                        self._not_checked(str(file), 0, why)
 
     def _walk(self, path: Path) -> Iterator[Path]:
         try:
             if not path.is_dir():
                 yield path
                 return
-            for file in walk_files(path, self._inputs.is_excluded):
+            for file in walk_files(path, self._is_excluded):
                 if file.suffix.lower() in SUFFIXES or file.name in KUSTOMIZATION_NAMES:
                     yield file
+                elif _chart_of(file) and file.name != "NOTES.txt":
+                    yield file  # Helm renders a template with any name.
+                elif file.suffix == ".tgz" and (file.parent.parent / "Chart.yaml").is_file():
+                    if archive_contains(file, OUR_KINDS):
+                        self._ask_for_helm(file.parent.parent)
                 elif any(suffix.lower() in SUFFIXES for suffix in file.suffixes):
                     self._warn_of_suffix(file)
         except OSError as error:
@@ -170,32 +210,25 @@ class _Loader:
             self._unreadable(str(error.filename), 0, why)
 
     def _warn_of_suffix(self, file: Path) -> None:
-        try:
-            is_ours = contains(file, OUR_KINDS)
-        except UnreadableError:
-            is_ours = True
-        if is_ours:
+        if _may_be_ours(file):
             why = f"it is not read, since its name ends in {file.suffix}: rename or --exclude it"
             self._findings.add(str(file), 0, why, Level.WARNING)
-            self._loaded.skipped.append(str(file))
+            self._loaded.skipped[str(file)] = "only .yaml, .yml and .json files are read"
 
     def _read_file(self, file: Path) -> Manifests:
-        name, namespace = str(file), self._inputs.namespace
+        name = str(file)
         if not file.is_file():  # A pipe, as in <(helm template), can be read only once.
-            return read_manifests(name, file, namespace)
+            return read_manifests(name, file, self._inputs)
         try:
             if not contains(file, _RELEVANT):
                 return Manifests(name)
             is_ours = contains(file, OUR_KINDS)
             if is_ours and (chart := _chart_of(file)) and contains(file, _TEMPLATE):
-                why = (
-                    "the templates of this chart declare our kinds: pipe the output of helm "
-                    "template into this command with the path -, or give --exclude"
-                )
-                return Manifests(str(chart), errors=[(0, why)])
+                self._ask_for_helm(chart)
+                return Manifests(name)
         except UnreadableError as error:
             return Manifests(name, errors=[(0, f"{error}: fix that, or give --exclude")])
-        manifests = read_manifests(name, file, namespace)
+        manifests = read_manifests(name, file, self._inputs)
         if not is_ours and not manifests.objects:
             manifests.errors.clear()
         return manifests
@@ -210,10 +243,13 @@ class _Loader:
     def _ask_for_build(self, changing: list[Kustomization]) -> None:
         first = min(changing, key=lambda each: not each.is_flux)
         others = f" and {len(changing) - 1} more" if len(changing) > 1 else ""
+        folder, pipe_from = Path(first.file).parent, self._inputs.pipe_from
         advice = (
-            "-k does not apply a Flux Kustomization: pipe the output of flux build kustomization in"
+            "-k does not apply a Flux Kustomization. Pipe in Flux's build: "
+            + pipe_from("flux build kustomization NAME --path", os.path.relpath(first.folder))
             if first.is_flux
-            else f"Give -k with the folder that you apply, such as -k {Path(first.file).parent}"
+            else f"Give -k with the folder that you apply, such as -k {shlex.quote(str(folder))}, "
+            f"or pipe in your own build: {pipe_from('kubectl kustomize', folder)}"
         )
         why = (
             f"this kustomization{others} may change, add or leave out lldap objects, and what "
@@ -222,9 +258,31 @@ class _Loader:
         self._findings.add(first.file, 0, why, Level.WARNING)
         self._loaded.needs_build = True
 
+    def _ask_for_helm(self, chart: Path) -> None:
+        why = (
+            "the lldap objects of this chart are not checked. Give --exclude, or pipe in Helm's "
+            f"build with your values: {self._inputs.pipe_from('helm template', chart)}"
+        )
+        self._findings.add(str(chart), 0, why, Level.WARNING)
+        self._loaded.unread.append(str(chart))
+        self._loaded.needs_build = True
+
+    def _not_checked(self, file: str, line: int, why: str) -> None:
+        self._findings.add(file, line, why, Level.NOT_CHECKED)
+        self._loaded.unread.append(file)
+        self._loaded.skipped[file] = why
+        self.has_left_out = True
+
     def _unreadable(self, file: str, line: int, why: str) -> None:
         self._loaded.unread.append(file)
         self._findings.add(file, line, why)
+
+
+def _may_be_ours(file: Path) -> bool:
+    try:
+        return contains(file, OUR_KINDS)
+    except UnreadableError:
+        return True
 
 
 def _chart_of(file: Path) -> Path | None:

@@ -17,6 +17,7 @@ from controller.commands.reading.files import (
     read_bytes,
 )
 from controller.commands.reading.variables import find_variables, is_substituted
+from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import FileObject, nearest
 from controller.commands.validate.kustomizations import FLUX_GROUP
 from controller.harness import Resource
@@ -54,15 +55,19 @@ class Manifests:
     """The texts of documents that seem to be Secrets and cannot be parsed."""
     flux_kustomizations: list[dict[str, Any]] = field(default_factory=list)
     errors: list[tuple[int, str]] = field(default_factory=list)
+    embedded: list[int] = field(default_factory=list)
+    """The lines of documents that hold our objects as values, as those of a Helm chart can."""
 
 
-def read_manifests(name: str, source: Path | BinaryIO, namespace: str) -> Manifests:
-    """Read a file or stream. `namespace` is for objects that name none."""
+def read_manifests(name: str, source: Path | BinaryIO, inputs: Inputs) -> Manifests:
+    """Read a file or stream."""
     manifests = Manifests(name)
     try:
         for document in read_documents(decode_text(read_bytes(source))):
             for body in _bodies(document, manifests):
-                found = FileObject(name, body, _resource(body, namespace))
+                is_named = mapping_in(body, "metadata").get("namespace")
+                is_assumed = inputs.is_namespace_assumed and not is_named
+                found = FileObject(name, body, _resource(body, inputs.namespace), is_assumed)
                 if "${" in document.text and is_substituted(body):
                     _mark_variables(found)
                 _sort(found, manifests)
@@ -141,7 +146,7 @@ def _sort(found: FileObject, manifests: Manifests) -> None:
     elif kind == "Kustomization" and str(body.get("apiVersion")).startswith(FLUX_GROUP):
         manifests.flux_kustomizations.append(resource.spec)
     elif not _seems_ours(body):
-        return
+        manifests.embedded += [found.line_of("")] if _embeds_objects(body) else []
     elif is_encrypted(body):
         why = f"{found} is encrypted: pipe the output of sops --decrypt in"
         manifests.errors.append((found.line_of("sops"), why))
@@ -157,6 +162,16 @@ def _seems_ours(body: Fields) -> bool:
     return str(body.get("kind")).lower() in {kind.singular for kind in KINDS} or any(
         isinstance(value, str) and value.strip().startswith(f"{GROUP}/v") for value in body.values()
     )
+
+
+def _embeds_objects(value: object) -> bool:
+    """Return whether one of our objects lies somewhere below a value, also as text."""
+    if isinstance(value, str):
+        return API_VERSION in value and "spec" in value
+    if isinstance(value, dict):
+        is_object = value.get("apiVersion") == API_VERSION and "spec" in value
+        return is_object or any(map(_embeds_objects, value.values()))
+    return isinstance(value, list) and any(map(_embeds_objects, value))
 
 
 def _hides_objects(value: object) -> bool:

@@ -1,6 +1,7 @@
 """What the API server refuses of one object."""
 
 import re
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
 from typing import Any, Final
 
@@ -42,7 +43,7 @@ Problems = Iterator[tuple[str, str]]
 
 def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
     """Check each object by itself, and return all but those that would replace another."""
-    seen: dict[str, FileObject] = {}
+    seen: dict[str, list[FileObject]] = defaultdict(list)
     distinct = []
     for each in loaded.objects:
         misspelt = _report_unknown_fields(each, findings)
@@ -51,16 +52,27 @@ def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
                 findings.mistake(each, path, message)
         _warn_of_misspelt_keys(each, findings)
         if each.resource.kind == LLDAP_USER.kind and each.knows("spec.passwordPolicy"):
-            for path, message in find_ignored_user_fields(each.resource.spec).items():
-                findings.warning(each, path, message)
-        is_named = each.knows("metadata.name", "metadata.namespace")
-        first = seen.setdefault(str(each), each) if is_named else each
-        if first is each:
-            distinct.append(each)
-        else:
+            _warn_of_ignored_fields(each, loaded, findings)
+        namesakes = seen[str(each)] if each.knows("metadata.name", "metadata.namespace") else []
+        if first := next(filter(each.shares_namespace, namesakes), None):
             why = f"it would replace {first.where('metadata.name')}: rename or remove one"
             findings.mistake(each, "metadata.name", why)
+            continue
+        if namesakes:
+            findings.depends_on_namespace(each, "metadata.name")
+        namesakes.append(each)
+        distinct.append(each)
     return distinct
+
+
+def _warn_of_ignored_fields(user: FileObject, loaded: Loaded, findings: Findings) -> None:
+    ignored = find_ignored_user_fields(user.resource.spec)
+    name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
+    secret = loaded.secrets.get(f"{user.resource.namespace}/{name}")
+    if secret and not (secret.body.get("data") or secret.body.get("stringData")):
+        ignored.pop("spec.passwordSecretRef", None)  # `export --secrets` prepares it for later.
+    for path, message in ignored.items():
+        findings.warning(user, path, message)
 
 
 def _problems(found: FileObject) -> Problems:

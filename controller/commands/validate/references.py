@@ -43,7 +43,6 @@ _NAMED_BY: Final = {
     LLDAP_ATTRIBUTE_SCHEMA: "attributeName",
 }
 _AVATAR: Final = AttributeSchema("avatar", AttributeType.JPEG_PHOTO)
-_DEFAULT_HOME: Final = "lldap-operator"
 
 
 class References:
@@ -78,9 +77,10 @@ class References:
         built_in = (
             each.resource.namespace
             for key, each in self._groups.items()
-            if self._is_virtual(key, each) and each.knows("metadata.namespace")
+            if self._is_virtual(key, each) and _is_placed(each)
         )
-        self._home = home or next(built_in, _DEFAULT_HOME)
+        self._home = home or next(built_in, None)
+        self._assumed = {id(each.resource) for each in objects if each.is_namespace_assumed}
         self._shapes = {attribute_claim(Target.USER, _AVATAR.name): _AVATAR}
         for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
             with contextlib.suppress(InvalidSpec):  # It is reported as that.
@@ -140,9 +140,13 @@ class References:
                     each.resource.spec.get("passwordSecretRef") for each in (first, user)
                 )
                 sources = (f"{path}.name",) if is_named else (f"{path}.name", "metadata.name")
-                if _clash(first, user, *sources, "metadata.namespace"):
+                if not _clash(first, user, *sources, "metadata.namespace"):
+                    continue
+                if first.shares_namespace(user):
                     why = f"{first.where(path)} generates this Secret too: give each its own"
                     self._findings.mistake(user, path, why)
+                else:
+                    self._findings.depends_on_namespace(user, path)
 
     # --- names that nothing declares ---------------------------------------------------------
 
@@ -187,6 +191,13 @@ class References:
         key = group_key(name)
         is_bare = key in BUILT_IN_GROUPS and key not in self._groups and not self._allow_external
         if is_bare and not self._find_possible_source(LLDAP_GROUP, name):
+            if self._home is None:
+                why = (
+                    "no manifest says which namespaces this built-in group allows. Add its "
+                    "LldapGroup, or give --lldap-virtual-group-namespace"
+                )
+                self._findings.not_checked(at, path, why)
+                return None
             metadata = {"namespace": self._home, "name": virtual_name(self._instance, key)}
             return Resource(
                 {"kind": LLDAP_GROUP.kind, "metadata": metadata, "spec": {"displayName": key}}
@@ -198,10 +209,14 @@ class References:
 
     def _check_joining(self, at: FileObject, path: str, name: str) -> None:
         if (group := self._find_group(at, path, name)) and at.knows("metadata.namespace"):
-            self._check_allowed(at, path, group, at.resource.namespace)
+            self._check_allowed(at, path, group, at.resource)
 
-    def _check_allowed(self, at: FileObject, path: str, group: Resource, namespace: str) -> None:
-        if not allows(group, namespace):
+    def _check_allowed(self, at: FileObject, path: str, group: Resource, joiner: Resource) -> None:
+        if allows(group, namespace := joiner.namespace):
+            return
+        if self._assumed & {id(group), id(joiner)}:
+            self._findings.depends_on_namespace(at, path)
+        else:
             why = (
                 f"namespace {namespace} may not join {quoted(claim_of(group))}: add {namespace} to "
                 f"spec.allowedNamespaces of LldapGroup {group.key}"
@@ -226,8 +241,11 @@ class References:
             self._findings.warning(membership, path, why)
             return
         user = self._find(LLDAP_USER, key, membership, path, user_name)
-        is_placed = user and all(each.knows("metadata.namespace") for each in (user, membership))
-        if user and is_placed and user.resource.namespace != namespace:
+        is_known = user and all(each.knows("metadata.namespace") for each in (user, membership))
+        is_apart = user and is_known and user.resource.namespace != namespace
+        if user and is_apart and not (_is_placed(user) and _is_placed(membership)):
+            self._findings.depends_on_namespace(membership, path)
+        elif user and is_apart:
             why = f"{user.where('')} is in another namespace: move the membership there"
             self._findings.mistake(membership, path, why)
         elif (
@@ -250,9 +268,11 @@ class References:
         if problem := member_of_problem(key):
             self._findings.warning(group, "spec.displayName", problem)
         if is_built_in(key):
-            is_away = group.knows("metadata.namespace") and group.resource.namespace != self._home
+            is_away = _is_placed(group) and self._home not in {None, group.resource.namespace}
             if is_away or not self._is_virtual(key, group):
-                right = f"{self._home}/{virtual_name(self._instance, key.strip())}"
+                right = "/".join(
+                    filter(None, (self._home, virtual_name(self._instance, key.strip())))
+                )
                 self._findings.mistake(
                     group, "metadata.name", f"the object of this built-in group is {right}"
                 )
@@ -262,9 +282,9 @@ class References:
                 )
         for path, name in _entries(group, "includeGroups", str):
             if (included := self._find_group(group, path, name)) and _knows_namespaces(group):
-                self._check_allowed(group, path, group.resource, included.namespace)
+                self._check_allowed(group, path, group.resource, included)
                 if is_built_in(name):
-                    self._check_allowed(group, path, included, group.resource.namespace)
+                    self._check_allowed(group, path, included, group.resource)
 
     def _check_nesting(self) -> None:
         graph = {
@@ -321,6 +341,10 @@ def _entries(found: FileObject, field: str, entry_type: type) -> Iterator[tuple[
 def _has_unknown(found: FileObject, path: str) -> bool:
     """Return whether a field, or anything below it, is filled in or changed later."""
     return not found.knows(path) or any(each.startswith(path) for each in found.unknown)
+
+
+def _is_placed(found: FileObject) -> bool:
+    return found.knows("metadata.namespace") and not found.is_namespace_assumed
 
 
 def _knows_namespaces(group: FileObject) -> bool:

@@ -71,7 +71,9 @@ def _check_secret(user: FileObject, secret: FileObject, key: str, findings: Find
     except (ValueError, PasswordRejected) as error:
         findings.mistake(secret, path, str(error))
         return
-    if value is None:
+    if value is None and not user.shares_namespace(secret):
+        findings.depends_on_namespace(user, "spec.passwordSecretRef")
+    elif value is None:
         why = f"{secret.where('')} has no key {key}: add it, unless it is filled in elsewhere"
         findings.warning(user, "spec.passwordSecretRef", why)
     elif what := describe_placeholder(value.decode()):

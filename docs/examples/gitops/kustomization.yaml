@@ -5,6 +5,8 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: people
+labels:
+  - pairs: {app: people} # for kubectl lldap plan --prune --selector app=people
 components:
   - secret-names # for secretGenerator and namePrefix
 resources:

@@ -1,5 +1,6 @@
 """`lldap-operator plan`: what it foresees, what it says it cannot know, and how it prints."""
 
+import itertools
 import json
 
 import pytest
@@ -264,12 +265,16 @@ def test_a_variable_is_no_value(bed):
     ]
     assert lines(bed, files, "--prune") == [
         "~ ida leaves ops",
+        (
+            "may be deleted: LldapUser team-a/wiki-bind: it stays only if LldapUser "
+            "team-a/${APP}-bind, which cannot be planned, is its manifest"
+        ),
         "unknown: all that LldapUser team-a/${APP}-bind does: it cannot be planned without ${APP}",
         *(
             f"unknown: whether spec.{name} of LldapUser team-a/ida changes: it has the variable {v}"
             for name, v in (("disabled", "${OFF}"), ("email", "${DOMAIN}"), ("groups", "${TEAM}"))
         ),
-        "0 to create, 1 to change, 0 to delete",
+        "0 to create, 1 to change, 0 to delete, 1 may be deleted",
     ]
     other = user("ida", email="eve@${DOMAIN}", groups=["crew", "ops"])
     assert lines(bed, [other])[0] == '~ ida email: ida@example.org → "eve@${DOMAIN}"'
@@ -355,3 +360,32 @@ def test_the_recycle_bin_has_its_own_words():
     ]
     apply(bed, [CREW, IDA, bob])
     assert plan(bed, [CREW, IDA, bob]) == (0, "nothing to do")
+
+
+def test_a_sync_between_the_reads_of_the_cluster_and_of_lldap_is_no_change():
+    bed = Bed(recycle_bin_seconds=3600)
+    apply(bed, [CREW, IDA])
+    removed = []
+
+    def remove_ida(call, forward):
+        if not removed:
+            removed.append(call)
+            bed.delete("LldapUser", "ida")
+            bed.run(3)
+        return forward(call)
+
+    bed.lldap.hooks.append(remove_ida)
+    assert plan(bed, [CREW]) == (0, "nothing to do")
+    assert bed.find("LldapUser", "ida") is None
+
+
+def test_it_says_so_if_the_cluster_keeps_changing(bed):
+    apply(bed, [CREW, IDA])
+    numbers = itertools.count()
+
+    def edit(call):
+        if "/lldapgroups" in call.path:
+            bed.merge("LldapUser", "ida", {"metadata": {"labels": {"n": str(next(numbers))}}})
+
+    unknown, summary = lines(bed, [CREW], answer=edit)
+    assert ("objects kept changing" in unknown, summary) == (True, "no known changes, 1 unknown")

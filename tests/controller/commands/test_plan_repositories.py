@@ -77,10 +77,11 @@ def test_it_says_which_fields_a_tool_fills_in(checkout):
 
 
 @pytest.mark.parametrize(("style", "says"), [("argocd", "Give -k"), ("helm", "helm template")])
-def test_without_the_build_one_line_asks_for_it(checkout, style, says):
+def test_without_the_build_one_line_asks_for_it(bed, checkout, style, says):
     checkout(style)
-    line, _summary = validate(paths=["."])[1]
-    assert says in line
+    code, (line, _summary) = validate(paths=["."])
+    assert (code, says in line) == (0, True)
+    assert plan(bed, None, ".", "--prune", "--namespace=team-a")[0] == 2
 
 
 PLANTED = {

@@ -8,6 +8,7 @@ from controller.api.names import SUCCESSOR_ANNOTATION
 from tests.support.manifestfiles import group, membership, schema, secret, user, validate
 
 ADMINS = {"displayName": "lldap_admin", "allowedNamespaces": ["default"]}
+READERS = group("default--lldap-strict-readonly", "home", displayName="lldap_strict_readonly")
 WITH_SECRET = user("a", passwordPolicy="Manage", passwordSecretRef={"name": "s"})
 
 
@@ -71,10 +72,11 @@ MISTAKES = {
     "no LldapUser has": [group("g"), membership("a", "g")],
     "move the membership": [group("g"), user("a", "other"), membership("a", "g")],
     "add other to spec.allowedNamespaces": [group("g"), user("a", "other", groups=["g"])],
-    "of LldapGroup lldap-operator/default--lldap-admin": [user("a", groups=["lldap_admin"])],
+    "of LldapGroup home/default--lldap-admin": [READERS, user("a", groups=["lldap_admin"])],
     "of LldapGroup default/top": [group("top", includeGroups=["g"]), group("g", "other")],
     'namespace default may not join "lldap_admin"': [
-        group("top", includeGroups=["lldap_admin"], allowedNamespaces=["lldap-operator"])
+        READERS,
+        group("top", includeGroups=["lldap_admin"], allowedNamespaces=["home"]),
     ],
     "the object of this built-in group is": [group("admins", **ADMINS)],
     "cycle a → b → a": [group("a", includeGroups=["b"]), group("b", includeGroups=["A"])],
@@ -124,13 +126,23 @@ def test_it_is_found_and_no_secret_is_quoted(says):
     [
         [group("g", allowedNamespaces=["*"]), user("a", "other", groups=["G"])],
         [group("default--lldap-admin", "security", **ADMINS), user("a", groups=["lldap_admin"])],
-        [user("a", "lldap-operator", groups=["lldap_admin"])],
+        [READERS, user("a", "home", groups=["lldap_admin"])],
+        [user("a", passwordSecretRef={"name": "s"}), secret("s")],
         [user("a"), user("a", "other", {"labels": {INSTANCE_LABEL: "second"}})],
         [WITH_SECRET, secret("t", data={"password": "ENC[…]"}, sops={}), {"kind": "Pod"}, {"a": 1}],
         chain(8),
         "".join(documents(40)),
     ],
-    ids=["shared", "built-in", "at home", "instances", "other kinds", "nested", "benchmark"],
+    ids=[
+        "shared",
+        "built-in",
+        "at home",
+        "empty Secret",
+        "instances",
+        "other kinds",
+        "nested",
+        "benchmark",
+    ],
 )
 def test_what_is_right_passes(objects):
     code, lines = validate(objects)
@@ -139,6 +151,6 @@ def test_what_is_right_passes(objects):
 
 def test_objects_kept_elsewhere_can_be_allowed_but_those_here_still_count():
     objects = [user("a", groups=["g", "lldap_admin"], attributes=[{"name": "x", "value": []}])]
-    assert validate(objects)[1][-1] == "1 object, 3 mistakes, 0 warnings"
+    assert validate(objects)[1][-1] == "1 object, 2 mistakes, 0 warnings"
     assert validate(objects, "--allow-external")[0] == 0
     assert validate([*objects, group("g", "other")], "--allow-external")[0] == 1

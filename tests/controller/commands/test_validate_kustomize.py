@@ -1,8 +1,14 @@
 """What `validate` reports of a folder with kustomizations, and of files that a tool completes."""
 
+import gzip
+import shlex
+import subprocess
+from pathlib import Path
+
 import pytest
 import yaml
 
+from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.manifestfiles import group, manifest, schema, secret, user, validate
 
 IDA = user("ida", passwordPolicy="Manage", passwordSecretRef={"name": "pw"}, groups=["crew"])
@@ -97,6 +103,48 @@ def test_a_failed_build_is_a_mistake(check, monkeypatch):
     monkeypatch.setenv("PATH", "/nonexistent")
     code, lines = check(FILES, path="-kapp")
     assert (code, "needs kubectl or kustomize" in lines[0]) == (1, True)
+
+
+@pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
+def test_a_build_that_needs_flags_is_told_how_to_pipe_it_in(check, monkeypatch):
+    monkeypatch.setenv("PATH", str(Path(KUBECTL).parent))
+    outside = {
+        "crew.yaml": [group("crew")],
+        "my app/Kustomization": {"resources": ["../crew.yaml"]},
+    }
+    code, (line, _) = check(outside, path="-kmy app")
+    build, _, command = line.rpartition(": ")[2].partition(" | ")
+    assert (code, command) == (1, "kubectl lldap validate - --namespace default")
+    built = subprocess.check_output([*shlex.split(build), "--load-restrictor=LoadRestrictionsNone"])
+    assert validate(built) == (0, ["1 object, 0 mistakes, 0 warnings"])
+
+
+TEMPLATE = yaml.safe_dump(group("crew")) + "# {{ .Values.name }}"
+CHART = {"chart/Chart.yaml": {"name": "people"}}
+UNCHECKED = {
+    "template": CHART | {"chart/templates/group.yaml": TEMPLATE},
+    "named template": CHART | {"chart/templates/_group.tpl": TEMPLATE},
+    "values": CHART | {"chart/values.yaml": {"extraObjects": [group("crew")]}},
+    "values as text": CHART | {"chart/values.yaml": {"extraObjects": [TEMPLATE]}},
+    "hidden file": {"chart/.crew.yaml": group("crew")},
+    "hidden folder": {"chart/.more/crew.yaml": group("crew")},
+}
+
+
+@pytest.mark.parametrize("case", UNCHECKED)
+def test_what_kubectl_or_helm_would_apply_is_named_and_lets_the_hook_pass(check, case):
+    code, lines = check(UNCHECKED[case])
+    assert code == 0
+    assert any(line.startswith("chart") and "not checked" in line for line in lines)
+    code, lines = check({}, "--exclude=chart")
+    assert (code, "not checked" in "".join(lines)) == (0, False)
+
+
+def test_a_packed_chart_is_named_if_it_has_our_kinds(check, tmp_path):
+    check(FILES | CHART | {"chart/charts/.keep": "", "chart/templates/NOTES.txt": TEMPLATE})
+    for content, warnings in (("kind: Pod", "0 warnings"), (TEMPLATE, "1 warning")):
+        (tmp_path / "chart/charts/more.tgz").write_bytes(gzip.compress(content.encode()))
+        assert check({})[1][-1] == f"2 objects, 0 mistakes, {warnings}"
 
 
 def test_excluded_files_and_folders_are_not_read(check):

@@ -1,0 +1,126 @@
+"""`plan` names each object that is or may be deleted, whatever it cannot know or has to cut."""
+
+import subprocess
+
+import pytest
+import yaml
+
+from controller.commands.plan.formats import as_markdown
+from controller.commands.plan.managers import FLUX
+from controller.commands.plan.result import Action, Blocked, Entry, Plan, PossibleDeletion
+from tests.support import appliers
+from tests.support.docpages import DOCS
+from tests.support.kustomize import KUBECTL, NO_KUBECTL
+from tests.support.manifestfiles import user
+from tests.support.planning import apply, lines, plan, report
+
+LABELS = {"labels": {"app": "people"}}
+ALICE, BOB = (user(name, "team-a", LABELS) for name in ("alice", "bob"))
+
+
+@pytest.fixture
+def synced(bed):
+    for each in (ALICE, BOB):
+        appliers.flux(bed, each)
+    appliers.flux(bed, user("wiki", "team-a"), "wiki")
+    bed.run(3)
+    return bed
+
+
+def possible(bed, objects, *flags):
+    found = report(bed, objects, "--prune", *flags)["may_be_deleted"]
+    return [each["object"].partition("/")[2] for each in found]
+
+
+def test_all_that_a_variable_in_a_name_may_stand_for_is_named(synced):
+    flag = f"--selector={FLUX}/name=people"
+    assert possible(synced, [user("${APP}")], flag) == ["alice", "bob"]
+    assert possible(synced, [ALICE, user("${APP}")], flag) == ["bob"]
+    code, text = plan(synced, [ALICE, user("${APP}")], "--prune", flag)
+    assert code == 1
+    assert text.endswith("0 to create, 0 to change, 0 to delete, 1 may be deleted")
+
+
+def test_a_label_with_a_variable_may_match_the_selector(synced):
+    alice = user("alice", None, {"labels": {"app": "${APP}"}})
+    found = lines(synced, [alice], "--prune", "-l", "app=people")
+    assert [line for line in found if line[0] == "-"] == ["- bob delete the account"]
+
+
+@pytest.mark.parametrize("name", ["poeple", "wiki"])
+def test_with_the_selector_of_no_or_another_application_the_deletion_is_named(synced, name):
+    flag = f"--selector={FLUX}/name={name}"
+    assert possible(synced, [ALICE], flag) == ["bob"]
+    assert "warning: --selector matches none of" in plan(synced, [ALICE], "--prune", flag)[1]
+
+
+def test_if_no_manifest_is_in_the_cluster_yet_all_of_the_namespace_is_named(synced):
+    assert possible(synced, [user("carol")], f"-l{FLUX}/name=poeple") == ["alice", "bob", "wiki"]
+
+
+@pytest.mark.parametrize("flags", [["--prune"], []])
+def test_a_selector_that_matches_no_manifest_is_an_error(synced, flags):
+    code, text = plan(synced, [ALICE], "--selector=app=poeple", *flags)
+    assert (code, "--selector matches no manifest" in text) == (2, True)
+
+
+def test_the_last_manifest_of_an_application_can_go_while_others_stay(synced):
+    found = lines(synced, [user("wiki")], "--prune", "--selector=app=people")
+    assert found[:2] == ["- alice delete the account", "- bob delete the account"]
+
+
+@pytest.mark.parametrize("flags", [[], [f"-l{FLUX}/name=people"]])
+def test_the_last_object_of_the_application_in_a_namespace_is_named(synced, flags):
+    appliers.flux(synced, user("carol", "team-b"))
+    synced.run(3)
+    assert possible(synced, [ALICE, BOB], *flags) == ["carol"]
+
+
+def test_helm_keeps_an_object_only_for_the_exact_annotation(bed):
+    release, policy = {"meta.helm.sh/release-name": "people"}, "helm.sh/resource-policy"
+    metadata = {
+        "alice": {"annotations": release | {policy: "keep"}},
+        "bob": {"annotations": release, "labels": {policy: "keep"}},
+        "carol": {"annotations": release | {policy: "Keep"}},
+    }
+    apply(bed, [user(name, None, each) for name, each in metadata.items()])
+    assert lines(bed, "", "--prune")[:2] == [
+        "- bob delete the account",
+        "- carol delete the account",
+    ]
+
+
+@pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
+def test_the_selector_of_the_guides_workflow_finds_a_removal_from_the_example(bed):
+    assert "--prune --selector app=people" in (DOCS / "guides/validate-and-plan.md").read_text()
+    built = subprocess.check_output([KUBECTL, "kustomize", DOCS / "examples/gitops"], text=True)
+    objects = list(yaml.safe_load_all(built.replace("namespace: people", "namespace: team-a")))
+    objects = [each for each in objects if each["kind"] != "Namespace"]
+    apply(bed, objects)
+    rest = [each for each in objects if each["metadata"]["name"] != "bob"]
+    assert "- bob delete the account" in lines(bed, rest, "--prune", "--selector=app=people")
+
+
+def deletion(name):
+    return Entry("user", name, Action.DELETE, steps=["delete the account"])
+
+
+def test_a_long_comment_keeps_deletions_before_all_else():
+    many = [f"{number} {'x' * 200}" for number in range(400)]
+    changes = [
+        *(Entry("user", "new", Action.CREATE, steps=[each]) for each in many),
+        Entry("user", "alice", privileged=True, steps=many),
+        deletion("bob"),
+    ]
+    blocked = [Blocked("LldapUser people/x", "Conflict", each, new=False) for each in many]
+    carol = PossibleDeletion("LldapUser people/carol", "why")
+    comment = as_markdown(Plan(changes, blocked, many, many, [carol]))
+    assert len(comment) < 65_536
+    starts = [" ".join(line.split()[:2]) for line in comment.splitlines()[3:6]]
+    assert starts == ["! alice", "- bob", "may be"]
+
+
+def test_a_comment_that_cannot_hold_all_deletions_counts_the_rest():
+    comment = as_markdown(Plan([deletion(f"user{n}") for n in range(3000)], [], ["w"], []))
+    cut = 3000 - comment.count("delete the account")
+    assert f"{cut + 1} more lines, {cut} of them deletions" in comment
