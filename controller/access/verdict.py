@@ -50,9 +50,8 @@ class Cause(enum.StrEnum):
     PROTECTED = "it is protected from this namespace"
     AWAITS_PASSWORD = "the account joins no group until its new password and e-mail address are set"  # noqa: S105
     OTHER_NAMESPACE = (
-        "the account was adopted from another namespace, whose user may still be logged in. To "
-        "allow built-in groups, have an lldap admin set its attribute kubernetes-owner to "
-        '"invite INSTANCE NAMESPACE/NAME" of the LldapUser'
+        "the account was adopted from another namespace or cluster, whose user may still be "
+        "logged in"
     )
     FORMER_NAME = "the name still means a renamed group that the account is in"
 

@@ -176,8 +176,8 @@ class Reason(enum.StrEnum):
             "not allow this object to adopt it."
         ),
         (
-            "Run `lldap-operator export --invite`, or ask an lldap admin to set the invitation "
-            "from the message."
+            "Run the command in the message, which invites this one object. Or ask an lldap "
+            "admin to set the invitation from the message."
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )

@@ -288,8 +288,9 @@ _STATUS: Final = status(
         name="takenFrom",
         type=String(),
         description=(
-            "The other namespace that had the account, if this object adopted it without a "
-            "hand-over or an invitation. Such an account joins no built-in group."
+            "The namespace that had the account, if that is another one or in another cluster, "
+            "and this object adopted the account without a hand-over or an invitation. Such an "
+            "account joins no built-in group."
         ),
     ),
     Field(
@@ -392,7 +393,6 @@ LLDAP_USER: Final = Kind(
             Column(
                 name="GroupsReady",
                 path=f'.status.conditions[?(@.type=="{GROUPS_READY}")].status',
-                priority=1,
             ),
         ),
     ),

@@ -47,14 +47,14 @@ class Row:
 def _unusable(error: BaseException) -> str:
     return (
         f"lldap gave no usable answer ({type(error).__name__}): check that it runs and that "
-        "LLDAP_URL is right; `lldap-operator doctor` shows the details"
+        "LLDAP_URL is right; `kubectl lldap doctor` shows the details"
     )
 
 
 def _unreachable(error: BaseException) -> str:
     return (
         f"{error}. Check that lldap runs and that LLDAP_URL and LLDAP_CA_FILE are right; "
-        "`lldap-operator doctor` shows the details"
+        "`kubectl lldap doctor` shows the details"
     )
 
 

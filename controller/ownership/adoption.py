@@ -4,10 +4,11 @@ import enum
 from collections.abc import Callable
 
 from controller.api import LLDAP_GROUP, DeletionPolicy
+from controller.api.commands import invite_command, purge_command
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
-from controller.harness import ReasonedError, Resource, fail
+from controller.harness import ReasonedError, Resource, bounded, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import Binned, binned, describe_binned, format_time
@@ -131,11 +132,11 @@ class AdoptionRules:
             case Mark() if not self._ownership.dead(kind_of(entry), mark):
                 raise self._owned_error(resource, entry, mark)
             case Invitation() if (mark.instance, mark.key) != (self._rules.instance, resource.key):
-                raise fail(
-                    Reason.CONFLICT,
+                kept = (
                     f"{describe_entry(entry)} is kept for {mark.key} of instance {mark.instance} "
-                    f"by an invitation in lldap: {resource.key} changes nothing",
+                    f"by an invitation in lldap: {resource.key} changes nothing. To replace it, "
                 )
+                raise fail(Reason.CONFLICT, with_invitation(kept, self._rules, resource))
             case UnknownMark():
                 raise fail(
                     Reason.CONFLICT,
@@ -174,15 +175,25 @@ class AdoptionRules:
 
     def _not_adopted_error(self, resource: Resource, entry: Entry) -> ReasonedError:
         rules = self._rules
-        invitation = Invitation(rules.instance, resource.namespace, resource.name)
         cautious = rules.adoption is Adoption.IF_UNPRIVILEGED
         why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
-        return fail(
-            Reason.NOT_ADOPTED,
+        refusal = (
             f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={rules.adoption} "
-            "does not allow adopting it. Run lldap-operator export --invite, or ask an lldap "
-            f'administrator to set its attribute kubernetes-owner to "{invitation}"',
+            "does not allow adopting it. To allow it for this object, "
         )
+        return fail(Reason.NOT_ADOPTED, with_invitation(refusal, rules, resource))
+
+
+def with_invitation(beginning: str, rules: Rules, resource: Resource) -> str:
+    """Complete a message with the ways to invite an LldapUser or LldapGroup.
+
+    A message that is too long loses its middle, so a way that does not fit is left out.
+    """
+    command = invite_command(kind_of(resource), claim_of(resource), resource.key, rules.instance)
+    invitation = Invitation(rules.instance, resource.namespace, resource.name)
+    by_hand = f'have an lldap admin set its attribute kubernetes-owner to "{invitation}"'
+    messages = (f"{beginning}run {command}, or {by_hand}", f"{beginning}run {command}")
+    return next((each for each in messages if bounded(each) == each), beginning + by_hand)
 
 
 def _binned_error(resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
@@ -191,7 +202,8 @@ def _binned_error(resource: Resource, entry: Entry, state: Binned) -> ReasonedEr
         Reason.CONFLICT,
         f"{words} is in the recycle bin of namespace {mark.namespace} (cluster {mark.cluster}, "
         f"instance {mark.instance}) until {format_time(state.delete_at)}: {resource.key} changes "
-        "nothing. Choose another name, wait, or delete it for good with lldap-operator purge",
+        "nothing. Choose another name, wait, or delete it for good with "
+        f"{purge_command(kind_of(entry), state.name, mark.instance)}",
     )
 
 

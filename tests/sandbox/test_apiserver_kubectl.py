@@ -70,7 +70,7 @@ def kubectl(crds, namespace, tmp_path):
 def test_get_shows_the_columns(kubectl):
     kubectl.apply("ann", "Ann")
     head, row = kubectl("get", "llu").splitlines()
-    assert head.split() == ["NAME", "USERNAME", "EMAIL", "READY", "REASON", "AGE"]
+    assert head.split() == ["NAME", "USERNAME", "EMAIL", "READY", "REASON", "AGE", "GROUPSREADY"]
     assert row.split()[:5] == ["ann", "ann", "ann@example.org", "Unknown", "Pending"]
     assert "ann@example.org" in kubectl("get", "lldap", "-A")
     assert "lldapuser." in kubectl("get", "llu,llg", "-o", "name")

@@ -21,6 +21,7 @@ from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
+from controller.configuration.rules import Rules
 from controller.harness import (
     ObjectGone,
     Outcome,
@@ -35,6 +36,7 @@ from controller.harness import (
     set_condition,
 )
 from controller.kubernetes.resource import expiry_of, in_dry_run
+from controller.ownership.adoption import with_invitation
 from controller.ownership.claims import rank_claimants
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.failures import Failures
@@ -94,7 +96,7 @@ class MembershipReconciler:
         if not declared.mirror.member(user.id, group.id):
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
             if all(each.group.id != group.id for each in plan.join):
-                why = _why_not_granted(resource, plan, group)
+                why = _why_not_granted(resource, plan, group, declared.rules)
                 words.append(f"report {Reason.DEPENDENCY_NOT_READY}: {why}")
         return words
 
@@ -131,7 +133,9 @@ class MembershipReconciler:
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
             if plan:
                 raise StaleObject  # lldap has changed meanwhile.
-            raise fail(Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group))
+            raise fail(
+                Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, declared.rules)
+            )
         return _verified(declared, resource, Edge.between(user, group))
 
     def _with_expiry_warning(
@@ -239,8 +243,11 @@ class MembershipReconciler:
             self.publisher.events.normal(resource, EventReason.HANDED_OVER, note)
 
 
-def _why_not_granted(resource: Resource, plan: AccessPlan, group: Group) -> str:
+def _why_not_granted(resource: Resource, plan: AccessPlan, group: Group, rules: Rules) -> str:
     cause = next(plan.holding_back(each) for each in plan.decisions if each.group.id == group.id)
+    if cause is Cause.OTHER_NAMESPACE and plan.account.owner is not None:
+        waits = f"{_words(resource)} is not granted yet: {cause}. To allow built-in groups, "
+        return with_invitation(waits, rules, plan.account.owner)
     why = "check whether its LldapUser is paused, in dry-run or being deleted"
     is_unknown = cause in {Cause.NONE, Cause.UNADMITTED}
     return f"{_words(resource)} is not granted yet: {why if is_unknown else cause}"

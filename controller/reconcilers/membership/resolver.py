@@ -1,13 +1,16 @@
 """Finds the user and the group that a membership names, or says what is missing. No calls."""
 
+import difflib
+
 from controller.access.declarations import Declarations
 from controller.access.privileges import refuse_own_account
 from controller.access.specs import ALLOWED_NAMESPACES, allows
-from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
+from controller.api import DEFAULT_INSTANCE, LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import names_in
-from controller.ownership.entries import is_built_in
+from controller.ownership.binned import binned
+from controller.ownership.entries import is_built_in, name_of
 from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
@@ -31,6 +34,8 @@ __all__ = [
     "resolve",
     "validate_membership_references",
 ]
+
+_COMPARED = 10  # of the most similar names, for one that the namespace may know
 
 
 def resolve(
@@ -98,24 +103,45 @@ def _missing_dependency_error(
     elif called.casefold() != name.casefold():  # it was named as Kubernetes does
         advice = f'{kind.kind} {name} has the {field} "{called}": write that, or wait'
     else:
-        advice = "create it there for the same instance, or wait"
-        entry = (
-            declared.mirror.user(name)
-            if kind is LLDAP_USER
-            else declared.mirror.group_by_name(name)
-        )
-        if (
-            entry is not None
-            and not declared.rules.allow_unmanaged_references
-            and declared.ownership.is_unowned(entry)
-            and not declared.cache.claimants(kind, claim)
-        ):
-            advice += (
-                ". To name users and groups that were made in lldap and have no object, set "
-                "LLDAP_ALLOW_UNMANAGED_REFERENCES=true"
-            )
+        advice = _describe_absence(declared, asker.namespace, kind, name)
     return fail(
         Reason.DEPENDENCY_NOT_READY,
-        f'{asker.key} waits for the {kind.kind} with {field} "{name}": no such object in '
-        f"the namespace {asker.namespace} has it in lldap yet; {advice}",
+        f'{asker.key} waits for the {kind.kind} with {field} "{name}": {advice}',
     )
+
+
+def _describe_absence(declared: Declarations, namespace: str, kind: Kind, name: str) -> str:
+    """Say what lldap has of a name for which the namespace has no object, and what to do."""
+    mirror, rules = declared.mirror, declared.rules
+    thing = "user" if kind is LLDAP_USER else "group"
+    entry = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
+    instance = "" if rules.instance == DEFAULT_INSTANCE else f" for the instance {rules.instance}"
+    create = f"an {kind.kind} in the namespace {namespace}{instance}"
+    if entry is None:
+        nearest = _nearest_group(declared, namespace, name) if kind is LLDAP_GROUP else None
+        if nearest is not None:
+            return (
+                f'lldap has no such group. Write "{nearest}" if you mean that, or create {create}'
+            )
+        return f"lldap has no such {thing}. Correct the name, or create {create}"
+    if binned(entry):
+        return f"that {thing} is in the recycle bin. To restore it, apply its {kind.kind} again"
+    if not declared.ownership.is_unowned(entry) or declared.cache.claimants(kind, name_of(entry)):
+        return (
+            f"lldap has that {thing}, but an object elsewhere has it or is invited to. Declare the "
+            "membership beside that object, or choose another name"
+        )
+    advice = f"lldap has that {thing}, but no object manages it. Create {create} to adopt it"
+    if not rules.allow_unmanaged_references:
+        advice += ", or set LLDAP_ALLOW_UNMANAGED_REFERENCES=true"
+    return advice
+
+
+def _nearest_group(declared: Declarations, namespace: str, name: str) -> str | None:
+    """Return the most similar name. Groups that other namespaces keep to themselves stay secret."""
+    groups = {name_of(each): each for each in declared.mirror.groups()}
+    for key in difflib.get_close_matches(group_key(name), groups, n=_COMPARED):
+        group = groups[key]
+        if declared.may_join(namespace, group) or declared.ownership.is_unowned(group):
+            return group.display_name
+    return None

@@ -1,6 +1,6 @@
 """Turns the comparison of an LldapUser with lldap into its conditions and warnings."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import named_groups
@@ -17,12 +17,14 @@ from controller.harness import (
     remove_condition,
     set_condition,
 )
+from controller.ownership.adoption import with_invitation
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import conclude
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.membership.resolver import resolve
 from controller.reconcilers.user.comparison import UserDifferences
 from controller.telemetry.events import EventReason, EventRecorder
+from lldap.names import group_key
 
 MISSING = "GroupsMissing"
 
@@ -52,15 +54,25 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
             f"passkeys and open LDAP connections are not affected. {undo} to enable the account"
         )
     elif differences.missing_groups:
-        first = (
-            f"{task.words} is in lldap, but was not added to "
-            f"{list_names(differences.missing_groups)}: the condition GroupsReady says why"
-        )
+        missing = _describe_missing(task, differences.missing_groups)
+        first = f"{task.words} is in lldap, but {missing}: the condition GroupsReady says why"
     else:
         first = f"{task.words} is in lldap as declared"
     ignored = find_ignored_user_fields(task.resource.spec).values()
     message = ". ".join(filter(None, (first, *notes, *ignored)))
     return conclude(task, differences.not_ready, task.disabled or Reason.VERIFIED, message)
+
+
+def _describe_missing(task: UserPass, missing: Collection[str]) -> str:
+    mirror = task.declarations.mirror
+    groups = task.declarations.groups(mirror.groups_of(task.user.id))
+    member_of = {group_key(each.display_name) for each in groups}
+    there = [name for name in missing if group_key(name) in member_of]
+    absent = [name for name in missing if name not in there]
+    parts = [f"was not added to {list_names(absent)}"] if absent else []
+    if there:
+        parts.append(f"is a member of {list_names(there)} without spec.groups having a say")
+    return ", and ".join(parts)
 
 
 def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> None:
@@ -84,20 +96,23 @@ def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> Non
         reason, message = task.disabled, "a disabled or expired user is in none of spec.groups"
     elif missing := differences.missing_groups:
         status, reason = "False", MISSING
-        message = f"not granted: {list_names(missing)}. {_why_missing(task, *min(missing.items()))}"
+        message = _why_missing(task, f"not granted: {list_names(missing)}. ", *min(missing.items()))
     set_condition(
         resource, GROUPS_READY, status, reason, message, now=lambda: task.declarations.now
     )
 
 
-def _why_missing(task: UserPass, group: str, cause: Cause) -> str:
+def _why_missing(task: UserPass, beginning: str, group: str, cause: Cause) -> str:
+    if cause is Cause.OTHER_NAMESPACE:
+        waits = f"{beginning}{group} waits, since {cause}. To allow built-in groups, "
+        return with_invitation(waits, task.declarations.rules, task.resource)
     if cause not in {Cause.NONE, Cause.UNADMITTED}:
-        return f"{group} waits, since {cause}"
+        return f"{beginning}{group} waits, since {cause}"
     try:
         resolve(task.declarations, task.resource, task.resource.spec["username"], group)
     except ReasonedError as error:
-        return error.message
-    return "See the condition Ready"
+        return beginning + error.message
+    return f"{beginning}See the condition Ready"
 
 
 def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:

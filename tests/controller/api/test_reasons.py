@@ -14,7 +14,7 @@ from tests.support.directory import Directory
 PAIRS = sorted(SITUATIONS, key=lambda pair: (pair[1], pair[0].kind))
 WHAT_TO_DO = re.compile(
     r"\b(add|change|check|choose|correct|create|delete|let|look|make|must|put|remove|removed|see|"
-    r"set|stop|use|wait)\b|lldap-operator release|comes back|tried again|once more",
+    r"set|stop|use|wait)\b|(lldap-operator|kubectl lldap) release|comes back|tried again|once more",
     re.IGNORECASE,
 )
 
@@ -88,8 +88,6 @@ def test_a_message_with_the_longest_names_still_says_what_to_do():
     assert len(message.encode()) <= MAX_CONDITION_MESSAGE_BYTES
     assert message.startswith("group \N{GRINNING FACE}")
     assert message.endswith(
-        "Run lldap-operator export --invite, or ask an lldap administrator to set its attribute "
-        "kubernetes-owner to "
-        f'"invite default team-a/{on.name}"'
+        f'set its attribute kubernetes-owner to "invite default team-a/{on.name}"'
     )
     assert "\ufffd" not in message

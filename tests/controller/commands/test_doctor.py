@@ -86,7 +86,7 @@ class Ward:
         code = main(["doctor"])
         said = self._capsys.readouterr().out
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
-        assert "lldap-operator doctor" not in said
+        assert "doctor`" not in said
         return code, said
 
     def user(self, name, **metadata):

@@ -56,7 +56,6 @@ spec:
     - name: GroupsReady
       type: string
       jsonPath: .status.conditions[?(@.type=="GroupsReady")].status
-      priority: 1
     schema:
       openAPIV3Schema:
         description: An account in lldap, for a person or as the service account of an application.
@@ -340,8 +339,9 @@ spec:
                   Unknown: the operator cannot tell, as for an adopted account.'
                 type: string
               takenFrom:
-                description: The other namespace that had the account, if this object adopted it without
-                  a hand-over or an invitation. Such an account joins no built-in group.
+                description: The namespace that had the account, if that is another one or in another
+                  cluster, and this object adopted the account without a hand-over or an invitation. Such
+                  an account joins no built-in group.
                 type: string
               passwordHash:
                 description: 'A fingerprint of the password that the operator set last: HMAC-SHA-256 with

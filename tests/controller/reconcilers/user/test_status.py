@@ -40,6 +40,37 @@ def test_a_user_without_its_groups_is_ready_and_the_message_names_them(bed):
     assert bed.message("LldapUser", "alice").startswith("user alice is in lldap as declared")
 
 
+def test_a_member_whose_group_refuses_the_namespace_is_not_said_to_be_missing(bed):
+    bed.group("staff", "team-b")
+    bed.user("alice")
+    bed.run(3)
+    Directory(bed).add("alice", "staff")
+    bed.user("alice", groups=["staff", "wiki"])
+    bed.run(3)
+    assert bed.message("LldapUser", "alice").startswith(
+        "user alice is in lldap, but was not added to wiki, and is a member of staff without"
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "says"),
+    [
+        ("famly", 'lldap has no such group. Write "Family" if you mean that'),
+        ("family", "lldap has that group, but no object manages it. Create an LldapGroup in"),
+        ("payrol", "lldap has no such group. Correct the name"),
+        ("lldap_admn", 'Write "lldap_admin"'),
+    ],
+)
+def test_a_missing_group_is_told_from_a_misspelt_one(bed, name, says):
+    Directory(bed).make_group("Family")
+    bed.start()
+    bed.group("payroll", "team-b")
+    bed.run(3)
+    bed.user("alice", groups=[name])
+    bed.run(3)
+    assert says in bed.condition("LldapUser", "alice", "GroupsReady")["message"]
+
+
 @pytest.mark.parametrize(
     ("kind", "name", "call"),
     [("LldapUser", "alice", "update_user"), ("LldapGroup", "staff", "update_group")],
