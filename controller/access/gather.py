@@ -35,10 +35,10 @@ from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import pair
 from controller.kubernetes.resource import instance_of, is_suspended
+from controller.login.record import awaits_new_password
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, claim_of, is_built_in, name_of
 from controller.ownership.mark import Mark, mark_of
-from controller.ownership.passwordrecord import awaits_new_password
 from lldap import Group
 from lldap.names import group_key
 

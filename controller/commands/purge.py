@@ -12,9 +12,9 @@ from controller.harness import Resource
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.secrets import Secrets, is_generated
+from controller.login.record import is_locked_out
 from controller.ownership.binned import Binned, binned, binned_entries, describe_binned
 from controller.ownership.entries import Entry
-from controller.ownership.passwordrecord import is_locked_out
 from controller.process.clock import SystemClock
 from controller.reconcilers.user.binding import strong_password
 from informers import ApiFailure, RestClient

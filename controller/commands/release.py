@@ -25,10 +25,10 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
+from controller.login.record import GENERATING
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Mark, mark_of
-from controller.ownership.passwordrecord import GENERATING
 from controller.process.clock import SystemClock
 from informers import ApiFailure, RestClient, StatusError, StatusKind
 from lldap import Client, Directory, Group, LldapError, NotFound, Unavailable, User

@@ -12,10 +12,10 @@ from controller.commands.connections import (
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, CredentialsError
 from controller.dispatch.errors import explain_probe
+from controller.login.record import PASSWORD_SHAPE
 from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import SHAPE
-from controller.ownership.passwordrecord import PASSWORD_SHAPE
 from lldap import (
     AnswerTooLarge,
     BadAnswer,

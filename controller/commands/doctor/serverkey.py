@@ -6,7 +6,7 @@ from controller.commands.doctor.findings import Findings
 from controller.commands.words import list_names
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
-from controller.ownership.passwordverdict import KEY
+from controller.login.status import PasswordStatus
 from lldap import LldapError
 from lldap.serverkey import ServerKey
 
@@ -15,7 +15,9 @@ SUBJECT = "lldap's key"
 
 def check_server_key(key: ServerKey, users: Iterable[Resource], findings: Findings) -> None:
     """Compare lldap's present key with the one in the status of each LldapUser."""
-    recorded = {user.key: user.recorded[KEY] for user in users if KEY in user.recorded}
+    recorded = {
+        user.key: value for user in users if (value := PasswordStatus(user.recorded).server_key)
+    }
     if not recorded:
         return
     try:

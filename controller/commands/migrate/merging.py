@@ -12,7 +12,7 @@ from controller.api.names import ALL_NAMESPACES
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
 from controller.kubernetes.cache import names_in
-from controller.ownership.passwordrecord import GENERATING
+from controller.login.record import GENERATING
 from lldap import AttributeSchema, InvalidValue
 from lldap.names import attribute_key, group_key
 from lldap.values import equal

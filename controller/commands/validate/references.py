@@ -27,8 +27,8 @@ from controller.commands.words import quoted
 from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import instance_of
+from controller.login.record import GENERATING
 from controller.ownership.entries import claim_of, is_built_in, virtual_name
-from controller.ownership.passwordrecord import GENERATING
 from controller.reconcilers.entry.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
 from lldap.names import BUILT_IN_GROUPS, email_key, group_key, member_of_problem, user_key

@@ -8,6 +8,7 @@ from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject
+from controller.login.status import PasswordStatus
 from controller.ownership.adoption import AdoptionRules, Standing
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
@@ -24,7 +25,6 @@ from controller.reconcilers.common.reading import full_pass_asked, is_repeated_d
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.entry.passes import EntryPass
-from controller.reconcilers.user.password import forget_password
 from controller.telemetry.events import EventReason
 from lldap import LldapError, UnknownAttribute, User
 
@@ -243,7 +243,7 @@ class Entries:
         recorded, status = task.resource.recorded, task.resource.status
         other = recorded.get("uuid") not in {None, task.entry.uuid}
         if other or recorded.get("server") not in {None, self.directory.mirror.server_uuid}:
-            forget_password(status)
+            PasswordStatus(status).forget_account()
             status.pop("managed", None)
         managed = None if task.created else status.get("managed")
         task.before = None if managed is None else frozenset(managed)

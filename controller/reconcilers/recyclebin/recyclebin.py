@@ -15,6 +15,7 @@ from controller.configuration.rules import Rules
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of
+from controller.login.record import GENERATING, is_locked_out, policy_of
 from controller.ownership.binned import (
     BIN_SHAPE,
     Binned,
@@ -25,7 +26,6 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of
-from controller.ownership.passwordrecord import GENERATING, is_locked_out, policy_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Update

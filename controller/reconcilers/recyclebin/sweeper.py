@@ -20,6 +20,7 @@ from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
+from controller.login.record import is_locked_out
 from controller.ownership.binned import (
     Binned,
     binned,
@@ -28,7 +29,6 @@ from controller.ownership.binned import (
     format_time,
 )
 from controller.ownership.entries import Entry, kind_of
-from controller.ownership.passwordrecord import is_locked_out
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.reconcilers.common.directory import LiveDirectory

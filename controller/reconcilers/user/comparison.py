@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from controller.access.plan import AccessPlan
 from controller.access.specs import has_disabled_address
 from controller.access.verdict import Cause
-from controller.ownership.passwordverdict import PasswordStanding, judge_password
+from controller.login.verdict import PasswordStanding, judge_password
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import compare_fields
 from controller.reconcilers.entry.passes import UserPass

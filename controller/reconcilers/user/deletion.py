@@ -17,9 +17,7 @@ from controller.access.specs import (
 )
 from controller.api import DeletionPolicy
 from controller.harness import ReasonedError, Resource, StaleObject
-from controller.ownership.entries import claim_of
-from controller.ownership.mark import Origin
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     ENFORCING,
     GENERATING,
     Stage,
@@ -27,6 +25,8 @@ from controller.ownership.passwordrecord import (
     policy_of,
     read_record,
 )
+from controller.ownership.entries import claim_of
+from controller.ownership.mark import Origin
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect

@@ -9,7 +9,7 @@ from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, StatusWriter, progressing, ready_false
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     PasswordRecord,
     Stage,
     is_locked_out,
@@ -17,11 +17,8 @@ from controller.ownership.passwordrecord import (
     password_date,
     read_record,
 )
-from controller.ownership.passwordverdict import (
-    DATE,
-    HASH,
-    REVOKED,
-    SECRET,
+from controller.login.status import PasswordStatus
+from controller.login.verdict import (
     awaited_first_password,
     is_revoked,
     known_stage,
@@ -93,7 +90,7 @@ class Disabling:
             task.observe(self.directory.mirror.user(task.claim))
         failures.raise_first()
         if is_done:
-            resource.status[REVOKED] = password_date(task.user)
+            PasswordStatus(resource.status).revoked_date = password_date(task.user)
             self._locked_at[resource.uid] = self.directory.mirror.generation
             words = f"{task.words} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, words)
@@ -171,11 +168,12 @@ class Disabling:
         """Make sure that after a crash no status vouches for the old password or lock-out."""
         resource = task.resource
         is_precaution = is_revoked(resource.status, task.user) and has_disabled_address(task.user)
-        for name in (REVOKED, HASH, SECRET, DATE):
-            resource.status.pop(name, None)
+        status, stored = PasswordStatus(resource.status), PasswordStatus(resource.recorded)
+        status.forget_proof()
+        status.revoked_date = status.date = None
         if task.spec.password_policy is not PasswordPolicy.IGNORE and not record.was:
-            resource.status[DATE] = password_date(task.user)
-        if HASH in resource.recorded or (REVOKED in resource.recorded and not is_precaution):
+            status.date = password_date(task.user)
+        if stored.hash or (stored.revoked_date and not is_precaution):
             words = f"{task.words} is being disabled"
             ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
             self.status.persist(resource)

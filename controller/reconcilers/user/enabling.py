@@ -5,14 +5,15 @@ from dataclasses import dataclass, replace
 
 from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     Stage,
     is_locked_out,
     may_be_locked_out,
     password_date,
     read_record,
 )
-from controller.ownership.passwordverdict import DATE, HASH, REVOKED, awaited_first_password
+from controller.login.status import PasswordStatus
+from controller.login.verdict import REVOKED, awaited_first_password
 from controller.reconcilers.common.changes import Change, SetPassword
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.passes import UserPass
@@ -71,10 +72,11 @@ class Enabling:
         if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE or is_void:
             self.generated.revoke_password(resource)
         record = next_record(user, stage, date=password_date(user))
+        status = PasswordStatus(resource.status)
         if stage in {Stage.NONE, Stage.DUE}:  # Nobody has a password, as in a new account.
-            resource.status.pop(DATE, None)
+            status.date = None
             record = replace(record, by=resource.uid)
-        resource.status.pop(HASH, None)
+        status.hash = None
         task.observe(write_record(self.directory, user, record))
 
 

@@ -12,20 +12,17 @@ from controller.access.privileges import refuse_protected
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.harness import Outcome, ReasonedError
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     PasswordRecord,
     Stage,
     has_exact_date,
     password_date,
     read_record,
 )
-from controller.ownership.passwordverdict import (
-    BINDING,
-    DATE,
-    HASH,
+from controller.login.status import PasswordStatus
+from controller.login.verdict import (
     INVALID,
     RESET_AT,
-    SECRET,
     STATE,
     is_first_password_due,
     known_stage,
@@ -171,7 +168,7 @@ class FirstPasswords:
         if _is_generated(task):
             return self.secret.note_proof(task, secret, registered=registered)
         self.secret.note_key(task)
-        task.resource.status[DATE] = password_date(task.user)
+        PasswordStatus(task.resource.status).date = password_date(task.user)
         return None
 
     # --- while a generated first password is in use ------------------------------------------
@@ -188,18 +185,18 @@ class FirstPasswords:
 
     def _check_generated(self, task: UserPass) -> Outcome | None:
         """Keep the Secret as long as its password works, and delete it then."""
-        status = task.resource.status
+        status = PasswordStatus(task.resource.status)
         if self._keep_secret(task):
             secret = self.secret.read(task)
             if self.secret.is_already_proved(task, secret) or self.secret.prove(task, secret):
                 return self._note_first(task, secret, registered=False)
             # The proof also fails if somebody has edited the Secret. An exact date tells by itself.
-            is_edited = status.get(HASH) not in {None, secret.digest}
+            is_edited = status.hash not in {None, secret.digest}
             if not (is_edited or has_exact_date(task.user)):
                 self.secret.write_record(task, next_record(task.user, Stage.OWN))
         self.generated.delete(task.resource)
-        for name in (HASH, SECRET, BINDING):
-            status.pop(name, None)
+        status.forget_proof()
+        status.binding = None
         return None
 
     def _keep_secret(self, task: UserPass) -> bool:

@@ -18,9 +18,10 @@ from controller.configuration.rules import Rules
 from controller.harness import Object, ReasonedError, Resource, fail
 from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
+from controller.login.record import GENERATING, policy_of
+from controller.login.status import PasswordStatus
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import claim_of
-from controller.ownership.passwordrecord import GENERATING, policy_of
 from controller.reconcilers.common.failures import DENIED
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.user.binding import binding_entries, encode_value, readable_password
@@ -61,7 +62,7 @@ class GeneratedSecrets:
 
     def may_exist(self, user: Resource) -> bool:
         """Return whether the status or the cache shows a generated Secret of the user."""
-        return "binding" in user.status or bool(self._annotated(user))
+        return PasswordStatus(user.status).binding is not None or bool(self._annotated(user))
 
     def former_password(self, task: UserPass) -> bytes | None:
         """Return the password in the account's Secret under an earlier name, if there is one."""
@@ -114,7 +115,7 @@ class GeneratedSecrets:
                 self._try_patch(secret, {"annotations": _VOID})
             else:
                 self._delete(user, secret)
-        user.status["binding"] = {"name": name}
+        PasswordStatus(user.status).binding = {"name": name}
         self._checked.add(user.uid)
         return True
 
@@ -194,7 +195,7 @@ class GeneratedSecrets:
 
     def release(self, user: Resource) -> None:
         """Leave the account's Secrets to whoever keeps them from now on."""
-        user.status.pop("binding", None)
+        PasswordStatus(user.status).binding = None
         for name in self._annotated(user):
             if (secret := self._read(user, name)) is not None and self._is_original(user, secret):
                 self._try_patch(secret, {"annotations": _RELEASED})
@@ -206,7 +207,7 @@ class GeneratedSecrets:
             if secret is None or not user_owners(secret.metadata):
                 continue
             metadata: Object = {"ownerReferences": owners_but_users(secret)}
-            in_use = (user.recorded.get("passwordSecret") or {}).get("uid") == secret.uid
+            in_use = (PasswordStatus(user.recorded).secret or {}).get("uid") == secret.uid
             if _generates(user) and (in_use or name == _secret_name(user)):
                 metadata["annotations"] = {ACCOUNT_ANNOTATION: self._account(user)}
             if not self._try_patch(secret, metadata):
@@ -321,7 +322,7 @@ def _is_copy(secret: Resource) -> bool:
 
 
 def _recorded_name(user: Resource) -> str:
-    return str((user.recorded.get("binding") or {}).get("name", ""))
+    return PasswordStatus(user.recorded).generated_secret
 
 
 def _secret_name(user: Resource) -> str:

@@ -7,12 +7,12 @@ from controller.access.plan import lost_groups
 from controller.access.privileges import may_write
 from controller.api.reasons import Reason
 from controller.harness import StatusWriter, ready_false
+from controller.login.status import LOST_GROUPS
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.entry.passes import UserPass
 
-LOST_GROUPS = "lostGroups"
 MAX_LOST_GROUPS = 1000
 
 

@@ -9,8 +9,7 @@ from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.harness import Object, Outcome, ReasonedError, Resource
 from controller.kubernetes.cache import Cache
-from controller.ownership.entries import name_of
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     ENFORCING,
     GENERATING,
     SETTING_ONCE,
@@ -20,7 +19,8 @@ from controller.ownership.passwordrecord import (
     password_date,
     read_record,
 )
-from controller.ownership.passwordverdict import (
+from controller.login.status import PasswordStatus
+from controller.login.verdict import (
     DATE,
     HASH,
     INVALID,
@@ -37,13 +37,13 @@ from controller.ownership.passwordverdict import (
     known_stage,
     password_state,
 )
+from controller.ownership.entries import name_of
 from controller.reconcilers.common.changes import Change, Join, SetPassword, report_of
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.user.firstpassword import FirstPasswords, is_reset_asked
 from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.user.lostgroups import LOST_GROUPS
 from controller.reconcilers.user.recordwriter import next_record
 from controller.reconcilers.user.secretpassword import SecretPasswords
 from controller.telemetry.events import EventReason, EventRecorder
@@ -52,26 +52,19 @@ from controller.watching.queues import PRIORITY_CHANGED, Queues
 _AWAITING_FIRST = frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.SETTING, Stage.LOST})
 
 
-def forget_password(status: Object) -> None:
-    """Drop what the status says of password and lock-out, which was about another account."""
-    for name in (HASH, SECRET, DATE, REVOKED, STATE, KEY, INVALID, RESET_AT, LOST_GROUPS):
-        status.pop(name, None)
-
-
 def read_again_if_changed(resource: Resource) -> None:
     """Have the Secret read again after a change of the spec, which may name another key."""
     if resource.recorded.get("observedGeneration") != resource.generation:
-        resource.status.pop(SECRET, None)
+        PasswordStatus(resource.status).secret = None
 
 
-def keep_by_policy(status: Object, policy: PasswordPolicy) -> None:
+def keep_by_policy(status: PasswordStatus, policy: PasswordPolicy) -> None:
     """Drop the proof that the policy does not keep up, so that Manage never relies on it."""
     if policy is PasswordPolicy.IGNORE:
-        status.pop(DATE, None)
-    is_done = policy is PasswordPolicy.INITIAL_ONLY and DATE in status
+        status.date = None
+    is_done = policy is PasswordPolicy.INITIAL_ONLY and status.date is not None
     if policy is PasswordPolicy.IGNORE or is_done:
-        status.pop(HASH, None)
-        status.pop(SECRET, None)
+        status.forget_proof()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -210,7 +203,7 @@ class UserPasswords:
         if is_new or self.directory.server_key.accepts(status[KEY]):
             self.secret.note_key(task)
             return
-        status[INVALID] = password_date(task.user)
+        PasswordStatus(status).invalid_date = password_date(task.user)
         words = f"{task.words}: {key_changed_note(task.resource)}"
         self.events.warning(task.resource, EventReason.KEY_CHANGED, words)
 

@@ -13,9 +13,10 @@ from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
+from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
+from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
-from controller.ownership.passwordrecord import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.reconcilers.common.changes import (
     Change,
     CreateMembership,
@@ -77,7 +78,7 @@ def begin_user_pass(
     """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
     spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
     refuse_own_account(declared, claim)
-    keep_by_policy(resource.status, spec.password_policy)
+    keep_by_policy(PasswordStatus(resource.status), spec.password_policy)
     return UserPass(
         resource=resource,
         spec=spec,

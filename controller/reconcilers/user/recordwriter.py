@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from controller.api import PasswordPolicy
 from controller.api.names import PASSWORD_ATTRIBUTE
-from controller.ownership.passwordrecord import PASSWORD_SHAPE, PasswordRecord, Stage, read_record
+from controller.login.record import PASSWORD_SHAPE, PasswordRecord, Stage, read_record
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.passes import UserPass

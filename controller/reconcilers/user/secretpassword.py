@@ -8,8 +8,9 @@ from controller.api.reasons import Reason
 from controller.harness import Object, Outcome, fail, progressing
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.secrets import Secrets
-from controller.ownership.passwordrecord import PasswordRecord, password_date
-from controller.ownership.passwordverdict import DATE, HASH, INVALID, KEY, SECRET
+from controller.login.record import PasswordRecord, password_date
+from controller.login.status import PasswordStatus, secret_version
+from controller.login.verdict import DATE, HASH, KEY, SECRET
 from controller.ownership.signature import Signer
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
@@ -58,7 +59,7 @@ class SecretPasswords:
         version = self.cache.secret_version(task.resource.namespace, task.secret.name)
         return (
             version is not None
-            and status.get(SECRET) == _version(*version)
+            and status.get(SECRET) == secret_version(*version)
             and HASH in status
             and self._is_proof_recent(task)
         )
@@ -95,7 +96,7 @@ class SecretPasswords:
         except PasswordRejected as error:
             words = f"{name}, key {reference.key}: {error}. Put another password into it"
             raise fail(Reason.PASSWORD_REJECTED, words) from None
-        version = _version(found["metadata"]["uid"], found["metadata"]["resourceVersion"])
+        version = secret_version(found["metadata"]["uid"], found["metadata"]["resourceVersion"])
         return SecretPassword(value, self.signer.password_hash(resource.uid, value), version)
 
     def is_already_proved(self, task: UserPass, secret: SecretPassword) -> bool:
@@ -156,25 +157,26 @@ class SecretPasswords:
         If dates have whole seconds, somebody can change the password within the same second and
         leave its date as it is. So a new date counts only after a second proof, a second later.
         """
-        status, date = task.resource.status, password_date(task.user)
-        is_second_proof = secret.digest == status.get(HASH) and DATE not in status
-        is_known_date = not registered and (date == status.get(DATE) or is_second_proof)
+        status, date = PasswordStatus(task.resource.status), password_date(task.user)
+        is_second_proof = secret.digest == status.hash and status.date is None
+        is_known_date = not registered and (date == status.date or is_second_proof)
         if task.user.password_modified_date is None:
             self._proved_at[task.resource.uid] = self.directory.mirror.generation
-        status[HASH], status[SECRET] = secret.digest, secret.version
+        status.hash, status.secret = secret.digest, secret.version
         self.note_key(task)
         if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
-            status.pop(DATE, None)
+            status.date = None
             words = f"the password of {task.claim} is set; it will be tested once more"
             return progressing(Reason.PROGRESSING, words).after(SECOND)
-        status[DATE] = date
+        status.date = date
         return None
 
     def note_key(self, task: UserPass) -> None:
         """Write into the status that the password belongs to lldap's present key."""
-        task.resource.status.pop(INVALID, None)
+        status = PasswordStatus(task.resource.status)
+        status.invalid_date = None
         if self.directory.server_key.current is not None:
-            task.resource.status[KEY] = self.directory.server_key.current
+            status.server_key = self.directory.server_key.current
 
 
 def has_whole_seconds(mirror: Mirror, user: User) -> bool:
@@ -184,7 +186,3 @@ def has_whole_seconds(mirror: Mirror, user: User) -> bool:
     """
     date = password_date(user)
     return "." not in date and not any("." in each.creation_date for each in mirror.groups())
-
-
-def _version(uid: str, resource_version: str) -> Object:
-    return {"uid": uid, "resourceVersion": resource_version}

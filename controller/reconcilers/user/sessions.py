@@ -10,7 +10,7 @@ from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.harness import Resource, fail
 from controller.kubernetes.secrets import Secrets
-from controller.ownership.passwordrecord import Stage, may_be_locked_out
+from controller.login.record import Stage, may_be_locked_out
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.user.binding import strong_password
 from controller.reconcilers.user.recordwriter import next_record, write_record

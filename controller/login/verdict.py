@@ -6,8 +6,7 @@ from typing import Final, NamedTuple
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION, PasswordState
 from controller.harness import Object, Resource
-from controller.ownership.mark import Mark, Origin, mark_of
-from controller.ownership.passwordrecord import (
+from controller.login.record import (
     ENFORCING,
     SETTING_ONCE,
     Stage,
@@ -16,6 +15,7 @@ from controller.ownership.passwordrecord import (
     policy_of,
     read_record,
 )
+from controller.ownership.mark import Mark, Origin, mark_of
 from lldap import User
 
 # These are the fields of an LldapUser's status that describe its password.

@@ -16,6 +16,7 @@ from typing import Final
 from controller.api import PasswordPolicy
 from controller.api.names import PASSWORD_ATTRIBUTE
 from controller.harness import Resource
+from controller.login.status import PasswordStatus
 from lldap import AttributeSchema, AttributeType, User
 
 PASSWORD_SHAPE: Final = AttributeSchema(PASSWORD_ATTRIBUTE, AttributeType.STRING)
@@ -126,4 +127,4 @@ def awaits_new_password(owner: Resource, user: User) -> bool:
         return False
     # An account of an earlier release has no record, but the status has its proof.
     status = owner.recorded
-    return not (status.get("uuid") == user.uuid and status.get("passwordHash"))
+    return not (status.get("uuid") == user.uuid and PasswordStatus(status).hash)
