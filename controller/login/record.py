@@ -10,6 +10,7 @@ nothing secret, and a missing record never allows more than a present one.
 
 import enum
 import functools
+import hashlib
 from dataclasses import dataclass
 from typing import Final
 
@@ -85,6 +86,11 @@ def _parse(text: str) -> PasswordRecord | None:
     values = {name: value for name, _, value in (word.partition("=") for word in words)}
     by, date, was, resets = (values.get(name, "") for name in ("by", "date", "was", "resets"))
     return PasswordRecord(Stage(stage), by, date, was, tuple(filter(None, resets.split(","))))
+
+
+def reset_digest(value: str) -> str:
+    """Return what the record keeps of a value of the annotation reset-password-at."""
+    return hashlib.sha256(value.encode()).hexdigest()[:12]
 
 
 def password_date(user: User) -> str:

@@ -1,0 +1,27 @@
+"""Builds the facts about alice's login from a few words."""
+
+from controller.api import MARK_ATTRIBUTE, PasswordPolicy
+from controller.api.names import PASSWORD_ATTRIBUTE
+from controller.login.facts import LoginFacts
+from controller.login.status import PasswordStatus
+from lldap import User
+
+# alice's account was created at CREATED. The operator set a password at SET, and she did at LATER.
+CREATED, SET, LATER = (f"2030-01-01T00:00:0{second}.5+00:00" for second in range(3))
+VERSION = {"uid": "secret", "resourceVersion": "1"}
+PROVED = {"hash": "digest", "secret": VERSION, "date": SET}
+
+
+def facts(policy, record, date, *, status=None, mark=None, **others):
+    """`record` is the text in lldap. `date` is that of the password, or None before lldap 0.6.3."""
+    attributes = {PASSWORD_ATTRIBUTE: (record,)} if record else {}
+    attributes |= {MARK_ATTRIBUTE: (mark,)} if mark else {}
+    attributes |= {"password_modified_date": (date,)} if date else {}
+    user = User("alice", "", "", "", "", "uuid", CREATED, attributes)
+    drafted = PasswordStatus({})
+    for name, value in {"state": "Unknown", "server_key": "A", **(status or {})}.items():
+        setattr(drafted, name, value)
+    usual = {"uid": "me", "namespace": "people", "server_key": "A", "secret_version": VERSION}
+    return LoginFacts(
+        policy=PasswordPolicy(policy), user=user, status=drafted, stored=drafted, **usual | others
+    )
