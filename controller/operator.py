@@ -49,7 +49,7 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.entry.objectclasses import add_object_classes
-from controller.reconcilers.user.binding import strong_password
+from controller.reconcilers.login.binding import strong_password
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.handlers import KindHandler, SecretHandler

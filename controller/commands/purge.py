@@ -16,7 +16,7 @@ from controller.login.record import is_locked_out
 from controller.ownership.binned import Binned, binned, binned_entries, describe_binned
 from controller.ownership.entries import Entry
 from controller.process.clock import SystemClock
-from controller.reconcilers.user.binding import strong_password
+from controller.reconcilers.login.binding import strong_password
 from informers import ApiFailure, RestClient
 from lldap import Client, LldapError, NotFound, User
 from lldap.names import group_key

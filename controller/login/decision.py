@@ -79,10 +79,10 @@ def describe(facts: LoginFacts, action: PasswordAction | None) -> str:
     return ""
 
 
-def initial_record(facts: LoginFacts) -> PasswordRecord:
+def initial_record(policy: PasswordPolicy, uid: str) -> PasswordRecord:
     """Return the record that createUser carries, so that it costs no call of its own."""
-    is_ignored = facts.policy is PasswordPolicy.IGNORE
-    return PasswordRecord(Stage.NONE if is_ignored else Stage.DUE, by=facts.uid)
+    is_ignored = policy is PasswordPolicy.IGNORE
+    return PasswordRecord(Stage.NONE if is_ignored else Stage.DUE, by=uid)
 
 
 def _decide_key(facts: LoginFacts) -> FollowKey | None:

@@ -58,6 +58,19 @@ class LoginFacts:
     is_proved_since_resync: bool = True
     is_locked_since_resync: bool = True
 
+    @classmethod
+    def without_object(cls, user: User) -> "LoginFacts":
+        """Return the facts about an account that is to be locked out and has no LldapUser."""
+        return cls(
+            uid="",
+            namespace="",
+            policy=PasswordPolicy.IGNORE,
+            is_disabled=True,
+            user=user,
+            status=PasswordStatus({}),
+            stored=PasswordStatus({}),
+        )
+
     def with_record(self, record: PasswordRecord) -> "LoginFacts":
         """Return the facts as they would be once lldap has this record."""
         attributes = {**self.user.attributes, PASSWORD_ATTRIBUTE: (str(record),)}

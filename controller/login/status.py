@@ -2,6 +2,7 @@
 
 from typing import Final, Generic, TypeVar
 
+from controller.api import PasswordPolicy
 from controller.harness import Object
 
 LOST_GROUPS: Final = "lostGroups"
@@ -66,6 +67,13 @@ class PasswordStatus:
     def forget_proof(self) -> None:
         """Stop saying that the Secret's password works."""
         self.hash = self.secret = None
+
+    def keep_by_policy(self, policy: PasswordPolicy) -> None:
+        """Drop the proof that the policy does not keep up, so that Manage never relies on it."""
+        if policy is PasswordPolicy.IGNORE:
+            self.date = None
+        if policy is PasswordPolicy.IGNORE or (policy is PasswordPolicy.INITIAL_ONLY and self.date):
+            self.forget_proof()
 
     def forget_account(self) -> None:
         """Drop what is said of password and lock-out, which was about another account."""

@@ -8,6 +8,7 @@ from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.recheck import Recheck
 from controller.reconcilers.entry.wiring import build_bin_sweeper, build_entry_parts
 from controller.reconcilers.group.wiring import build_group_reconcilers
+from controller.reconcilers.login.wiring import build_logins
 from controller.reconcilers.membership.wiring import build_access_parts, build_membership_reconciler
 from controller.reconcilers.user.wiring import build_user_reconciler
 
@@ -18,19 +19,18 @@ class Reconcilers:
     def __init__(self, parts: SharedParts) -> None:
         access = build_access_parts(parts)
         entry = build_entry_parts(parts, access)
-        self.user = build_user_reconciler(parts, entry, access)
+        self.logins = build_logins(parts, access.sessions, access.confirmation.refuse_if_changed)
+        self.user = build_user_reconciler(parts, entry, access, self.logins)
         self.group, self.built_in_group = build_group_reconcilers(parts, entry, access)
         self.membership = build_membership_reconciler(parts, access)
         self.attribute_schema = build_attribute_schema_reconciler(parts)
-        self.sweeper = build_bin_sweeper(parts, entry, access, self.user.disabling)
+        self.sweeper = build_bin_sweeper(parts, entry, access, self.logins.lock_outs)
         self.recheck = Recheck(access.declarations, parts.directory, parts.queues, parts.clock)
         self.declarations = access.declarations
         self._memories = (
             parts.pending,
-            self.user.generated,
-            self.user.disabling,
+            self.logins,
             self.user.lost_groups,
-            self.user.passwords.secret,
             self.group.members.exact,
         )
         self._built_in_keys = virtual_groups(parts.rules)

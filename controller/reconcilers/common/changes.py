@@ -60,16 +60,6 @@ class SetFields(Change):
 
 
 @dataclass(frozen=True, slots=True)
-class SetPassword(Change):
-    """Make the password what the policy says."""
-
-
-@dataclass(frozen=True, slots=True)
-class Disable(Change):
-    """Take the account's address, password and sessions away."""
-
-
-@dataclass(frozen=True, slots=True)
 class Join(Change):
     """Add an account to a group."""
 

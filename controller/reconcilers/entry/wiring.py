@@ -12,11 +12,11 @@ from controller.reconcilers.entry.converge import Entries
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.owners import Owners
+from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.membership.wiring import AccessParts
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restoring import Restoring
 from controller.reconcilers.recyclebin.sweeper import BinSweeper
-from controller.reconcilers.user.disabling import Disabling
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -98,7 +98,7 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
 
 
 def build_bin_sweeper(
-    parts: SharedParts, entry: EntryParts, access: AccessParts, disabling: Disabling
+    parts: SharedParts, entry: EntryParts, access: AccessParts, disabling: LockOuts
 ) -> BinSweeper:
     """Build the part that locks out and deletes what is in the recycle bin."""
     return BinSweeper(

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from controller.access.declarations import Declarations
 from controller.access.recovery import GrantRecords
 from controller.reconcilers.common.parts import SharedParts
+from controller.reconcilers.login.sessions import Sessions
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.membership.generated import GeneratedMemberships
 from controller.reconcilers.membership.reconciler import MembershipReconciler
 from controller.reconcilers.membership.writer import Members
-from controller.reconcilers.user.sessions import Sessions
 
 
 @dataclass(frozen=True, kw_only=True)

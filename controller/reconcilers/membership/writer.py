@@ -34,8 +34,8 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
 from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.login.sessions import Sessions
 from controller.reconcilers.membership.confirmation import Confirmation
-from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason
 from controller.watching.handlers import queue_recount
 from controller.watching.queues import PRIORITY_CHANGED, Queues

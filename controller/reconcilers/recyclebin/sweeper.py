@@ -34,10 +34,10 @@ from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
+from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.membership.writer import Members
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
-from controller.reconcilers.user.disabling import Disabling
-from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
 from informers import ApiFailure, StatusError, StatusKind
@@ -62,7 +62,7 @@ class BinSweeper:
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
     members: Members
-    disabling: Disabling
+    disabling: LockOuts
     generated: GeneratedSecrets
     queues: Queues
     events: EventRecorder

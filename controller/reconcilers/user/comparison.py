@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from controller.access.plan import AccessPlan
 from controller.access.specs import has_disabled_address
 from controller.access.verdict import Cause
+from controller.login.facts import LoginFacts
 from controller.login.verdict import PasswordStanding, judge_password
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import compare_fields
@@ -38,10 +39,10 @@ class UserDifferences:
         return self.account + (surplus if self.surplus_groups else [])
 
 
-def compare_user(task: UserPass, access: AccessPlan) -> UserDifferences:
+def compare_user(task: UserPass, access: AccessPlan, login: LoginFacts) -> UserDifferences:
     """Return how the account, as it was read last, differs from the spec."""
     account, groups = compare_fields(task), task.declarations.groups(access.account.group_ids)
-    password = judge_password(task.resource, task.user, disabled=bool(task.disabled))
+    password = judge_password(login)
     if difference := _PASSWORD_DIFFERENCES.get(password.standing):
         account.append(difference)
     if task.disabled:

@@ -34,6 +34,7 @@ from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.decision import Action
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     assume_admitted,
@@ -46,10 +47,6 @@ from controller.reconcilers.membership.writer import (
     later_joins,
     revocations,
 )
-from controller.reconcilers.user.disabling import Disabling
-from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.user.password import UserPasswords
-from controller.reconcilers.user.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
 from lldap import User
@@ -69,10 +66,7 @@ class UserDeletion:
     queues: Queues
     members: Members
     memberships: GeneratedMemberships
-    disabling: Disabling
-    sessions: Sessions
-    passwords: UserPasswords
-    generated: GeneratedSecrets
+    logins: Logins
     events: EventRecorder
 
     def deletion_effect(self, resource: Resource) -> Effect:
@@ -119,12 +113,12 @@ class UserDeletion:
                     self._release_unused_secrets(resource)
                 self.entries.apply(resource, deletion)
         if not retain and self.declarations().mirror.user(claim_of(resource)) is None:
-            self.generated.delete(resource)
+            self.logins.generated.delete(resource)
 
     def release(self, resource: Resource) -> None:
         """Leave the account and its Secret as they are, without an owner."""
         if not resource.deleting:  # The object belongs to another instance now.
-            self.generated.release(resource)
+            self.logins.generated.release(resource)
         self.entries.release(resource)
 
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
@@ -137,12 +131,16 @@ class UserDeletion:
     ) -> list[Change]:
         plan = plan_access(declared, user)
         task = self._disabling_task(declared, resource, user)
-        return [*revocations(plan), *grants(plan), *(self.disabling.plan(task) if task else ())]
+        return [
+            *revocations(plan),
+            *grants(plan),
+            *(self.logins.plan_lock_out(task) if task else ()),
+        ]
 
     def _release_unused_secrets(self, resource: Resource) -> None:
         """Keep the Secrets if the password policy was changed together with the deletion."""
         if policy_of(resource) not in GENERATING:
-            self.generated.release(resource)
+            self.logins.generated.release(resource)
 
     def _prepare_deletion(self, resource: Resource, user: User) -> None:
         try:
@@ -151,7 +149,7 @@ class UserDeletion:
             self._apply_last_spec(resource, user, retaining=False)
             raise
         declared = self.declarations()
-        self.sessions.end_before_deletion(declared, user)
+        self.logins.sessions.end_before_deletion(declared, user)
         declared.records.forget(user)
         self.members.recount(declared, declared.groups(declared.mirror.groups_of(user.id)))
 
@@ -162,7 +160,7 @@ class UserDeletion:
         if policy_of(resource) in ENFORCING:
             with suppress(ReasonedError):  # A missing Secret holds up no deletion.
                 task = replace(self.begin(resource), live=user)
-                self.passwords.apply(task, self.passwords.plan(task))
+                self.logins.apply_password(task, self.logins.plan_password(task))
                 return
         self.events.warning(
             resource,
@@ -180,7 +178,11 @@ class UserDeletion:
         with failures.deferred():
             self.members.revoke(declared, user, revocations(plan_access(declared, user)))
         task = self._disabling_task(declared, resource, self.entries.directory.latest(user))
-        if task and (changes := self.disabling.plan(task)) and self.disabling.apply(task, changes):
+        if (
+            task
+            and (changes := self.logins.plan_lock_out(task))
+            and self.logins.apply_lock(task, changes)
+        ):
             raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
         declared = self.memberships.create(

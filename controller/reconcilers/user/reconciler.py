@@ -9,10 +9,11 @@ from controller.access.plan import AccessPlan, open_sessions, plan_access
 from controller.access.privileges import refuse_own_account, refuse_protected
 from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
-from controller.api.names import GROUPS_READY
+from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
+from controller.login.decision import initial_record
 from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
@@ -34,6 +35,7 @@ from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     plan_existing_memberships,
@@ -42,16 +44,7 @@ from controller.reconcilers.membership.generated import (
 from controller.reconcilers.membership.writer import Members, grants, plan_revocations, revocations
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
-from controller.reconcilers.user.disabling import Disabling
-from controller.reconcilers.user.enabling import Enabling
-from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.user.lostgroups import LostGroups, describe_lost_groups
-from controller.reconcilers.user.password import (
-    UserPasswords,
-    keep_by_policy,
-    read_again_if_changed,
-)
-from controller.reconcilers.user.recordwriter import initial_record
 from controller.reconcilers.user.status import (
     ready_outcome,
     refuse_protected_differences,
@@ -78,7 +71,7 @@ def begin_user_pass(
     """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
     spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
     refuse_own_account(declared, claim)
-    keep_by_policy(PasswordStatus(resource.status), spec.password_policy)
+    PasswordStatus(resource.status).keep_by_policy(spec.password_policy)
     return UserPass(
         resource=resource,
         spec=spec,
@@ -103,12 +96,9 @@ class UserReconciler:
     entries: Entries
     members: Members
     memberships: GeneratedMemberships
-    disabling: Disabling
-    enabling: Enabling
+    logins: Logins
     lost_groups: LostGroups
     fields: Fields
-    passwords: UserPasswords
-    generated: GeneratedSecrets
     deletion: UserDeletion
     queues: Queues
     events: EventRecorder
@@ -119,10 +109,10 @@ class UserReconciler:
         return [
             Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
             Step(self._plan_revocations_before_password, self._revoke, independent=True),
-            Step(self.disabling.plan, self.disabling.apply, independent=True),
-            Step(self.enabling.plan, self.enabling.apply),
+            Step(self.logins.plan_lock_out, self.logins.apply_lock, independent=True),
+            Step(self.logins.plan_enabling, self.logins.apply_lock),
             self.fields.step(_refuse_protected, self.explain_refusal),
-            Step(self.passwords.plan, self.passwords.apply, runs_after_failure=True),
+            Step(self.logins.plan_password, self.logins.apply_password, runs_after_failure=True),
             Step(self._plan_revocations_after_password, self._revoke, independent=True),
             Step(self._plan_logout, self._revoke),
             Step(_plan_missing_memberships, self._create_memberships, independent=True),
@@ -139,7 +129,8 @@ class UserReconciler:
             if self.owns(resource):  # an invalid spec holds up no revocation
                 self.members.converge(self.declarations().of(resource), claim_of(resource), None)
             raise
-        read_again_if_changed(resource)
+        if resource.recorded.get("observedGeneration") != resource.generation:
+            PasswordStatus(resource.status).secret = None  # The spec may name another key.
         warn_of_ignored_fields(resource, self.events)
         try:
             waiting = self.entries.converge(task, self)
@@ -147,7 +138,7 @@ class UserReconciler:
             differences = self._compare(task)
             set_groups_ready(task, differences)
         if task.spec.password_policy not in GENERATING:
-            self.generated.release(resource)
+            self.logins.generated.release(resource)
         if waiting is not None:
             return waiting
         if differences is None:
@@ -173,10 +164,13 @@ class UserReconciler:
         if refusal is not None:
             changes = [each for each in changes if not _is_denied(task, each)]
             changes.append(report_of(refusal))
-        changes = self.passwords.foresee(task, changes)
+        changes = self.logins.foresee(task, changes)
         try:
             if not task.created:
-                refuse_protected_differences(task, compare_user(task, self._plan_access(task)))
+                login = self.logins.observer.facts(task)
+                refuse_protected_differences(
+                    task, compare_user(task, self._plan_access(task), login)
+                )
         except ReasonedError as error:
             changes.append(report_of(error))
         return changes
@@ -187,7 +181,7 @@ class UserReconciler:
         A failure holds up only a deletion, in which the garbage collector would delete the Secret.
         """
         try:
-            self.generated.remove_owner_references(resource)
+            self.logins.generated.remove_owner_references(resource)
         except ApiFailure:
             if resource.deleting:
                 raise
@@ -256,7 +250,7 @@ class UserReconciler:
         task.live = plan.account.user
         self.members.set_timer(declared, plan)
         declared.records.copy_to_status(plan.account.user, task.resource)
-        return compare_user(task, plan)
+        return compare_user(task, plan, self.logins.observer.facts(task))
 
     # --- the account -----------------------------------------------------------------------
 
@@ -270,6 +264,7 @@ class UserReconciler:
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
         wanted = self.as_created(task)
+        record = initial_record(task.spec.password_policy, task.resource.uid)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(
             wanted.id,
@@ -277,7 +272,7 @@ class UserReconciler:
             display_name=wanted.display_name or None,
             first_name=wanted.first_name or None,
             last_name=wanted.last_name or None,
-            attributes={**attributes, **initial_record(task)},
+            attributes={**attributes, PASSWORD_ATTRIBUTE: (str(record),)},
         )
         self.directory.mirror.put_user(user)
         return user

@@ -75,7 +75,10 @@ def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
     Directory(bed).make_user("bob", "Team")
     bed.run(610, step=30)
     reconcilers = bed.operator.reconcilers
-    secrets, strangers = reconcilers.user.generated._checked, reconcilers.group.members.exact._seen
+    secrets, strangers = (
+        reconcilers.logins.generated._checked,
+        reconcilers.group.members.exact._seen,
+    )
     assert [secrets, set(strangers)] == [{each["metadata"]["uid"]} for each in reversed(made)]
     leave(bed, "LldapGroup", "team")
     leave(bed, "LldapUser", "alice")

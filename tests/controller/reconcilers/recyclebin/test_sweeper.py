@@ -232,7 +232,7 @@ def test_purge_deletes_one_entry_at_once_and_nothing_else(bed):
     bed.delete("LldapUser", "wiki")
     bed.settle()
     said, operator, directory = [], bed.operator, Directory(bed)
-    passwords = operator.reconcilers.user.disabling.sessions.passwords
+    passwords = operator.reconcilers.logins.sessions.passwords
     purge = Purge(operator.rules, bed.admin, operator.directory.client, passwords, said.append)
     assert [purge.run(user="bob"), purge.run(user="nobody"), purge.run(group="dana")] == [1, 1, 1]
     assert [purge.run(user="Wiki"), purge.run(group="Staff")] == [0, 0]

@@ -1,22 +1,20 @@
 """Reads the password in a user's Secret, proves it, registers it, and notes that in the status."""
 
 import base64
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from controller.access.privileges import refuse_protected
 from controller.api.reasons import Reason
 from controller.harness import Object, Outcome, fail, progressing
-from controller.kubernetes.cache import Cache
 from controller.kubernetes.secrets import Secrets
 from controller.login.record import PasswordRecord, password_date
 from controller.login.status import PasswordStatus, secret_version
-from controller.login.verdict import DATE, HASH, KEY, SECRET
 from controller.ownership.signature import Signer
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
-from controller.reconcilers.common.reading import full_pass_asked
-from controller.reconcilers.entry.passes import UserPass
-from controller.reconcilers.user.recordwriter import write_record
+from controller.reconcilers.login.observer import LoginObserver
+from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.recordwriter import write_record
 from controller.telemetry.events import EventReason
 from lldap import Mirror, User
 from lldap.passwords import PasswordRejected, Passwords, check_password, password_warnings
@@ -43,40 +41,12 @@ class SecretPasswords:
 
     passwords: Passwords
     directory: LiveDirectory
-    cache: Cache
+    observer: LoginObserver
     secrets: Secrets
     signer: Signer
     publisher: Publisher
-    _proved_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uid.
 
-    def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone."""
-        self._proved_at.pop(uid, None)
-
-    def is_up_to_date(self, task: UserPass) -> bool:
-        """Return whether the last proof still holds for the cached Secret. This calls nothing."""
-        status = task.resource.status
-        version = self.cache.secret_version(task.resource.namespace, task.secret.name)
-        return (
-            version is not None
-            and status.get(SECRET) == secret_version(*version)
-            and HASH in status
-            and self._is_proof_recent(task)
-        )
-
-    def _is_proof_recent(self, task: UserPass) -> bool:
-        resource, user = task.resource, task.user
-        if full_pass_asked(resource) or resource.status.get(DATE) != password_date(user):
-            return False
-        if self.directory.server_key.current not in {None, resource.status.get(KEY)}:
-            return False
-        # Before 0.6.3 lldap has no date of the password, so each resync proves it once. The first
-        # read after a start does not, because all proofs would come at once.
-        generation = self.directory.mirror.generation
-        has_date = user.password_modified_date is not None
-        return has_date or generation <= self._proved_at.get(resource.uid, 1)
-
-    def read(self, task: UserPass) -> SecretPassword:
+    def read(self, task: LoginPass) -> SecretPassword:
         """Read the password. Raises ReasonedError for every way in which there is none."""
         reference, resource = task.secret, task.resource
         name = f"Secret {resource.namespace}/{reference.name}"
@@ -99,11 +69,12 @@ class SecretPasswords:
         version = secret_version(found["metadata"]["uid"], found["metadata"]["resourceVersion"])
         return SecretPassword(value, self.signer.password_hash(resource.uid, value), version)
 
-    def is_already_proved(self, task: UserPass, secret: SecretPassword) -> bool:
+    def is_already_proved(self, task: LoginPass, secret: SecretPassword) -> bool:
         """Return whether the status has a proof of this value that still holds."""
-        return secret.digest == task.resource.status.get(HASH) and self._is_proof_recent(task)
+        facts = self.observer.facts(task)
+        return secret.digest == facts.status.hash and facts.is_proof_recent
 
-    def prove(self, task: UserPass, secret: SecretPassword) -> bool:
+    def prove(self, task: LoginPass, secret: SecretPassword) -> bool:
         """Ask lldap whether the account can log in with the password."""
         result = "error"
         try:
@@ -113,12 +84,12 @@ class SecretPasswords:
             self.publisher.metrics.password_proofs.labels(result).inc()
         return holds
 
-    def works(self, task: UserPass, value: bytes) -> bool:
+    def works(self, task: LoginPass, value: bytes) -> bool:
         """Return whether a password logs in. lldap is asked only if the status has no proof."""
         secret = SecretPassword(value, self.signer.password_hash(task.resource.uid, value), {})
         return self.is_already_proved(task, secret) or self.prove(task, secret)
 
-    def register(self, task: UserPass, secret: SecretPassword) -> None:
+    def register(self, task: LoginPass, secret: SecretPassword) -> None:
         """Set and prove the password. After an error it may or may not be set.
 
         `task.user` is read between the two, so its date is that of the password that was proved.
@@ -145,12 +116,12 @@ class SecretPasswords:
         words = f"the password of {task.claim} was set and tested"
         events.normal(resource, EventReason.PASSWORD_SET, words)
 
-    def write_record(self, task: UserPass, record: PasswordRecord) -> None:
+    def write_record(self, task: LoginPass, record: PasswordRecord) -> None:
         """Write the password record of the task's account."""
         task.observe(write_record(self.directory, task.user, record))
 
     def note_proof(
-        self, task: UserPass, secret: SecretPassword, *, registered: bool
+        self, task: LoginPass, secret: SecretPassword, *, registered: bool
     ) -> Outcome | None:
         """Write into the status that the password works, and return what to wait for, if any.
 
@@ -161,7 +132,7 @@ class SecretPasswords:
         is_second_proof = secret.digest == status.hash and status.date is None
         is_known_date = not registered and (date == status.date or is_second_proof)
         if task.user.password_modified_date is None:
-            self._proved_at[task.resource.uid] = self.directory.mirror.generation
+            self.observer.note_proof(task.resource.uid)
         status.hash, status.secret = secret.digest, secret.version
         self.note_key(task)
         if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
@@ -171,7 +142,7 @@ class SecretPasswords:
         status.date = date
         return None
 
-    def note_key(self, task: UserPass) -> None:
+    def note_key(self, task: LoginPass) -> None:
         """Write into the status that the password belongs to lldap's present key."""
         status = PasswordStatus(task.resource.status)
         status.invalid_date = None

@@ -10,10 +10,11 @@ from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.harness import Resource, fail
 from controller.kubernetes.secrets import Secrets
-from controller.login.record import Stage, may_be_locked_out
+from controller.login.record import may_be_locked_out, read_record
+from controller.login.transitions import Transition, advance
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.user.binding import strong_password
-from controller.reconcilers.user.recordwriter import next_record, write_record
+from controller.reconcilers.login.binding import strong_password
+from controller.reconcilers.login.recordwriter import write_record
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
 from lldap.passwords import PasswordRejected, Passwords, check_password
@@ -52,7 +53,9 @@ class Sessions:
         account = declared.account(user)
         if any(map(gives_rights, declared.groups(account.group_ids | account.record.group_ids))):
             if not may_be_locked_out(user):  # The deletion may still be withdrawn.
-                write_record(self.directory, user, next_record(user, Stage.REVOKING))
+                write_record(
+                    self.directory, user, advance(read_record(user), Transition.BEGIN_LOCK_OUT)
+                )
             self.lock_out(user)
 
     def end_after_leaving(

@@ -1,40 +1,33 @@
-"""Takes the password, the e-mail address and the sessions from a disabled or expired account."""
+"""Takes the password, the e-mail address and the sessions from an account, and enables it again."""
 
-from collections.abc import Sequence
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from controller.access.privileges import refuse_protected
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, StatusWriter, progressing, ready_false
+from controller.login.facts import LoginFacts
+from controller.login.lock import Enable, after_enabling, revoking_record
 from controller.login.record import (
     PasswordRecord,
-    Stage,
     is_locked_out,
-    may_be_locked_out,
     password_date,
-    read_record,
 )
 from controller.login.status import PasswordStatus
-from controller.login.verdict import (
-    awaited_first_password,
-    is_revoked,
-    known_stage,
-)
+from controller.login.transitions import Transition, advance
 from controller.process.clock import Clock
-from controller.reconcilers.common.changes import Disable, Update
+from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.reading import full_pass_asked
-from controller.reconcilers.entry.passes import UserPass
-from controller.reconcilers.membership.confirmation import Confirmation
-from controller.reconcilers.user.binding import strong_password
-from controller.reconcilers.user.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.user.recordwriter import next_record, write_record
-from controller.reconcilers.user.secretpassword import SECOND, has_whole_seconds
-from controller.reconcilers.user.sessions import Sessions
+from controller.reconcilers.login.binding import strong_password
+from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.observer import LoginObserver
+from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.recordwriter import write_record
+from controller.reconcilers.login.secretpassword import SECOND, has_whole_seconds
+from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import ConstraintViolation, Unclassified, User
 
@@ -53,34 +46,25 @@ class _Unconfirmed(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Disabling:
+class LockOuts:
     """Locks accounts out. It is thread-safe, and the caller holds the account's lock."""
 
     directory: LiveDirectory
-    confirmation: Confirmation
+    observer: LoginObserver
+    refuse_if_changed: Callable[[Resource], None]
     sessions: Sessions
     generated: GeneratedSecrets
     status: StatusWriter
     events: EventRecorder
     clock: Clock
-    _locked_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uid.
     _unconfirmed: dict[str, _Unconfirmed] = field(default_factory=dict)  # By the account's uuid.
 
-    def plan(self, task: UserPass) -> list[Disable]:
-        """Return the lock-out if one is needed. Raises ProtectedAccount if it is not allowed."""
-        if not task.disabled or self._is_confirmed(task):
-            return []
-        refuse_protected(task.declarations, task.resource.namespace, task.user)
-        return [
-            Disable(f"disable {task.words}: replace its address and password, end its sessions")
-        ]
-
-    def apply(self, task: UserPass, _changes: Sequence[Disable]) -> Outcome | None:
+    def disable(self, task: LoginPass, facts: LoginFacts) -> Outcome | None:
         """Lock the account of an object out, and return what to wait for, if anything."""
         resource = task.resource
-        self.confirmation.refuse_if_changed(resource)  # Nothing brings a person's password back.
-        record = replace(_revoking(task.user, resource), by=resource.uid)
-        self._forget_password(task, record)
+        self.refuse_if_changed(resource)  # Nothing brings a person's password back.
+        record = replace(revoking_record(facts), by=resource.uid)
+        self._forget_password(task, facts, record)
         failures = Failures()
         with failures.deferred():
             self.generated.revoke_password(resource)
@@ -91,7 +75,7 @@ class Disabling:
         failures.raise_first()
         if is_done:
             PasswordStatus(resource.status).revoked_date = password_date(task.user)
-            self._locked_at[resource.uid] = self.directory.mirror.generation
+            self.observer.note_lock_out(resource.uid)
             words = f"{task.words} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, words)
         if not is_done or self.directory.mirror.groups_of(task.claim):
@@ -105,11 +89,34 @@ class Disabling:
         Return whether lldap has confirmed it; if not, call again after a second with the account
         as it is then. The cache shows the result. Raises ReasonedError and the errors of lldap.
         """
-        return self._lock_out(user, _revoking(user, None))
+        return self._lock_out(user, revoking_record(LoginFacts.without_object(user)))
 
-    def forget(self, uid: str) -> None:
-        """Drop what is kept in memory for an object that is gone."""
-        self._locked_at.pop(uid, None)
+    def enable(self, task: LoginPass, facts: LoginFacts, action: Enable) -> None:
+        """Send the Warning and write the record. The steps that follow restore the rest."""
+        resource, advice = task.resource, "set spec.disabled"
+        if resource.generation > 1:
+            cause = "a tool such as Flux may have undone a change made with kubectl"
+            advice = f"{cause}: {advice} in Git"
+        self.events.warning(
+            resource,
+            EventReason.ENABLED,
+            f"{task.words} was disabled and is enabled again: it gets its e-mail address and its "
+            f"declared groups back. If nobody meant that, {advice}",
+        )
+        # The recycle bin locks an account out without marking its Secret as void. The replaced
+        # address shows a lock-out that was not confirmed yet.
+        is_void = action.transition is Transition.ENABLE_WITHOUT_PASSWORD
+        if is_void or facts.has_disabled_address or facts.policy is PasswordPolicy.GENERATE_ONCE:
+            self.generated.revoke_password(resource)
+        enabled = after_enabling(facts, action)
+        assert enabled.record is not None
+        resource.status = enabled.status.fields
+        task.observe(write_record(self.directory, task.user, enabled.record))
+
+    def clear(self, task: LoginPass, facts: LoginFacts) -> None:
+        """Record that the account is no longer locked out."""
+        record = advance(facts.record, Transition.CLEAR_LOCK_OUT)
+        task.observe(write_record(self.directory, task.user, record))
 
     def _lock_out(self, user: User, record: PasswordRecord) -> bool:
         waiting = self._unconfirmed.get(user.uuid)
@@ -151,23 +158,16 @@ class Disabling:
         return user if is_repeated else write_record(self.directory, user, record)
 
     def _record_revoked(self, user: User, record: PasswordRecord) -> bool:
-        revoked = replace(record, stage=Stage.REVOKED, date=password_date(user))
+        revoked = advance(
+            record, Transition.CONFIRM_LOCK_OUT, date=password_date(user), was=record.was
+        )
         write_record(self.directory, user, revoked)
         return True
 
-    def _is_confirmed(self, task: UserPass) -> bool:
-        user, resource = task.user, task.resource
-        if not has_disabled_address(user) or full_pass_asked(resource):
-            return False
-        # Before 0.6.3 lldap does not show a new password, so each resync replaces it.
-        is_recent = self.directory.mirror.generation <= self._locked_at.get(resource.uid, 1)
-        is_seen = is_recent or user.password_modified_date is not None
-        return is_seen and is_revoked(resource.status, user)
-
-    def _forget_password(self, task: UserPass, record: PasswordRecord) -> None:
+    def _forget_password(self, task: LoginPass, facts: LoginFacts, record: PasswordRecord) -> None:
         """Make sure that after a crash no status vouches for the old password or lock-out."""
         resource = task.resource
-        is_precaution = is_revoked(resource.status, task.user) and has_disabled_address(task.user)
+        is_precaution = facts.is_revoked and facts.has_disabled_address
         status, stored = PasswordStatus(resource.status), PasswordStatus(resource.recorded)
         status.forget_proof()
         status.revoked_date = status.date = None
@@ -189,16 +189,3 @@ class Disabling:
 
 def _is_as_left(user: User, date: str) -> bool:
     return password_date(user) == date and has_disabled_address(user)
-
-
-def _revoking(user: User, owner: Resource | None) -> PasswordRecord:
-    """Return the record of a lock-out. It remembers if the account never had a password."""
-    record, status = read_record(user), owner.status if owner else {}
-    stage = known_stage(status, user)
-    if record is not None and may_be_locked_out(user):
-        was = record.was
-    elif record is None and owner is not None and awaited_first_password(owner, user):
-        was = Stage.DUE
-    else:
-        was = stage if stage in {Stage.NONE, Stage.DUE} else ""
-    return next_record(user, Stage.REVOKING, date=password_date(user), was=was)

@@ -23,8 +23,8 @@ from controller.login.status import PasswordStatus
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.failures import DENIED
-from controller.reconcilers.entry.passes import UserPass
-from controller.reconcilers.user.binding import binding_entries, encode_value, readable_password
+from controller.reconcilers.login.binding import binding_entries, encode_value, readable_password
+from controller.reconcilers.login.passes import LoginPass
 from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
 
@@ -56,15 +56,15 @@ class GeneratedSecrets:
     # These users' Secrets were checked since the start. Settings may have changed before it.
     _checked: set[str] = field(default_factory=set)
 
-    def settled(self, task: UserPass) -> bool:
+    def is_checked(self, user: Resource) -> bool:
         """Return whether this process has checked the Secret against its settings."""
-        return not _generates(task.resource) or task.resource.uid in self._checked
+        return user.uid in self._checked
 
     def may_exist(self, user: Resource) -> bool:
         """Return whether the status or the cache shows a generated Secret of the user."""
         return PasswordStatus(user.status).binding is not None or bool(self._annotated(user))
 
-    def former_password(self, task: UserPass) -> bytes | None:
+    def former_password(self, task: LoginPass) -> bytes | None:
         """Return the password in the account's Secret under an earlier name, if there is one."""
         encoded = _password(next(iter(self._former(task.resource)), None), task.secret.key)
         return base64.b64decode(encoded) if encoded else None
@@ -75,7 +75,7 @@ class GeneratedSecrets:
 
     # --- writing ---------------------------------------------------------------------------
 
-    def ensure(self, task: UserPass, *, create: bool = True) -> bool:
+    def ensure(self, task: LoginPass, *, create: bool = True) -> bool:
         """Write what the Secret lacks. Under a new name it gets the password of the old one.
 
         With `create` off no new password is made. Return whether there is a password.
@@ -119,11 +119,11 @@ class GeneratedSecrets:
         self._checked.add(user.uid)
         return True
 
-    def _make_password(self, task: UserPass) -> str:
+    def _make_password(self, task: LoginPass) -> str:
         is_for_person = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
         return readable_password(self.new_password()) if is_for_person else self.new_password()
 
-    def _metadata(self, task: UserPass, found: Resource | None) -> Object:
+    def _metadata(self, task: LoginPass, found: Resource | None) -> Object:
         """Return the labels and annotations that differ. None removes what left the template."""
         wanted: dict[str, Object] = {"labels": {}, "annotations": {}}
         before = found.annotations.get(TEMPLATE_KEYS_ANNOTATION, "") if found else ""

@@ -1,0 +1,1 @@
+"""Carries out what controller.login decides about passwords and lock-outs."""

@@ -1,0 +1,62 @@
+"""Manage and Generate: the operator keeps the password equal to the Secret."""
+
+from dataclasses import dataclass, replace
+
+from controller.access.privileges import refuse_protected
+from controller.api import PasswordPolicy
+from controller.harness import Outcome
+from controller.kubernetes.cache import Cache
+from controller.login.facts import LoginFacts
+from controller.login.record import Stage, awaits_new_password, read_record
+from controller.login.transitions import Transition, advance
+from controller.ownership.entries import name_of
+from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.secretpassword import SecretPasswords
+from controller.watching.queues import PRIORITY_CHANGED, Queues
+
+_AWAITING_FIRST = frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.SETTING, Stage.LOST})
+
+
+@dataclass(frozen=True, kw_only=True)
+class ManagedPasswords:
+    """Carries Enforce out. It is thread-safe, and the caller holds the account's lock."""
+
+    secret: SecretPasswords
+    generated: GeneratedSecrets
+    cache: Cache
+    queues: Queues
+
+    def enforce(self, task: LoginPass, facts: LoginFacts) -> Outcome | None:
+        """Prove the password and set it if it differs. Return what to wait for, if anything."""
+        resource = task.resource
+        if facts.policy is PasswordPolicy.GENERATE:
+            self.generated.ensure(task)
+        secret, was_waiting = self.secret.read(task), awaits_new_password(resource, task.user)
+        is_proved = self.secret.is_already_proved(task, secret) or (
+            not task.created and self.secret.prove(task, secret)
+        )
+        if not is_proved:
+            if secret.digest == facts.status.hash:
+                task.drift.differs()
+            if facts.stage in _AWAITING_FIRST:
+                refuse_protected(task.declarations, resource.namespace, task.user)
+                self.secret.write_record(task, advance(facts.record, Transition.MANAGE))
+            self.secret.register(task, secret)
+        if was_waiting and task.user.email != task.spec.email:
+            return None  # "Forgot password" still reaches the former holder, so the wait goes on.
+        record = read_record(task.user)
+        if was_waiting or record is not None:
+            record = replace(advance(record, Transition.MANAGE), by=resource.uid)
+            self.secret.write_record(task, record)
+        if was_waiting:
+            self._wake_waiting(task)
+        return self.secret.note_proof(task, secret, registered=not is_proved)
+
+    def _wake_waiting(self, task: LoginPass) -> None:
+        """Queue the objects that may have waited for the new password to add the account."""
+        declared = task.declarations
+        groups = declared.groups(declared.mirror.groups_of(task.claim))
+        including = self.cache.groups_above(map(name_of, groups))
+        for each in (*self.cache.memberships_of_user(task.claim), *including):
+            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)

@@ -1,0 +1,72 @@
+"""Gathers the facts about a login from the object, the caches and this process's memory."""
+
+from dataclasses import dataclass, field
+
+from controller.access.specs import has_disabled_address
+from controller.api import PasswordPolicy
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.kubernetes.cache import Cache
+from controller.login.facts import LoginFacts
+from controller.login.record import GENERATING
+from controller.login.status import PasswordStatus, secret_version
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.passes import LoginPass
+
+# The first read of lldap after a start counts as no resync, because all proofs would come at once.
+_FIRST_READ = 1
+
+
+@dataclass(frozen=True, kw_only=True)
+class LoginObserver:
+    """Gathers LoginFacts without a call. It is thread-safe."""
+
+    directory: LiveDirectory
+    cache: Cache
+    generated: GeneratedSecrets
+    # By the object's uid, these have the resync in which the password was last proved or revoked.
+    _proved_at: dict[str, int] = field(default_factory=dict)
+    _locked_at: dict[str, int] = field(default_factory=dict)
+
+    def facts(self, task: LoginPass) -> LoginFacts:
+        """Return the facts as they are now."""
+        resource, user, policy = task.resource, task.user, task.spec.password_policy
+        resync, version = self.directory.mirror.generation, None
+        if policy is not PasswordPolicy.IGNORE:
+            version = self.cache.secret_version(resource.namespace, task.secret.name)
+        generates = policy in GENERATING
+        return LoginFacts(
+            uid=resource.uid,
+            namespace=resource.namespace,
+            policy=policy,
+            is_disabled=bool(task.disabled),
+            reset_value=resource.annotations.get(RESET_PASSWORD_ANNOTATION),
+            is_new_spec=resource.recorded.get("observedGeneration") != resource.generation,
+            is_full_pass=full_pass_asked(resource),
+            user=user,
+            has_disabled_address=has_disabled_address(user),
+            has_declared_address=user.email == task.spec.email,
+            server_key=self.directory.server_key.current,
+            status=PasswordStatus(resource.status),
+            stored=PasswordStatus(resource.recorded),
+            is_stored_for_account=resource.recorded.get("uuid") == user.uuid,
+            secret_version=secret_version(*version) if version else None,
+            has_generated_secret=generates and self.generated.may_exist(resource),
+            is_secret_checked=not generates or self.generated.is_checked(resource),
+            is_proved_since_resync=resync <= self._proved_at.get(resource.uid, _FIRST_READ),
+            is_locked_since_resync=resync <= self._locked_at.get(resource.uid, _FIRST_READ),
+        )
+
+    def note_proof(self, uid: str) -> None:
+        """Remember that the password was proved in this resync."""
+        self._proved_at[uid] = self.directory.mirror.generation
+
+    def note_lock_out(self, uid: str) -> None:
+        """Remember that the password was revoked in this resync."""
+        self._locked_at[uid] = self.directory.mirror.generation
+
+    def forget(self, uid: str) -> None:
+        """Drop what is kept in memory for an object that is gone."""
+        self._proved_at.pop(uid, None)
+        self._locked_at.pop(uid, None)

@@ -1,0 +1,18 @@
+"""Writes the password record of an account to lldap."""
+
+from controller.api.names import PASSWORD_ATTRIBUTE
+from controller.login.record import PASSWORD_SHAPE, PasswordRecord, read_record
+from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.directory import LiveDirectory
+from lldap import User
+
+
+def write_record(directory: LiveDirectory, user: User, record: PasswordRecord) -> User:
+    """Write the record unless lldap has it, and return the account with it.
+
+    The caller holds the account's lock.
+    """
+    if read_record(user) == record:
+        return user
+    update = Update(insert={PASSWORD_ATTRIBUTE: (str(record),)})
+    return directory.write_own(user, PASSWORD_SHAPE, update)
