@@ -5,12 +5,19 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
 from urllib.parse import quote
 
-from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import KINDS, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.connections import api_server, listed, lldap_server
 from controller.configuration import values
-from controller.configuration.config import Config, CredentialsError, add_flags, load, load_some
+from controller.configuration.config import (
+    Config,
+    CredentialsError,
+    add_flags,
+    load,
+    load_some,
+    mistaken,
+)
 from controller.dispatch.errors import explain_probe
 from controller.harness import (
     Object,
@@ -27,8 +34,8 @@ from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.login.record import GENERATING
 from controller.ownership.binned import binned, describe_binned
-from controller.ownership.entries import claim_of
-from controller.ownership.mark import Mark, mark_of
+from controller.ownership.entries import claim_of, kind_of
+from controller.ownership.mark import Invitation, Mark, mark_of
 from controller.process.clock import SystemClock
 from informers import ApiFailure, RestClient, StatusError, StatusKind
 from lldap import Client, Directory, Group, LldapError, NotFound, Unavailable, User
@@ -42,7 +49,11 @@ def add_release(parser: argparse.ArgumentParser) -> None:
     """Add the flags of the command."""
     where = parser.add_mutually_exclusive_group(required=True)
     where.add_argument(
-        "--namespace", type=_namespace, metavar="NAME", help="only the objects of this namespace"
+        "-n",
+        "--namespace",
+        type=_namespace,
+        metavar="NAME",
+        help="only the objects of this namespace",
     )
     where.add_argument("--all", action="store_true", help="the objects of all namespaces")
     parser.add_argument(
@@ -50,6 +61,14 @@ def add_release(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="only objects that this instance served before their label was changed to "
         "another instance",
+    )
+    parser.add_argument(
+        "--object", type=_object, metavar="KIND/NAME", help="only this one, such as lldapuser/bob"
+    )
+    parser.add_argument(
+        "--invitations",
+        action="store_true",
+        help="only withdraw unused invitations; the operator can keep running",
     )
     parser.add_argument("--dry-run", action="store_true", help="only say what would be released")
     add_flags(parser)
@@ -63,14 +82,27 @@ def _namespace(text: str) -> str:
         raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
 
 
+def _object(text: str) -> tuple[Kind, str]:
+    word, _, name = text.partition("/")
+    for kind in KINDS:
+        if name and word.lower() in {kind.kind.lower(), kind.plural, kind.short}:
+            return kind, name
+    raise argparse.ArgumentTypeError("write the kind and the name, such as lldapuser/bob")
+
+
 def run_release(
     arguments: argparse.Namespace,
     environ: Mapping[str, str],
     detected: Mapping[str, str],
     say: Say,
+    complain: Say | None = None,
 ) -> int:
     """Run the command, and return 1 if something was not released. Raises ConfigError."""
-    flags = vars(arguments)
+    flags, complain = vars(arguments), complain or say
+    if arguments.object and arguments.all:
+        raise mistaken("--object", "needs --namespace in place of --all.")
+    if arguments.invitations and arguments.moved:
+        raise mistaken("--invitations", "cannot be combined with --moved.")
     some = load_some(("lldap_instance", "kubeconfig", "call_seconds"), environ, flags, detected)
     with api_server(some["kubeconfig"], some["call_seconds"], SystemClock()) as rest:
         release = Release(
@@ -80,26 +112,39 @@ def run_release(
             say,
             moved=arguments.moved,
             dry_run=arguments.dry_run,
+            only=arguments.object,
+            complain=complain,
         )
+        verb = "to withdraw" if arguments.dry_run else "withdrawn"
+        if arguments.invitations:
+            with lldap_server(load(environ, flags, detected), SystemClock()) as (session, _):
+                release.remove_marks(Client(session, ids_first=True), None)
+            say(f"invitations {verb}: {release.withdrawn}")
+            return FAILED if release.failed else 0
         try:
             if environ.get("LLDAP_URL") or arguments.lldap_url:
-                _remove_marks(release, load(environ, flags, detected), rest, say)
+                _remove_marks(release, load(environ, flags, detected), rest)
             else:
                 say("LLDAP_URL is not set: the owner attributes in lldap stay as they are")
             release.release_objects()
             held = 0 if arguments.dry_run else release.count_held()
         except ApiFailure as error:
-            say(f"the objects cannot be listed: {error}")
+            complain(f"the objects cannot be listed: {error}")
             return FAILED
-        if not (release.done or release.failed) and _is_missing(rest, arguments.namespace):
-            say(f"there is no namespace {arguments.namespace}: nothing was released")
+        has_found = release.done or release.withdrawn or release.failed
+        if not has_found and _is_missing(rest, arguments.namespace):
+            complain(f"there is no namespace {arguments.namespace}: nothing was released")
             return MISTAKE
+    if release.withdrawn:
+        say(f"invitations {verb}: {release.withdrawn}")
     say(
         f"objects and owner attributes {'to release' if arguments.dry_run else 'released'}: "
         f"{release.done}"
     )
+    if release.has_left_marks:
+        complain("owner attributes are left in lldap: run this again when lldap can be changed")
     if held:
-        say(
+        complain(
             f"objects that still have the finalizer: {held}. If an operator still serves them, "
             "scale it to 0 (suspend Argo CD or Flux first), or take the namespace out of its "
             "WATCH_NAMESPACES, and run this once more"
@@ -107,11 +152,13 @@ def run_release(
     return FAILED if held or release.failed else 0
 
 
-def _remove_marks(release: "Release", config: Config, rest: RestClient, say: Say) -> None:
+def _remove_marks(release: "Release", config: Config, rest: RestClient) -> None:
     cluster = ClusterId(config.lldap_cluster_id, rest)
     cluster.step()
     if cluster.value is None:
-        say(f"the owner attributes in lldap stay: {cluster.mistake or cluster.check()}")
+        release.leave_marks(
+            f"the owner attributes in lldap stay: {cluster.mistake or cluster.check()}"
+        )
         return
     with lldap_server(config, SystemClock()) as (session, _):
         release.remove_marks(Client(session, ids_first=True), cluster.value)
@@ -131,8 +178,8 @@ def _is_missing(rest: RestClient, namespace: str | None) -> bool:
 class Release:
     """Releases what one instance serves, in one namespace or, with None, in all.
 
-    `moved`: only of objects whose label names another instance by now. `done` and `failed` count
-    objects, and marks in lldap.
+    `moved`: only of objects whose label names another instance by now. `only`: the kind and name
+    of the one object. `done` and `failed` count objects, and marks in lldap.
     """
 
     def __init__(
@@ -144,8 +191,13 @@ class Release:
         *,
         moved: bool = False,
         dry_run: bool = False,
+        only: tuple[Kind, str] | None = None,
+        complain: Say | None = None,
     ) -> None:
-        self.done = self.failed = 0
+        self.done = self.failed = self.withdrawn = 0
+        self.has_left_marks = False
+        self._only = only
+        self._complain = complain or say
         self._rest = rest
         self._kube = Kube(rest)
         self._instance = instance
@@ -154,27 +206,49 @@ class Release:
         self._moved = moved
         self._dry_run = dry_run
 
+    def _selects(self, kind: Kind, namespace: str, name: str) -> bool:
+        return self._namespace in {None, namespace} and self._only in {None, (kind, name)}
+
     # --- lldap -------------------------------------------------------------------------------
 
-    def remove_marks(self, client: Client, cluster: str) -> None:
-        """Remove the marks of the objects from lldap. Raises what the REST client raises.
+    def remove_marks(self, client: Client, cluster: str | None) -> None:
+        """Remove the invitations from lldap, and with `cluster` the marks of its objects too.
 
-        If lldap cannot be worked with they stay, and that holds up nothing.
+        If lldap cannot be worked with they stay, and that holds up nothing. Raises what the REST
+        client raises.
         """
+        objects = listed(self._rest, self._namespace) if self._moved else ()
         moved = {
             (kind.kind, resource.key)
-            for kind, resource in listed(self._rest, self._namespace)
+            for kind, resource in objects
             if instance_of(resource.raw) != self._instance
         }
         try:
-            for target, mark in marked(client.read_directory(), self._instance, {cluster}):
-                kind = LLDAP_USER if isinstance(target, User) else LLDAP_GROUP
-                if self._namespace in {None, mark.namespace} and (
+            directory = client.read_directory()
+            for target, mark in marked(directory, self._instance, {cluster} if cluster else ()):
+                kind = kind_of(target)
+                if self._selects(kind, mark.namespace, mark.name) and (
                     not self._moved or (kind.kind, mark.key) in moved
                 ):
                     self._remove_mark(client, target, mark)
+            for target, invitation in () if self._moved else invited(directory, self._instance):
+                if self._selects(kind_of(target), invitation.namespace, invitation.name):
+                    self._withdraw(client, target, invitation)
         except (LldapError, CredentialsError) as error:
-            self._say(f"the other owner attributes in lldap stay: {explain_probe(error).message}")
+            why = explain_probe(error).message
+            self.leave_marks(f"the other owner attributes in lldap stay: {why}")
+
+    def leave_marks(self, why: str) -> None:
+        """Report that the work in lldap was not finished."""
+        self.failed += 1
+        self.has_left_marks = True
+        self._complain(why)
+
+    def _withdraw(self, client: Client, target: User | Group, invitation: Invitation) -> None:
+        if self._dry_run or _unmarked(client, target, invitation):
+            verb = "would no longer be" if self._dry_run else "is no longer"
+            self._say(f"{words_of(target)} in lldap {verb} kept for {invitation.key}")
+            self.withdrawn += 1
 
     def _remove_mark(self, client: Client, target: User | Group, mark: Mark) -> None:
         words = f"{words_of(target)} in lldap"
@@ -193,7 +267,7 @@ class Release:
             raise
         except LldapError as error:
             self.failed += 1
-            self._say(f"{words} keeps its owner attribute: {explain_probe(error).message}")
+            self._complain(f"{words} keeps its owner attribute: {explain_probe(error).message}")
 
     # --- objects -----------------------------------------------------------------------------
 
@@ -205,7 +279,7 @@ class Release:
                     self._release(kind, resource)
             except (ApiFailure, StaleObject) as error:
                 why = str(error) or "it has just changed; try again"
-                self._say(f"{kind.kind} {resource.key} is not released: {why}")
+                self._complain(f"{kind.kind} {resource.key} is not released: {why}")
                 self.failed += 1
             else:
                 verb = "would be released" if self._dry_run else "released"
@@ -246,7 +320,8 @@ class Release:
         ours = {Service.TO_RELEASE} if self._moved else set(Service) - {Service.FOREIGN}
         for kind, resource in listed(self._rest, self._namespace):
             held = kind.finalizer in resource.finalizers or resource.recorded
-            if held and service(resource, self._instance) in ours:
+            is_selected = self._selects(kind, resource.namespace, resource.name)
+            if held and is_selected and service(resource, self._instance) in ours:
                 yield kind, resource
 
 
@@ -261,12 +336,21 @@ def marked(
             yield target, mark
 
 
+def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group, Invitation]]:
+    """Yield the users and groups that have an invitation for an object of the instance."""
+    targets: list[User | Group] = [*directory.users, *directory.groups]
+    for target in targets:
+        mark = mark_of(target.attributes)
+        if isinstance(mark, Invitation) and mark.instance == instance:
+            yield target, mark
+
+
 def words_of(target: User | Group) -> str:
     """Name the user or group for a message."""
     return f"user {target.id}" if isinstance(target, User) else f"group {target.display_name}"
 
 
-def _unmarked(client: Client, target: User | Group, mark: Mark) -> bool:
+def _unmarked(client: Client, target: User | Group, mark: Mark | Invitation) -> bool:
     """Read the target again by itself, and write only if that mark still stands there."""
     try:
         now = client.user(target.id) if isinstance(target, User) else client.group(target.id)

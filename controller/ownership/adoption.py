@@ -21,7 +21,7 @@ from controller.ownership.entries import (
     kind_of,
     name_of,
 )
-from controller.ownership.formerowner import former_owner, was_of_namespace
+from controller.ownership.formerowner import former_owner, noted_owner, was_of_namespace
 from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.transfer import Transfers, how_to_move
@@ -182,6 +182,12 @@ class AdoptionRules:
             "does not allow adopting it. To allow it for this object, "
         )
         return fail(Reason.NOT_ADOPTED, with_invitation(refusal, rules, resource))
+
+
+def last_owner(entry: Entry) -> Mark | None:
+    """Return the owner that lldap names, or else the one that left the entry there."""
+    mark = mark_of(entry.attributes)
+    return mark if isinstance(mark, Mark) else noted_owner(entry)
 
 
 def with_invitation(beginning: str, rules: Rules, resource: Resource) -> str:

@@ -28,7 +28,7 @@ def run_doctor(
         findings.note("LLDAP_PASSWORD_HASH_KEY_FILE", found, fix)
     if config.lldap_adoption is Adoption.ALWAYS:
         found = "it is Always, so any LldapUser can take over an account without an owner"
-        fix = "remove the setting; lldap-operator export --invite moves accounts in without it"
+        fix = "remove the setting; an object that then says NotAdopted names a command for it"
         findings.note("LLDAP_ADOPTION", found, fix)
     clock = SystemClock()
     with (

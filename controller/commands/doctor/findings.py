@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from controller.commands.words import printable
+from controller.commands.words import counted, printable
 
 
 class Findings:
@@ -10,6 +10,8 @@ class Findings:
 
     def __init__(self, say: Callable[[str], None]) -> None:
         self.wrongs = self.unknowns = 0
+        self.troubled = 0
+        """The objects that are not Ready or lack a group. They do not change the exit code."""
         self._say = say
 
     def ok(self, subject: str, found: str) -> None:
@@ -38,9 +40,13 @@ class Findings:
     @property
     def summary(self) -> str:
         """The last line of the output."""
-        if self.unknowns:
-            return f"{self.wrongs} wrong, {self.unknowns} not checked"
-        return f"{self.wrongs} wrong" if self.wrongs else "nothing is wrong"
+        verb = "needs" if self.troubled == 1 else "need"
+        attention = f"{counted(self.troubled, 'object')} {verb} attention"
+        if not (self.wrongs or self.unknowns):
+            return f"the setup is right, but {attention}" if self.troubled else "nothing is wrong"
+        parts = [f"{self.wrongs} wrong"]
+        parts += [f"{self.unknowns} not checked"] if self.unknowns else []
+        return ", ".join([*parts, attention] if self.troubled else parts)
 
     def _tell(self, verdict: str, subject: str, found: str, fix: str = "") -> None:
         self._say(printable(f"{verdict:8}{subject}: {found}"))

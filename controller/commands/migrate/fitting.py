@@ -11,8 +11,8 @@ from controller.commands.migrate.manifests import Content, Place
 from controller.commands.migrate.report import Report, entry_words, group_words
 from controller.commands.words import counted, list_names
 from controller.kubernetes.cache import attribute_claim
+from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry, kind_of, name_of
-from controller.ownership.formerowner import noted_owner
 from controller.ownership.mark import Mark, Origin, mark_of
 from lldap import Directory, GroupWithMembers, User
 from lldap.names import BUILT_IN_GROUPS
@@ -184,6 +184,5 @@ class Fitting:
 
 def _was_created(entry: Entry) -> bool:
     """Tell whether an object that takes the entry back would delete it by default."""
-    mark = mark_of(entry.attributes)
-    former = mark if isinstance(mark, Mark) else noted_owner(entry)
+    former = last_owner(entry)
     return former is not None and former.origin is Origin.CREATED

@@ -231,7 +231,7 @@ def test_finalizers_where_nobody_looks_any_more(ward):
     code, said = ward.doctor(WATCH_NAMESPACES="lldap-operator")
     assert code == 1
     assert "WRONG   namespace team-a: objects have our finalizer" in said
-    assert "-> lldap-operator release --namespace team-a" in said
+    assert "run `kubectl lldap release --namespace team-a`" in said
     code, said = ward.doctor(WATCH_NAMESPACES="lldap-operator,team-a")
     assert code == 0, said
 

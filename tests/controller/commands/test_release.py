@@ -14,6 +14,7 @@ from lldap import Credentials, Session
 from sandbox.lldap.faults import on, refuse
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
+from tests.support.directory import Directory
 from tests.support.kubectl import APPLY
 
 
@@ -33,6 +34,7 @@ def bed():
     return bed
 
 
+STAFF = "4"  # the id of the group in lldap
 OBJECTS = [
     ("LldapAttributeSchema", "user-badge"),
     ("LldapUser", "alice"),
@@ -269,9 +271,40 @@ def test_a_mark_that_changed_since_the_bulk_read_stays(bed, release):
 def test_an_lldap_that_is_gone_holds_nothing_up(bed, release):
     bed.lldap.hooks.append(refuse)
     code, lines = release(marks=True)
-    assert code == 0
+    assert code == 1
     assert lines[0].startswith("the other owner attributes in lldap stay: ")
-    assert lines[-1] == f"objects and owner attributes released: {len(OBJECTS) + 4}"
+    assert lines[-2] == f"objects and owner attributes released: {len(OBJECTS) + 4}"
+    assert lines[-1].startswith("owner attributes are left in lldap")
+
+
+def test_after_a_refused_login_a_second_run_finishes_the_work(bed, release):
+    assert release(marks=True, LLDAP_ADMIN_PASSWORD="wrong")[0] == 1
+    assert marked(bed) == {"alice", "bob", STAFF}
+    assert release(marks=True)[0] == 0
+    assert marked(bed) == set()
+
+
+@pytest.mark.parametrize(
+    ("words", "left"),
+    [
+        ("-n team-a", {"bob", "other", "foreign"}),
+        ("-n team-a --invitations", {"alice", "bob", STAFF, "other", "foreign"}),
+        ("-n nowhere", {"alice", "bob", STAFF, "here", "foreign"}),
+        ("-n team-a --object lldapuser/alice", {"bob", STAFF, "here", "other", "foreign"}),
+        ("--all --invitations", {"alice", "bob", STAFF, "foreign"}),
+        ("--all --dry-run", {"alice", "bob", STAFF, "here", "other", "foreign"}),
+    ],
+)
+def test_unused_invitations_of_the_namespace_are_withdrawn(bed, release, words, left):
+    directory = Directory(bed)
+    invited = {"here": "default team-a", "other": "default nowhere", "foreign": "second team-a"}
+    for name, place in invited.items():
+        directory.make_user(name)
+        directory.set_mark(name, f"invite {place}/{name}")
+    assert release(*words.split(), marks=True)[0] == 0
+    assert marked(bed) == left
+    is_held = "finalizers" in bed.get("LldapGroup", "staff")["metadata"]
+    assert is_held == (STAFF in left)
 
 
 def test_what_is_released_can_be_taken_up_again(bed, release):
