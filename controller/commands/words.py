@@ -23,6 +23,20 @@ def quoted(text: str) -> str:
     return _NOT_IN_YAML.sub(lambda found: _escaped(found[0]), json.dumps(text, ensure_ascii=False))
 
 
+def width(text: str) -> int:
+    """The columns that a printable `text` takes on a terminal."""
+    if text.isascii():
+        return len(text)
+    from wcwidth import wcswidth  # noqa: PLC0415 - its tables are large, and seldom needed
+
+    return int(wcswidth(text))
+
+
+def padded(text: str, columns: int) -> str:
+    """A printable `text` with the blanks that fill so many columns."""
+    return text + " " * (columns - width(text))
+
+
 def counted(number: int, thing: str) -> str:
     """`3 groups`, `1 group`."""
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"

@@ -4,15 +4,18 @@ import csv
 import datetime
 import io
 import json
+import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from controller.commands.access.report import Row, Undeclared
-from controller.commands.words import printable
+from controller.commands.words import padded, printable, quoted, width
 
 Fields = dict[str, str | bool | list[str] | None]
 
 MEMBERSHIP_COLUMNS = ("user", "userState", "group", "groupState", "member", "reasons", "until")
 UNDECLARED_COLUMNS = ("kind", "name", "state", "privileged", "groups", "members")
+
+_AMBIGUOUS = re.compile(r'^(\s|-?$)|\s$|\s\s|[,"(]')
 
 
 def membership_fields(row: Row) -> Fields:
@@ -80,18 +83,28 @@ def undeclared_table(entries: Iterable[Undeclared]) -> Iterator[str]:
     for each in entries:
         privileged = "yes" if each.is_privileged else "no"
         lines.append(
-            (each.kind, _marked(each.name, each.state), privileged, ", ".join(each.related))
+            (
+                each.kind,
+                _marked(each.name, each.state),
+                privileged,
+                ", ".join(map(_name, each.related)),
+            )
         )
     return _table(lines)
 
 
 def _marked(name: str, state: str) -> str:
-    return f"{name} ({state})" if state else name
+    return f"{_name(name)} ({state})" if state else _name(name)
+
+
+def _name(name: str) -> str:
+    """Quote a name that could pass for another one, for several, or for one with a state."""
+    return quoted(name) if _AMBIGUOUS.search(name) else name
 
 
 def _table(lines: Sequence[Sequence[str]]) -> Iterator[str]:
     columns = range(len(lines[0]))
-    widths = [max(len(printable(line[column])) for line in lines) for column in columns]
+    widths = [max(width(printable(line[column])) for line in lines) for column in columns]
     for line in lines:
-        cells = (printable(cell).ljust(width) for cell, width in zip(line, widths, strict=True))
+        cells = (padded(printable(cell), size) for cell, size in zip(line, widths, strict=True))
         yield "  ".join(cells).rstrip()

@@ -1,20 +1,23 @@
 """Turns the operator's decisions into the rows that `access` prints."""
 
 import datetime
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
+from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights, has_no_object
-from controller.access.specs import group_name_of, is_exact, spares
+from controller.access.specs import allows, group_name_of, has_expired, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, is_suspended
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from lldap import Group, User
+from lldap.names import group_key
 
 BY_HAND = "added in lldap"
 DISABLED = "disabled"
@@ -97,7 +100,7 @@ def find_undeclared(declared: Declarations) -> list[Undeclared]:
     return sorted(found, key=lambda e: (not e.is_privileged, e.kind != "user", e.name.casefold()))
 
 
-def _rows_of(declared: Declarations, user: User) -> list[tuple[int, Row]]:
+def _rows_of(declared: Declarations, user: User) -> list[tuple[int | None, Row]]:
     mirror = declared.mirror
     # A pass over the user does not look at groups that only an LldapMembership still asks for.
     plan = plan_access(declared, user)
@@ -105,8 +108,9 @@ def _rows_of(declared: Declarations, user: User) -> list[tuple[int, Row]]:
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
     if any(each.id not in plan.facts.groups for each in named):
         plan = plan_access(declared, user, [*(each.group for each in plan.decisions), *named])
-    ends, state, rows = _ends(declared, plan, memberships), _state(declared, user), []
-    for decision in sorted(plan.decisions, key=lambda each: name_of(each.group)):
+    ends, state = _ends(declared, plan, memberships), _state(declared, user)
+    rows: list[tuple[int | None, Row]] = []
+    for decision in plan.decisions:
         group = decision.group
         is_member = group.id in plan.account.group_ids
         is_asked = any(each.state is State.ASKS for each in decision.answers)
@@ -121,7 +125,49 @@ def _rows_of(declared: Declarations, user: User) -> list[tuple[int, Row]]:
                 until=ends.get(group.id),
             )
             rows.append((group.id, row))
-    return rows
+    if not plan.account.disabled:
+        rows += _refused_rows(declared, plan, memberships, {group_id for group_id, _ in rows})
+    return sorted(rows, key=lambda each: group_key(each[1].group or ""))
+
+
+def _refused_rows(
+    declared: Declarations, plan: AccessPlan, memberships: list[Resource], shown: set[int | None]
+) -> Iterator[tuple[int | None, Row]]:
+    """Yield a row for each group that an object names, and that the decision does not ask for."""
+    user, asking = plan.account.user, defaultdict(list)
+    owner = plan.account.active_owner
+    if owner is not None and not owner.deleting:
+        for key in plan.account.named:
+            asking[key].append((f"spec.groups of {owner.key}", owner, plan.account.named[key]))
+    for each in memberships:
+        has_ended = each.deleting or has_expired(each, declared.now)
+        if not (has_ended or is_generated(each) or is_suspended(each)):
+            name = group_name_of(each)
+            asking[group_key(name)].append((f"LldapMembership {each.key}", each, name))
+    # A name may still mean a group that was renamed.
+    answered = {name for key in shown if key is not None for name in plan.facts.groups[key].names}
+    for key, requests in asking.items():
+        group = declared.mirror.group_by_name(key)
+        if key in answered or (group and group.id in shown):
+            continue
+        why = _why_refused(declared, group, [source for _, source, _ in requests])
+        row = Row(
+            user=user.id,
+            user_state=_state(declared, user),
+            group=group.display_name if group else requests[0][2],
+            group_state=_state(declared, group) if group else "",
+            reasons=(*(text for text, _, _ in requests), f"not added yet{why}"),
+        )
+        yield (group.id if group else None), row
+
+
+def _why_refused(declared: Declarations, group: Group | None, sources: list[Resource]) -> str:
+    """Name the two usual causes. For any other, the status of the asking object has the reason."""
+    if group is None:
+        return ", since lldap has no such group"
+    owner = declared.owner(group)
+    is_closed = owner and not any(allows(owner, each.namespace) for each in sources)
+    return f", since {Cause.NOT_ALLOWED}" if is_closed else ""
 
 
 def _ends(

@@ -164,3 +164,39 @@ def test_it_shows_what_the_operator_has_not_done_yet():
         "new    LldapMembership team-a/alice-new; not added yet",
         "old    to be removed, since spec.groups does not name the group",
     ]
+
+
+def test_it_shows_what_an_object_asks_for_and_cannot_get():
+    bed = Bed()
+    bed.group("club", namespace="team-b")
+    bed.user("nils", groups=["club", "nowhere"])
+    bed.user("olga")
+    bed.membership("olga", "club")
+    bed.membership("olga", "over", expiresAt="2001-01-01")
+    bed.run(3)
+    refused = "not added yet, since the group does not allow its namespace"
+    assert access(bed, "--user=nils")[1][1:] == [
+        f"club     spec.groups of team-a/nils; {refused}",
+        "nowhere  spec.groups of team-a/nils; not added yet, since lldap has no such group",
+    ]
+    assert access(bed, "--user=olga")[1][1:] == [
+        f"club   LldapMembership team-a/olga-club; {refused}"
+    ]
+    rows = json.loads("".join(access(bed, "--group=club", "-o=json")[1]))
+    assert [(row["user"], row["member"]) for row in rows] == [("nils", False), ("olga", False)]
+
+
+def test_tables_line_up_with_wide_letters_and_quote_names_that_could_mislead():
+    bed = Bed()
+    directory = Directory(bed)
+    directory.make_user("admin ")
+    for name in ("設計部", "a, b", "c"):
+        directory.make_group(name, "admin ")
+    assert access(bed, "--user=admin ")[1] == [
+        "GROUP   WHY             UNTIL",
+        '"a, b"  added in lldap',
+        "c       added in lldap",
+        "設計部  added in lldap",
+    ]
+    (line,) = (each for each in access(bed, "--undeclared")[1] if '"admin "  ' in each)
+    assert line.endswith('no          "a, b", c, 設計部')
