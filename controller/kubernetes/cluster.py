@@ -5,8 +5,10 @@ import logging
 import os
 import time
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from controller.configuration.config import ConfigError, mistaken
+from controller.kubernetes.context import Context
 from controller.kubernetes.proxy import with_proxy
 from controller.process.loop import FOREVER
 from informers import (
@@ -19,6 +21,9 @@ from informers import (
     UnexpectedAnswer,
 )
 from informers.server import Server, TlsContexts
+
+if TYPE_CHECKING:
+    from controller.kubernetes.kubeconfig import Kubeconfig
 
 _LOG = logging.getLogger("controller.cluster")
 
@@ -34,13 +39,17 @@ def connect(
     user_agent: str,
     pool_size: int = 8,
     now: Callable[[], float] = time.time,
+    context: str | None = None,
 ) -> ApiClientTransport:
     """Connect with `kubeconfig`, else the Pod's service account, else ~/.kube/config.
 
     Credentials that are refused or expired are loaded again, from the same context whichever is
     the current one by then. Raises ConfigError.
     """
-    load = _choose_loader(kubeconfig, now)
+    from controller.kubernetes.serviceaccount import load_service_account  # noqa: PLC0415 - slow
+
+    files = _kubeconfig(kubeconfig, context, now)
+    load = files.load if files else functools.partial(load_service_account, TlsContexts())
 
     def renew() -> Server:
         try:
@@ -53,14 +62,22 @@ def connect(
     return ApiClientTransport(server, user_agent=user_agent, pool_size=pool_size, renew=renew)
 
 
-def _choose_loader(kubeconfig: str | None, now: Callable[[], float]) -> Callable[[], Server]:
+def current_context(kubeconfig: str | None, context: str | None = None) -> Context | None:
+    """Return the context that `connect` uses, or None for a service account. Raises ConfigError."""
+    files = _kubeconfig(kubeconfig, context, time.time)
+    return files.context() if files else None
+
+
+def _kubeconfig(
+    kubeconfig: str | None, context: str | None, now: Callable[[], float]
+) -> "Kubeconfig | None":
     # The `kubernetes` package is slow to import, and some commands never connect.
     from controller.kubernetes import serviceaccount  # noqa: PLC0415
     from controller.kubernetes.kubeconfig import Kubeconfig  # noqa: PLC0415
 
-    if not kubeconfig and serviceaccount.is_mounted():
-        return functools.partial(serviceaccount.load_service_account, TlsContexts())
-    return Kubeconfig(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", now).load
+    if not (kubeconfig or context) and serviceaccount.is_mounted():
+        return None
+    return Kubeconfig(kubeconfig or os.environ.get("KUBECONFIG") or "~/.kube/config", now, context)
 
 
 class ClusterId:

@@ -1,18 +1,23 @@
 """Runs the credential plugin (`exec`) of a kubeconfig's user as kubectl does.
 
 The loader of the `kubernetes` package runs it in the kubeconfig's folder, drops a certificate that
-comes with a token, and logs what a failed plugin printed.
+comes with a token, hides the plugin's prompts when the output is redirected, and has no time limit.
 """
 
 import base64
+import json
 import math
 import os
+import subprocess
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from kubernetes.config.dateutil import parse_rfc3339
 from kubernetes.config.exec_provider import ExecProvider
 from kubernetes.config.kube_config import ConfigNode
+
+PLUGIN_SECONDS = 300.0  # A person may have to sign in with a browser.
+_EXTENSION = "client.authentication.k8s.io/exec"
 
 
 class ExecCredential(NamedTuple):
@@ -27,7 +32,7 @@ def run_plugin(user: ConfigNode, cluster: ConfigNode) -> ExecCredential:
     plugin = dict(user["exec"].value)
     if os.sep in plugin["command"]:
         plugin["command"] = str(Path(user.path).absolute().parent / plugin["command"])
-    status = ExecProvider(ConfigNode("exec", plugin), None, cluster).run()
+    status = _run(ExecProvider(ConfigNode("exec", plugin), None, cluster), plugin)
     fields = {"token": status["token"]} if status.get("token") else {}
     if status.get("clientCertificateData"):
         fields["client-certificate-data"] = _encoded(status["clientCertificateData"])
@@ -36,6 +41,31 @@ def run_plugin(user: ConfigNode, cluster: ConfigNode) -> ExecCredential:
         raise ValueError("the plugin gave neither a token nor a certificate")
     expiry = status.get("expirationTimestamp")
     return ExecCredential(fields, parse_rfc3339(expiry).timestamp() if expiry else math.inf)
+
+
+def _run(provider: ExecProvider, plugin: dict[str, Any]) -> dict[str, str]:
+    """Run the plugin with our standard error, and with our input only if that is a terminal."""
+    spec: dict[str, Any] = {
+        "interactive": os.isatty(0) and plugin.get("interactiveMode") != "Never"
+    }
+    if provider.cluster:
+        spec["cluster"] = dict(provider.cluster.value)
+        for each in spec["cluster"].get("extensions") or ():
+            if each["name"] == _EXTENSION:
+                spec["cluster"]["config"] = each["extension"]
+    kind = {"apiVersion": provider.api_version, "kind": "ExecCredential"}
+    done = subprocess.run(  # noqa: S603 - the user's own kubeconfig names it
+        provider.args,
+        env={**provider.env, "KUBERNETES_EXEC_INFO": json.dumps({**kind, "spec": spec})},
+        stdin=None if spec["interactive"] else subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        timeout=PLUGIN_SECONDS,
+        check=True,
+    )
+    answer = json.loads(done.stdout)
+    if not answer.items() >= kind.items():
+        raise ValueError("the plugin gave another kind or version")
+    return dict(answer["status"])
 
 
 def _encoded(pem: str) -> str:

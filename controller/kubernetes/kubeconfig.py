@@ -20,6 +20,7 @@ from urllib3.util import Url
 
 from controller.configuration.config import ConfigError, mistaken
 from controller.configuration.values import MAX_FILE_BYTES
+from controller.kubernetes.context import Context
 from controller.kubernetes.execplugin import run_plugin
 from informers.server import Server, TlsContexts, http_url
 
@@ -27,17 +28,21 @@ _LOG = logging.getLogger("controller.cluster")
 
 
 class Kubeconfig:
-    """Loads the files at `paths`, always with the context that was current the first time."""
+    """Loads the files at `paths`, with `context` or else the one that was current first."""
 
-    def __init__(self, paths: str, now: Callable[[], float]) -> None:
+    def __init__(self, paths: str, now: Callable[[], float], context: str | None = None) -> None:
         self._paths = paths
         self._now = now
-        self._context: str | None = None
+        self._context = context
         self._contexts = TlsContexts()
         self._warned: set[str] = set()
 
-    def load(self) -> Server:
-        """Read the files and their credentials, which may run a plugin. Raises ConfigError."""
+    def context(self) -> Context:
+        """Read the context, but no credentials. Raises ConfigError."""
+        _, name, context = self._read()
+        return Context(name, str(context.safe_get("namespace") or "") or None)
+
+    def _read(self) -> tuple[KubeConfigMerger, str, ConfigNode]:
         with _blame(f"{self._paths} cannot be read as a kubeconfig"):
             merger = KubeConfigMerger(os.pathsep.join(_files(self._paths)))
             # The package takes that of the last file, kubectl that of the first.
@@ -48,6 +53,13 @@ class Kubeconfig:
             raise _unusable(f"{self._paths} has no current context. {advice}")
         with _blame(f"{self._paths} has no context {name!r:.200}. See kubectl config get-contexts"):
             context = merger.config["contexts"].get_with_name(name)["context"]
+            if not isinstance(context.value, dict):
+                raise TypeError
+        return merger, str(name), context
+
+    def load(self) -> Server:
+        """Read the files and their credentials, which may run a plugin. Raises ConfigError."""
+        merger, name, context = self._read()
         where = f"the context {name!r:.200} in {self._paths}"
         with _blame(f"{where} names no cluster that has a server"):
             cluster = merger.config["clusters"].get_with_name(context["cluster"])["cluster"]
@@ -144,7 +156,11 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
         with contextlib.suppress(OSError):  # the inline token stands in for a missing file
             if (Path(user.path).parent / user["tokenFile"]).read_bytes().strip():
                 del user.value["token"]
-    if "exec" not in user or "token" in user or "tokenFile" in user:
+    has_certificate = all(
+        name in user or f"{name}-data" in user for name in ("client-certificate", "client-key")
+    )
+    has_other = has_certificate or any(name in user for name in ("token", "tokenFile", "username"))
+    if "exec" not in user or has_other:
         user.value.pop("exec", None)
         return math.inf
     try:

@@ -293,3 +293,26 @@ def test_a_socks_proxy_is_blamed_on_its_variable(file, monkeypatch):
     monkeypatch.setenv("http_proxy", "socks5://127.0.0.1:1")
     with pytest.raises(ConfigError, match="http_proxy: a SOCKS proxy is not supported"):
         host_of(kubeconfig(file, "http://api.test"))
+
+
+def test_a_plugin_prompts_on_standard_error_and_leaves_piped_input_alone(file, tmp_path, capfd):
+    user = plugin(tmp_path, token="t")
+    asks = 'echo "code 1234, $KUBERNETES_EXEC_INFO" >&2; [ /dev/stdin -ef /dev/null ] || exit 1; '
+    user["exec"]["args"][1] = asks + user["exec"]["args"][1]
+    assert authorization(file, user) == "Bearer t"
+    prompt, _, info = capfd.readouterr().err.partition(", ")
+    assert (prompt, json.loads(info)["spec"]) == ("code 1234", {"interactive": False})
+
+
+def test_a_plugin_that_never_ends_is_ended(file, monkeypatch):
+    monkeypatch.setattr("controller.kubernetes.execplugin.PLUGIN_SECONDS", 0.05)
+    with pytest.raises(ConfigError, match="gave no credentials"):
+        authorization(file, {"exec": {"apiVersion": V1, "command": "sleep", "args": ["100"]}})
+
+
+def test_with_a_client_certificate_the_plugin_does_not_run(file, tmp_path):
+    (tmp_path / "client").mkdir()
+    own = Certificate(tmp_path / "client")
+    user = {"client-certificate": str(own.path), "client-key": str(own.key)}
+    assert authorization(file, user | plugin(tmp_path, token="t")) is None
+    assert not (tmp_path / "runs").exists()
