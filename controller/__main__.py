@@ -26,6 +26,14 @@ def plugin() -> int:
     return main(PLUGIN)
 
 
+def complete() -> int:
+    """Answer kubectl, which runs `kubectl_complete-lldap` to complete `kubectl lldap`."""
+    from controller.commands.cli import complete as print_completions  # noqa: PLC0415 - see above
+
+    print_completions(sys.argv[1:])
+    return 0
+
+
 def _ended(number: int, _frame: FrameType | None) -> None:
     """Exit as a shell expects it. `run` has not begun any work yet, so it exits with 0."""
     raise SystemExit(0 if sys.argv[1:2] == ["run"] else 128 + number)

@@ -13,6 +13,9 @@ settings.register_profile("default", deadline=None)
 settings.register_profile("ci", deadline=None, derandomize=True)
 settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
 
+# A command without LLDAP_URL looks for an operator, and must never find the developer's own.
+os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
+
 pytest_plugins = [
     "tests.support.network",
     "tests.support.skips",

@@ -9,7 +9,15 @@ import signal
 import sys
 from collections.abc import Mapping, Sequence
 
-from controller.commands.overview import MISTAKE, PROGRAM, SUMMARIES, new_parser, write
+from controller.commands.output import complain, say, with_checked_output
+from controller.commands.overview import (
+    MISTAKE,
+    PLUGIN,
+    PROGRAM,
+    SUMMARIES,
+    command_first,
+    new_parser,
+)
 from controller.commands.run import Assembly
 from controller.configuration.config import (
     ConfigError,
@@ -20,6 +28,7 @@ from controller.configuration.config import (
 )
 from controller.manager import Stop
 from controller.telemetry.log import configure
+from controller.version import VERSION
 
 # Every cached object is a tree of dicts that hold no cycles: by Python's own thresholds two thirds
 # of the CPU time of reading a long list goes into collections that find nothing.
@@ -28,34 +37,47 @@ GC_THRESHOLDS = (50_000, 20, 100)
 
 def main(argv: Sequence[str] | None = None, program: str = PROGRAM) -> int:
     """Run a command; the exit code."""
-    words = list(sys.argv[1:] if argv is None else argv)
-    try:
-        return _command(_parser(program, with_tools=words[:1] != ["run"]).parse_args(words))
-    except ConfigError as error:
-        _complain(str(error))
-        return MISTAKE
-    finally:
-        write("")
-
-
-def _command(arguments: argparse.Namespace) -> int:
-    gc.set_threshold(*GC_THRESHOLDS)
+    words = command_first(sys.argv[1:] if argv is None else argv)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
-    detected = detect(os.environ, terminal=sys.stderr.isatty())
-    if arguments.command != "run":
-        from controller.commands.tools import run_tool  # noqa: PLC0415 - see there
-
-        return run_tool(arguments, detected, _say, _complain)
-    return _run(arguments, detected)
+    return with_checked_output(program, lambda: _command(words, program))
 
 
-def _say(line: str) -> None:
-    write(f"{line}\n")
+def complete(words: Sequence[str]) -> None:
+    """Print the completions for `kubectl lldap WORDS`."""
+    from controller.commands.completion import complete_for_kubectl  # noqa: PLC0415 - not for `run`
+
+    complete_for_kubectl(_parser(PLUGIN), words)
 
 
-def _complain(line: str) -> None:
-    print(line, file=sys.stderr)
+def _command(words: list[str], program: str) -> int:
+    gc.set_threshold(*GC_THRESHOLDS)
+    detected = detect(os.environ, terminal=os.isatty(2))
+    try:
+        if words[:1] == ["run"]:
+            return _run(_parser(program, with_tools=False).parse_args(words), detected)
+        return _tool(_parser(program), words, detected)
+    except ConfigError as error:
+        complain(str(error))
+        return MISTAKE
+
+
+def _tool(parser: argparse.ArgumentParser, words: list[str], detected: Mapping[str, str]) -> int:
+    from controller.commands.completion import complete_for_shell, shell_code  # noqa: PLC0415
+    from controller.commands.tools import run_tool  # noqa: PLC0415 - see there
+
+    complete_for_shell(parser)
+    arguments = parser.parse_args(words)
+    match arguments.command:
+        case "help":
+            parser.parse_args([*filter(None, [arguments.topic]), "--help"])
+        case "version":
+            say(VERSION)
+        case "completion":
+            say(shell_code(arguments.shell))
+        case _:
+            return run_tool(arguments, detected, parser.prog)
+    return 0
 
 
 def _parser(program: str = PROGRAM, *, with_tools: bool = True) -> argparse.ArgumentParser:
@@ -72,9 +94,9 @@ def _parser(program: str = PROGRAM, *, with_tools: bool = True) -> argparse.Argu
     )
     add_flags(run)
     if with_tools:
-        from controller.commands.tools import add_tools  # noqa: PLC0415 - see there
+        from controller.commands.toolparsers import add_tools  # noqa: PLC0415 - not for `run`
 
-        add_tools(commands)
+        add_tools(commands, program)
     return parser
 
 

@@ -2,9 +2,12 @@
 
 import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
+from contextvars import ContextVar
+from dataclasses import dataclass
 
 from controller.api import KINDS, Kind
+from controller.commands.progress import Progress
 from controller.configuration.config import Config, mistaken
 from controller.harness import Resource
 from controller.kubernetes.client import GROUP_PATH
@@ -14,20 +17,68 @@ from controller.telemetry.redaction import REDACTOR
 from controller.version import VERSION
 from informers import ListPage, ListWatch, RestClient, StatusError, StatusKind
 from lldap import Client, Credentials, Directory, HttpTransport, NotAdmin, Session, opaque
+from lldap.connection import Reach, directly
 from lldap.names import LLDAP_ADMIN, user_key
 from lldap.opaque import Argon2, ClientV07, ClientV40, ristretto255
 from lldap.passwords import OwnCredentials
+from lldap.session import NOOP
 
 USER_AGENT = f"lldap-operator/{VERSION}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OperatorDeployment:
+    """Describes the Deployment from which a command has its settings."""
+
+    namespace: str
+    name: str
+    service_account: str
+    image: str
+    replicas: int
+    ready_replicas: int
+
+    def __str__(self) -> str:
+        return f"Deployment {self.namespace}/{self.name}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Route:
+    """Says how a command gets to the servers. That is no setting of an operator."""
+
+    context: str | None = None
+    reach: Reach = directly
+    operator: OperatorDeployment | None = None
+    progress: Progress | None = None
+
+
+_DIRECT = Route()
+ROUTE = ContextVar("route", default=_DIRECT)
+"""The route of every connection that the running command opens."""
+
+
+@contextmanager
+def routed(route: Route) -> Iterator[None]:
+    """Lead the connections that the block opens along a route."""
+    previous = ROUTE.set(route)
+    try:
+        yield
+    finally:
+        ROUTE.reset(previous)
 
 
 @contextmanager
 def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Iterator[RestClient]:
     """Connect to the API server of a kubeconfig or the service account. Raises ConfigError."""
-    transport = connect(kubeconfig, user_agent=USER_AGENT)
+    route = ROUTE.get()
+    with route.progress.hidden() if route.progress else nullcontext():  # A plugin may prompt.
+        transport = connect(kubeconfig, user_agent=USER_AGENT, context=route.context)
     try:
         yield RestClient(
-            transport, call_seconds=call_seconds, now=clock.now, monotonic=clock.monotonic
+            transport,
+            call_seconds=call_seconds,
+            metrics=route.progress,
+            now=clock.now,
+            monotonic=clock.monotonic,
         )
     finally:
         transport.close()
@@ -37,7 +88,11 @@ def lldap_transport(config: Config, clock: Clock, pool_size: int = 20) -> HttpTr
     """Return the transport to the lldap of a configuration. Raises ConfigError."""
     try:
         return HttpTransport(
-            config.lldap_url, clock=clock, ca_file=config.lldap_ca_file, pool_size=pool_size
+            config.lldap_url,
+            clock=clock,
+            ca_file=config.lldap_ca_file,
+            pool_size=pool_size,
+            reach=ROUTE.get().reach,
         )
     except ValueError as error:
         raise mistaken("LLDAP_URL", f"cannot be used: {error}") from None
@@ -81,6 +136,7 @@ def lldap_server(
         clock=clock,
         call_seconds=config.call_seconds,
         before_write=before_write,
+        metrics=ROUTE.get().progress or NOOP,
         retry_login=own.switch_reading,
     )
     try:

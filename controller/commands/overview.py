@@ -1,10 +1,12 @@
 """The top of the command line. It imports no command, so `--version` and `--help` are fast."""
 
 import argparse
-import os
 import sys
+from collections.abc import Sequence
+from itertools import pairwise
 from typing import Any, NoReturn
 
+from controller.commands.output import with_checked_output
 from controller.version import VERSION
 
 PROGRAM = "lldap-operator"
@@ -19,8 +21,11 @@ SUMMARIES = {
     "validate": "find the mistakes in manifests",
     "plan": "say what applying manifests would do",
     "access": "list who is in which group, and why",
-    "export": "write manifests for the users and groups of a running lldap",
-    "import-bootstrap": "convert the configuration of lldap's bootstrap.sh into manifests",
+    "export": "write manifests for what a running lldap holds",
+    "import-bootstrap": "convert the files of lldap's bootstrap.sh into manifests",
+    "completion": "print the completion script for bash or zsh",
+    "version": "print the version",
+    "help": "show the help of a command",
 }
 """The line of each command in `--help`, in the order in which they are shown."""
 
@@ -32,15 +37,52 @@ def not_empty(text: str) -> str:
     return text
 
 
+class _Formatter(argparse.HelpFormatter):
+    """Keeps the lines of a text that has several, such as a list of examples."""
+
+    def __init__(self, prog: str) -> None:
+        super().__init__(prog, max_help_position=26)
+
+    def _format_action_invocation(self, action: argparse.Action) -> str:
+        """Name the value once, as Python does since 3.13: `-n, --namespace NAME`."""
+        if len(action.option_strings) < 2:
+            return super()._format_action_invocation(action)
+        last = super()._format_action_invocation(action).rpartition(", ")[2]
+        return ", ".join([*action.option_strings[:-1], last])
+
+    def _fill_text(self, text: str, width: int, indent: str) -> str:
+        fill = super()._fill_text
+        lines = text.split("\n")
+        return "\n".join(each if each[:1] == " " else fill(each, width, indent) for each in lines)
+
+
 class _Parser(argparse.ArgumentParser):
     """Says what is wrong in one line; the usage, which is a screenful, only when asked for it."""
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - as argparse takes them
-        super().__init__(*args, **kwargs)
+        super().__init__(*args, **{"allow_abbrev": False, "formatter_class": _Formatter, **kwargs})
         self.register("type", None, not_empty)  # This applies to options that name no type.
 
     def error(self, message: str) -> NoReturn:
         self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
+
+
+class _CommandParser(_Parser):
+    """Takes paths on both sides of an option, and refuses a mistake under the command's name."""
+
+    def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:  # noqa: ANN401
+        found, rest = super().parse_known_args(args, namespace)
+        while rest and hasattr(found, "paths"):
+            more, left = super().parse_known_args(rest)
+            if not more.paths:
+                break
+            found.paths, rest = [*found.paths, *more.paths], left
+        for option, value in pairwise(args or ()):
+            if option.startswith("--") and not value.strip():
+                self.error(f"argument {option}: is empty. Give it a value")
+        if rest:
+            self.error(f"unrecognized arguments: {' '.join(rest)}")
+        return found, rest
 
 
 def new_parser(
@@ -51,10 +93,29 @@ def new_parser(
         program,
         description="Manages users, groups, memberships and attributes of lldap as "
         "Kubernetes objects.",
-        allow_abbrev=False,
+        epilog=f"See {program} COMMAND --help for options and examples.",
     )
     parser.add_argument("--version", action="version", version=VERSION)
-    return parser, parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
+    commands = parser.add_subparsers(
+        title="commands",
+        dest="command",
+        required=True,
+        metavar="COMMAND",
+        parser_class=_CommandParser,
+    )
+    commands.type = str  # Else an empty value of any option would be blamed on COMMAND.
+    return parser, commands  # type: ignore[return-value]  # Callers need no more than a parser.
+
+
+def command_first(words: Sequence[str]) -> list[str]:
+    """Move the options that kubectl also takes before its command behind the command."""
+    start = 0
+    while start < len(words):
+        option, has_value, _ = words[start].partition("=")
+        if option not in {"--context", "--kubeconfig", "--namespace", "-n"}:
+            return [words[start], *words[:start], *words[start + 1 :]]
+        start += 1 if has_value else 2
+    return list(words)
 
 
 def exit_if_asked_for_overview(program: str = PROGRAM) -> None:
@@ -64,17 +125,9 @@ def exit_if_asked_for_overview(program: str = PROGRAM) -> None:
     parser, commands = new_parser(program)
     for name, summary in SUMMARIES.items():
         commands.add_parser(name, help=summary)
-    try:
-        parser.parse_args()
-    finally:
-        write("")
 
+    def answer() -> int:
+        parser.parse_args()  # It prints, and raises SystemExit.
+        return 0
 
-def write(text: str) -> None:
-    """Write to standard output now. Without a reader or room, the command goes on in silence."""
-    try:
-        sys.stdout.write(text)
-        sys.stdout.flush()
-    except OSError:
-        with open(os.devnull, "w") as null:  # noqa: PTH123 - pathlib is slow to import
-            os.dup2(null.fileno(), sys.stdout.fileno())
+    sys.exit(with_checked_output(program, answer))

@@ -5,10 +5,11 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
 from controller.api import GROUP, KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, OPERATE_VERB
+from controller.commands.connections import ROUTE
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.process.loop import FOREVER
-from informers import ApiFailure, RestClient
+from informers import ApiFailure, Object, RestClient
 
 RECHECK_SECONDS = 60.0
 HOW_TO_GRANT = (
@@ -18,7 +19,7 @@ HOW_TO_GRANT = (
 HOW_TO_GRANT_SECRETS = (
     "apply this release's component generated-passwords, or set generatedPasswords.enabled in Helm"
 )
-_REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+_AUTHORIZATION = "authorization.k8s.io/v1"
 _LOG = logging.getLogger("controller.commands.rights")
 
 
@@ -104,13 +105,31 @@ def needed_for_generated_secrets(config: Config, rest: RestClient) -> Iterator[R
 
 
 def is_allowed(rest: RestClient, right: Right) -> bool:
-    """Whether the caller has the right. Raises ApiFailure."""
-    body = {
-        "apiVersion": "authorization.k8s.io/v1",
-        "kind": "SelfSubjectAccessReview",
-        "spec": {"resourceAttributes": {k: v for k, v in asdict(right).items() if v}},
+    """Whether the operator has the right. Raises ApiFailure.
+
+    The caller counts as the operator, unless a command has found one in the cluster.
+    """
+    operator = ROUTE.get().operator
+    if operator is None:
+        return is_caller_allowed(rest, right)
+    accounts = "system:serviceaccounts"
+    subject = {
+        "user": f"system:serviceaccount:{operator.namespace}:{operator.service_account}",
+        "groups": [accounts, f"{accounts}:{operator.namespace}", "system:authenticated"],
     }
-    return rest.post(_REVIEWS, body).get("status", {}).get("allowed") is True
+    return _review(rest, "SubjectAccessReview", right, subject)
+
+
+def is_caller_allowed(rest: RestClient, right: Right) -> bool:
+    """Whether the caller has the right. Raises ApiFailure."""
+    return _review(rest, "SelfSubjectAccessReview", right, {})
+
+
+def _review(rest: RestClient, kind: str, right: Right, subject: Object) -> bool:
+    spec = {**subject, "resourceAttributes": {k: v for k, v in asdict(right).items() if v}}
+    body = {"apiVersion": _AUTHORIZATION, "kind": kind, "spec": spec}
+    answer = rest.post(f"/apis/{_AUTHORIZATION}/{kind.lower()}s", body)
+    return answer.get("status", {}).get("allowed") is True
 
 
 class DeletionRightsCheck:

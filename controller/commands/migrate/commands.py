@@ -62,10 +62,7 @@ _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
 _CLUSTER: Final = ("kubeconfig", "lldap_cluster_id", "lldap_dead_clusters", "watch_namespaces")
 # In kubectl, `plan` and `access`, --output names a format.
 _FORMATS: Final = frozenset({"-", "yaml", "yml", "json", "text", "csv", "markdown", "wide", "name"})
-_EXIT_CODES: Final = (
-    "Exit codes: 0 all was carried over, 1 something could not be (standard error says what, and "
-    "the rest was), 2 the command line, the configuration or the folder cannot be used, 3 {}."
-)
+_EXIT_CODES: Final = "Exit codes: 0 complete, 1 something was left out, 2 wrong input, 3 {}."
 
 
 # --- flags --------------------------------------------------------------------------------------
@@ -81,11 +78,8 @@ def _add_export(commands: "Subparsers") -> None:
     parser = commands.add_parser(
         "export",
         help=SUMMARIES["export"],
-        description="Writes manifests of what lldap holds: attribute schemas, groups, users and "
-        "memberships. Without --invite it changes nothing in lldap. Applying the manifests adds "
-        "only the operator's own attributes there, and leaves passwords as they are "
-        "(passwordPolicy Ignore).",
-        epilog=_EXIT_CODES.format("a call to lldap failed, or the manifests could not be written"),
+        description="Writes manifests of what lldap holds. Only --invite changes anything there.",
+        epilog=_EXIT_CODES.format("lldap or the output failed"),
         allow_abbrev=False,
     )
     parser.add_argument(
@@ -98,7 +92,7 @@ def _add_export(commands: "Subparsers") -> None:
             action="append",
             default=[],
             metavar="PATTERN",
-            help=f"Only {thing}s of this name, * and ? are wildcards; may be repeated.",
+            help=f"Only such {thing}s (wildcards: * ?). Repeatable.",
         )
     parser.add_argument(
         "--secrets", action="store_true", help="Also write an empty Secret per user, to fill in."
@@ -106,16 +100,15 @@ def _add_export(commands: "Subparsers") -> None:
     parser.add_argument(
         "--invite",
         action="store_true",
-        help="Also write an invitation into lldap for each exported account and group without an "
-        "owner, replacing an unused one. Only the exported object may then adopt it.",
+        help="Let only the exported objects adopt the accounts and groups without an owner.",
     )
     parser.add_argument(
         "--for",
         dest="invited",
         type=_object_key,
         metavar="NAMESPACE/NAME",
-        help="With --invite and one --user or --group, named exactly: invite this object, and "
-        "write no manifests.",
+        help="With --invite and one exact --user or --group: invite this object, and write no "
+        "manifests.",
     )
     add_flags(parser, (*_CONNECTION, *_PLACE, *_CLUSTER))
     parser.set_defaults(read=_read_lldap)
@@ -125,26 +118,24 @@ def _add_import_bootstrap(commands: "Subparsers") -> None:
     parser = commands.add_parser(
         "import-bootstrap",
         help=SUMMARIES["import-bootstrap"],
-        description="Writes manifests of what a folder of lldap's bootstrap.sh asks for. Asks "
-        "neither lldap nor the network.",
-        epilog=_EXIT_CODES.format("the manifests could not be written"),
+        description="Writes manifests for a folder of lldap's bootstrap.sh, without a network.",
+        epilog=_EXIT_CODES.format("the output failed"),
         allow_abbrev=False,
     )
     parser.add_argument(
-        "directory", type=Path, metavar="DIR", help=f"Folder with {', '.join(PARTS)}."
+        "directory", type=Path, metavar="DIR", help="The folder with the four folders below."
     )
     for part, variable in PARTS.items():
         parser.add_argument(
             f"--{part}",
             metavar="DIR",
-            help=f"Read this in place of {part}. Default: {variable}, as for bootstrap.sh.",
+            help=f"Default: ${variable}, else {part}.",
         )
     _add_output(parser)
     parser.add_argument(
         "--passwords",
         action="store_true",
-        help="Write the users' passwords into Secrets, where everybody who sees the output can "
-        "read them; without it, none is written.",
+        help="Write the users' passwords into Secrets, readable by all who see the output.",
     )
     add_flags(parser, ("lldap_admin_username", *_PLACE))
     parser.set_defaults(read=_read_folder, invite=False, invited=None)
@@ -155,8 +146,7 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
         "--output",
         type=_folder,
         metavar="DIR",
-        help="Write NAMESPACE/KIND/NAME.yaml below this folder instead of one stream of "
-        "documents to standard output; what you wrote into the files stays.",
+        help="Write DIR/NAMESPACE/KIND/NAME.yaml, keeping edits.",
     )
     parser.add_argument(
         "--dry-run", action="store_true", help="Say what would be written, and write nothing."
@@ -165,19 +155,18 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
         "-n",
         "--namespace",
         metavar="NAME",
-        help="Namespace of the objects. Default: that of the built-in groups. With another one, "
-        "each built-in group of an exported user gets a manifest that allows it.",
+        help="Of the objects. Default: that of the built-in groups.",
     )
     parser.add_argument(
         "--groups-in-users",
         action="store_true",
-        help="Write each user's groups into its spec.groups instead of an LldapMembership each.",
+        help="Write spec.groups instead of LldapMemberships.",
     )
     parser.add_argument(
         "--deletion-policy",
         choices=[each.value for each in DeletionPolicy],
-        help="Write this deletionPolicy into users and groups. With Delete, deleting an object "
-        "deletes its account or group.",
+        metavar="WHAT",
+        help="Delete or Retain the entry when its object is deleted.",
     )
 
 

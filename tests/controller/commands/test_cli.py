@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from controller.commands.cli import main
+from controller.commands.cli import _parser, main
+from controller.commands.toolparsers import EXAMPLES
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.test_run_cluster import kubeconfig
 
@@ -20,6 +21,7 @@ def run(*arguments, environ, stdout=subprocess.DEVNULL):
     done = subprocess.run(
         [sys.executable, "-m", "controller", *arguments],
         env={"PATH": os.environ["PATH"], "PYTHONPATH": str(ROOT), **environ},
+        stdin=subprocess.DEVNULL,
         stdout=stdout,
         stderr=subprocess.PIPE,
         text=True,
@@ -99,8 +101,10 @@ def test_without_a_temporary_folder_it_ends_and_says_so(usable, tmp_path):
     assert "Traceback" not in err
 
 
-@pytest.mark.parametrize(("arguments", "code"), [(["doctor"], 1), (["run", "--help"], 0)])
-def test_a_reader_that_goes_away_changes_neither_the_end_nor_the_exit_code(usable, arguments, code):
+@pytest.mark.parametrize(
+    ("arguments", "code"), [(["doctor"], 1), (["run", "--help"], 0), (["version"], 141)]
+)
+def test_a_reader_that_goes_away_gets_no_message_and_hides_no_failure(usable, arguments, code):
     readable, writable = os.pipe()
     os.close(readable)
     with os.fdopen(writable, "wb") as stream:
@@ -117,3 +121,86 @@ def test_a_disk_that_is_full_is_named_once(usable, tmp_path):
     assert err.partition("1 user\n")[2].splitlines() == [
         "# standard output: No space left on device"
     ]
+
+
+GROUP = """apiVersion: lldap-operator.lukidoescode.com/v1alpha1
+kind: LldapGroup
+metadata: {name: NAME}
+spec: {displayName: NAME}
+"""
+
+
+@pytest.mark.parametrize("arguments", [["validate", "-"], ["--version"], ["help", "plan"]])
+def test_output_that_is_lost_ends_with_3_whatever_the_command_found(arguments):
+    with Path("/dev/full").open("wb") as full:
+        code, err = run(*arguments, environ={}, stdout=full)
+    lost = "lldap-operator: the output is incomplete: standard output: No space left on device\n"
+    assert (code, err) == (3, lost)
+
+
+def test_options_may_stand_between_paths_and_before_the_command(said, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name in ("a", "b", "c", "-d"):
+        Path(f"{name}.yaml").write_text(GROUP.replace("NAME", name.strip("-")))
+    words = "-n x validate a.yaml --allow-external b.yaml -f c.yaml -- -d.yaml"
+    assert said(*words.split())[:2] == (0, "4 objects, 0 mistakes, 0 warnings\n")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "blamed"),
+    [
+        (["release", "--namespace", ""], "--namespace: "),
+        (["purge", "--user", "a", "--lldap-url", ""], "--lldap-url: is empty"),
+        (["doctor", "--context="], "--context: is empty"),
+        (["validate", "a", "--bogus", "b"], "unrecognized arguments: --bogus"),
+    ],
+)
+def test_a_mistake_names_its_command_and_option(said, arguments, blamed):
+    code, out, err = said(*arguments)
+    assert (code, out) == (2, "")
+    assert err.startswith(f"lldap-operator {arguments[0]}: ")
+    assert blamed in err
+
+
+@pytest.mark.parametrize("command", EXAMPLES)
+def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(said, command):
+    code, out, _ = said("help", command, COLUMNS="80")
+    assert (code, out) == said(command, "--help")[:2]
+    assert len(out.splitlines()) <= 40
+    assert "--workers" not in out
+    examples = re.findall(r"(?m)^  lldap-operator ([^>\n]*)", out)
+    assert [_parser().parse_args(each.split()).command for each in examples] == [command] * 2
+
+
+def test_settings_that_the_help_hides_are_still_accepted():
+    assert _parser().parse_args(["purge", "--user=a", "--workers=3"]).workers == "3"
+
+
+@pytest.mark.parametrize(
+    ("words", "offered"),
+    [
+        (["ac"], ["access"]),
+        (["purge", "--gr"], ["--group"]),
+        (["purge", "--w"], []),
+        (["access", "-o", ""], ["text", "json", "csv"]),
+        (["plan", ""], []),
+    ],
+)
+def test_kubectl_is_told_how_to_complete_a_word(words, offered):
+    program = "from controller.__main__ import complete; complete()"
+    out = subprocess.check_output([sys.executable, "-c", program, *words], cwd=ROOT, text=True)
+    assert out.split() == offered
+
+
+def test_bash_completes_with_the_printed_script(tmp_path):
+    program = tmp_path / "lldap-operator"
+    program.write_text(f'#!/bin/sh\nexec {sys.executable} -m controller "$@"\n')
+    program.chmod(0o755)
+    script = """source <(lldap-operator completion bash)
+        read -r _ _ function _ < <(complete -p lldap-operator | grep -o -- ' -F .*' | sed 's/^/x/')
+        COMP_LINE='lldap-operator rel' COMP_POINT=18 $function lldap-operator
+        echo "${COMPREPLY[@]}"
+    """
+    environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    out = subprocess.check_output(["bash", "-c", script], cwd=ROOT, env=environ, text=True)
+    assert out.split() == ["release"]

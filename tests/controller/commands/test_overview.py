@@ -32,6 +32,7 @@ def test_it_says_what_the_whole_parser_says_and_imports_no_command(flag, capsys,
         "controller",
         "controller.__main__",
         "controller.commands",
+        "controller.commands.output",
         "controller.commands.overview",
         "controller.version",
     ]

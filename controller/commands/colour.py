@@ -1,0 +1,47 @@
+"""Colours the lines of a plan and of `doctor` by their first word."""
+
+import re
+from collections.abc import Callable, Mapping
+from typing import Final, TextIO
+
+_RED, _GREEN, _YELLOW, _CYAN, _ALARM = "31", "32", "33", "36", "1;31"
+
+Colours = Mapping[str, str]
+"""The colour for what each pattern matches at the start of a line."""
+
+PLAN: Final[Colours] = {
+    r"\+ .*": _GREEN,
+    r"~ .*": _YELLOW,
+    r"- .*": _RED,
+    r"! .*": _ALARM,
+    r"may be deleted:|(still )?blocked:": _RED,
+    r"warning:": _YELLOW,
+    r"unknown:": _CYAN,
+}
+DOCTOR: Final[Colours] = {
+    r"ok\b|nothing is wrong$": _GREEN,
+    r"note\b": _YELLOW,
+    r"unknown\b": _CYAN,
+    r"WRONG\b|[1-9]\d* wrong\b": _ALARM,
+}
+
+
+def can_draw(stream: TextIO | None, environ: Mapping[str, str]) -> bool:
+    """Tell whether the stream is a terminal that understands escape sequences."""
+    return stream is not None and stream.isatty() and environ.get("TERM") != "dumb"
+
+
+def coloured(
+    say: Callable[[str], None], colours: Colours, stream: TextIO, environ: Mapping[str, str]
+) -> Callable[[str], None]:
+    """Return a `say` that adds colour, if it writes to a terminal and NO_COLOR is not set."""
+    if environ.get("NO_COLOR") or not can_draw(stream, environ):
+        return say
+
+    def paint(line: str) -> str:
+        for pattern, colour in colours.items():
+            if found := re.match(pattern, line):
+                return f"\x1b[{colour}m{found[0]}\x1b[0m{line[found.end() :]}"
+        return line
+
+    return lambda text: say("\n".join(map(paint, text.split("\n"))))

@@ -1,0 +1,1 @@
+"""Gives a command the settings and the lldap of an operator in the cluster, from a kubeconfig."""

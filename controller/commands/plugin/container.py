@@ -1,0 +1,129 @@
+"""The variables, flags and files that the kubelet would give to the operator's container."""
+
+import base64
+import re
+from collections.abc import Iterator
+from itertools import pairwise
+from pathlib import PurePosixPath
+
+from controller.commands.plugin.reader import DiscoveryError, Reader
+from controller.configuration.config import flag_of
+from informers import Object
+
+_REFERENCE = re.compile(r"\$\$|\$\(([^)]+)\)")
+_RESOURCES = {"configMap": "configmaps", "secret": "secrets"}
+
+
+class Container:
+    """Reads only the ConfigMaps and Secrets that a question needs. Raises DiscoveryError.
+
+    All of them are in the Deployment's namespace, and a path never means a file on this machine.
+    """
+
+    def __init__(self, deployment: Object, reader: Reader) -> None:
+        self._namespace = deployment["metadata"]["namespace"]
+        self._pod = deployment["spec"]["template"]["spec"]
+        containers = self._pod["containers"]
+        self._spec = next((c for c in containers if c["name"] == "operator"), containers[0])
+        self._reader = reader
+
+    @property
+    def image(self) -> str:
+        """The name of the container's image."""
+        return str(self._spec.get("image", ""))
+
+    def setting(self, field: str) -> str:
+        """Return the text of a setting from its flag or else its variable, or "" without one."""
+        flag, found, env = flag_of(field), "", self._spec.get("env", [])
+        words = ["", *self._spec.get("command", []), *self._spec.get("args", [])]
+        for before, word in pairwise(words):
+            if before == flag or word.startswith(f"{flag}="):
+                found = self._expand(word.removeprefix(f"{flag}="), env)
+        return found or self._variable(field.upper(), env) or ""
+
+    def read_file(self, path: str) -> bytes | None:
+        """Return the content of a file, or None if no Secret or ConfigMap is mounted there."""
+        file = PurePosixPath(path)
+        mounts = [
+            m for m in self._spec.get("volumeMounts", []) if file.is_relative_to(m["mountPath"])
+        ]
+        if not mounts:
+            return None
+        mount = max(mounts, key=lambda each: len(each["mountPath"]))
+        inside = mount.get("subPath", "") / file.relative_to(mount["mountPath"])
+        for kind, source in self._sources(mount["name"]):
+            keys = {PurePosixPath(item["path"]): item["key"] for item in source.get("items", [])}
+            if key := keys.get(inside) if keys else str(inside):
+                content = self._data(kind, source).get(key)
+                if content is not None:
+                    return content
+                if keys and not source.get("optional"):
+                    raise self._lacks(kind, source, f"has no key {key}")
+        return None
+
+    def _sources(self, name: str) -> Iterator[tuple[str, Object]]:
+        """Yield the Secrets and ConfigMaps of a volume, first the one that wins."""
+        volume: Object = next((v for v in self._pod.get("volumes", []) if v["name"] == name), {})
+        for each in reversed(volume.get("projected", {}).get("sources", [volume])):
+            yield from ((kind, each[kind]) for kind in _RESOURCES if kind in each)
+
+    def _variable(self, name: str, env: list[Object]) -> str | None:
+        for index in reversed(range(len(env))):
+            if env[index]["name"] == name:
+                value = self._value(env[index], env[:index])
+                if value is not None:
+                    return value
+        for each in reversed(self._spec.get("envFrom", [])):
+            prefix = each.get("prefix", "")
+            kind = "secret" if "secretRef" in each else "configMap"
+            if name.startswith(prefix):
+                content = self._data(kind, each[f"{kind}Ref"]).get(name.removeprefix(prefix))
+                if content is not None:
+                    return content.decode(errors="surrogateescape")
+        return None
+
+    def _value(self, variable: Object, earlier: list[Object]) -> str | None:
+        source = variable.get("valueFrom")
+        if not source:
+            return self._expand(variable.get("value", ""), earlier)
+        for kind in _RESOURCES:
+            if selector := source.get(f"{kind}KeyRef"):
+                content = self._data(kind, selector).get(selector["key"])
+                if content is None and not selector.get("optional"):
+                    raise self._lacks(kind, selector, f"has no key {selector['key']}")
+                return None if content is None else content.decode(errors="surrogateescape")
+        if source.get("fieldRef", {}).get("fieldPath") == "metadata.namespace":
+            return str(self._namespace)
+        raise DiscoveryError(
+            f"the operator's variable {variable['name']} has a value that only its Pod knows. "
+            f"Give the value with {flag_of(variable['name'].lower())}"
+        )
+
+    def _expand(self, text: str, env: list[Object]) -> str:
+        """Replace `$(NAME)`. As in Kubernetes, `$$` is a `$`, and an unknown name stays."""
+
+        def replace(found: re.Match[str]) -> str:
+            value = self._variable(found[1], env) if found[1] else "$"
+            return found[0] if value is None else value
+
+        return _REFERENCE.sub(replace, text)
+
+    def _data(self, kind: str, source: Object) -> dict[str, bytes]:
+        obj = self._reader.get(_RESOURCES[kind], _name(source), self._namespace)
+        if obj is None:
+            if source.get("optional"):
+                return {}
+            raise self._lacks(kind, source, "does not exist")
+        texts = obj.get("data", {}) if kind == "configMap" else {}
+        encoded = obj.get("binaryData" if kind == "configMap" else "data", {})
+        return {key: text.encode() for key, text in texts.items()} | {
+            key: base64.b64decode(text) for key, text in encoded.items()
+        }
+
+    def _lacks(self, kind: str, source: Object, what: str) -> DiscoveryError:
+        words = f"{kind[0].upper()}{kind[1:]} {self._namespace}/{_name(source)}"
+        return DiscoveryError(f"{words} {what}, and the operator cannot start without it")
+
+
+def _name(source: Object) -> str:
+    return str(source.get("secretName") or source.get("name", ""))

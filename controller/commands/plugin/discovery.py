@@ -1,0 +1,106 @@
+"""Finds the operator's Deployment, also one that is scaled to 0.
+
+Anybody with a namespace can make a Deployment that looks like the operator, and a command would
+then believe its settings. So the search starts from the ClusterRoleBinding that every install has,
+which only an administrator of the cluster can make.
+"""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+
+from controller.api import DEFAULT_INSTANCE
+from controller.commands.connections import OperatorDeployment
+from controller.commands.plugin.container import Container
+from controller.commands.plugin.reader import DiscoveryError, NotAllowedError, Reader
+from controller.configuration.values import unwrapped
+from informers import Object
+
+_NAME = "lldap-operator"
+_NAME_IT = "--operator-namespace"
+
+
+class NoOperatorError(DiscoveryError):
+    """The cluster has no operator, or none of the instance that was asked for."""
+
+
+@dataclass(frozen=True, slots=True)
+class Found:
+    """Holds an operator in the cluster, and the way to its settings."""
+
+    deployment: OperatorDeployment
+    instance: str
+    container: Container
+
+
+def find_operator(reader: Reader, instance: str | None, namespace: str | None) -> Found:
+    """Return the only operator that fits. A `namespace` is trusted as it is.
+
+    Raises DiscoveryError.
+    """
+    operators: list[Found] = []
+    unread: dict[str, DiscoveryError] = {}
+    for name, accounts in sorted(({namespace: ()} if namespace else _bound(reader)).items()):
+        try:
+            operators += _operators_in(reader, name, accounts)
+        except DiscoveryError as error:
+            unread[name] = error
+    fitting = [each for each in operators if instance in {None, each.instance}]
+    if len(fitting) == 1 and (instance or not unread):
+        return fitting[0]
+    if not fitting and unread:
+        raise next(iter(unread.values()))
+    lines = [f"\n  instance {each.instance}: {each.deployment}" for each in fitting or operators]
+    listing = "".join([*lines, *(f"\n  namespace {n}: {error}" for n, error in unread.items())])
+    if fitting:
+        is_distinct = len({each.instance for each in fitting}) == len(fitting)
+        option = "--lldap-instance" if is_distinct else _NAME_IT
+        raise DiscoveryError(f"there are several operators. Choose one with {option}:{listing}")
+    if operators:
+        raise NoOperatorError(f"no operator serves the instance {instance}. There are:{listing}")
+    raise NoOperatorError(
+        f"no operator was found in {f'namespace {namespace}' if namespace else 'the cluster'}. "
+        f"Check --context, name the operator's namespace with {_NAME_IT}, or set LLDAP_URL"
+    )
+
+
+def _bound(reader: Reader) -> Mapping[str, Collection[str]]:
+    """Return the service accounts of all installs, by namespace."""
+    try:
+        bindings = reader.list("rbac.authorization.k8s.io", "clusterrolebindings")
+    except NotAllowedError as error:
+        advice = f", or name the operator's namespace with {_NAME_IT}"
+        raise NotAllowedError(*error.rights, advice=advice) from None
+    accounts = defaultdict(set)
+    for binding in bindings:
+        # Helm's fullnameOverride changes the name, and an overlay may change the label.
+        role = binding["roleRef"]["name"]
+        is_ours = _NAME in role or _labels(binding).get("app.kubernetes.io/part-of") == _NAME
+        if is_ours and "-reads" in role:
+            for subject in binding.get("subjects", []):
+                if subject["kind"] == "ServiceAccount":
+                    accounts[subject["namespace"]].add(subject["name"])
+    return accounts
+
+
+def _operators_in(reader: Reader, namespace: str, accounts: Collection[str]) -> Iterator[Found]:
+    for obj in reader.list("apps", "deployments", namespace):
+        template = obj["spec"]["template"]
+        account = template["spec"].get("serviceAccountName", "default")
+        has_label = _labels(template).get("app.kubernetes.io/name") == _NAME
+        if account in accounts if accounts else has_label:
+            container = Container(obj, reader)
+            deployment = OperatorDeployment(
+                namespace=namespace,
+                name=obj["metadata"]["name"],
+                service_account=account,
+                image=container.image,
+                replicas=obj["spec"].get("replicas", 1),
+                ready_replicas=obj.get("status", {}).get("readyReplicas", 0),
+            )
+            instance = unwrapped(container.setting("lldap_instance")) or DEFAULT_INSTANCE
+            yield Found(deployment, instance, container)
+
+
+def _labels(obj: Object) -> Mapping[str, str]:
+    return obj.get("metadata", {}).get("labels") or {}

@@ -1,0 +1,184 @@
+"""Reaches the addresses that exist only in the cluster, through `kubectl port-forward`."""
+
+import errno
+import re
+import subprocess
+import threading
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from ipaddress import ip_address
+
+from controller.commands.connections import OperatorDeployment
+from controller.commands.plugin.reader import NotAllowedError, Reader
+from controller.commands.rights import Right, is_caller_allowed
+from controller.commands.words import printable
+from informers import ApiFailure
+
+LOOPBACK = "127.0.0.1"
+_FORWARDING = re.compile(r"Forwarding from 127\.0\.0\.1:(\d+) ")
+_SHORT = re.compile(r"(?P<service>[^.]+)\.(?P<ns>[^.]+)")
+_SERVICE = re.compile(rf"((?P<pod>[^.]+)\.)?{_SHORT.pattern}\.svc(\..+)?")
+
+
+class ForwardError(OSError):
+    """There is no way to the address. A transport reports this as a connection that failed."""
+
+    def __init__(self, why: str) -> None:
+        super().__init__(errno.EHOSTUNREACH, printable(why))
+
+    def __str__(self) -> str:
+        return str(self.strerror)
+
+
+class PortForward:
+    """Runs one `kubectl port-forward` on a free port of loopback. Raises ForwardError."""
+
+    def __init__(self, command: Sequence[str], environ: Mapping[str, str], seconds: float) -> None:
+        self.port = 0
+        self._last_line = f"no answer within {seconds:g} s"
+        self._decided = threading.Event()
+        try:
+            self._process = subprocess.Popen(  # noqa: S603 - no shell, and no word is an option
+                command,
+                env=environ,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                errors="replace",
+            )
+        except OSError as error:
+            raise ForwardError(f"kubectl cannot be run ({error.strerror}). Install it") from None
+        self._reader = threading.Thread(target=self._read, daemon=True)
+        self._reader.start()
+        try:
+            self._decided.wait(seconds)
+        finally:
+            if not self.port:
+                self.close()
+        if not self.port:
+            raise ForwardError(f"kubectl port-forward failed ({self._last_line:.300})")
+
+    @property
+    def is_running(self) -> bool:
+        """Tell whether it still forwards. kubectl ends when the Pod resets a connection."""
+        return self._process.poll() is None
+
+    def close(self) -> None:
+        """End kubectl."""
+        self._process.kill()
+        self._process.wait()
+        self._reader.join(1.0)  # A credential plugin of kubectl may hold the pipe open.
+
+    def _read(self) -> None:
+        """Read to the end, because kubectl prints a line for each connection."""
+        assert self._process.stdout is not None
+        with self._process.stdout as lines:
+            for line in lines:
+                if found := _FORWARDING.match(line):
+                    self.port = int(found[1])
+                    self._decided.set()
+                elif line.strip():
+                    self._last_line = line.strip()
+        self._decided.set()
+
+
+class Tunnels:
+    """Reaches a host as the operator's Pod would."""
+
+    def __init__(
+        self,
+        reader: Reader,
+        operator: OperatorDeployment,
+        context: str | None,
+        environ: Mapping[str, str],
+        seconds: float,
+    ) -> None:
+        self._reader = reader
+        self._operator = operator
+        self._context = context
+        self._environ = environ
+        self._seconds = seconds
+        self._open: dict[tuple[str, int], PortForward] = {}
+        self._failed: dict[tuple[str, int], ForwardError] = {}
+
+    def reach(self, host: str, port: int) -> tuple[str, int]:
+        """Return the address to connect to. Raises ForwardError and DiscoveryError."""
+        address = host, port
+        if address in self._failed:
+            raise self._failed[address]
+        if forward := self._open.get(address):
+            if forward.is_running:
+                return LOOPBACK, forward.port
+            self._open.pop(address).close()
+        self._failed[address] = ForwardError(f"the Service {host} leads back to itself")
+        try:
+            reached = self._connect(host, port)
+        except ForwardError as error:
+            self._failed[address] = error
+            raise
+        del self._failed[address]
+        return reached
+
+    def close(self) -> None:
+        """End all port-forwards."""
+        while self._open:
+            self._open.popitem()[1].close()
+
+    def _connect(self, host: str, port: int) -> tuple[str, int]:
+        located = self._locate(host.lower().rstrip("."))
+        if located is None:
+            return host, port
+        kind, name, namespace = located
+        if kind == "service":
+            service = self._reader.get("services", name, namespace)
+            if service is None:
+                raise ForwardError(f"there is no Service {namespace}/{name}")
+            if outside := service["spec"].get("externalName"):
+                return self.reach(outside, port)
+            if not service["spec"].get("selector"):
+                raise ForwardError(
+                    f"Service {namespace}/{name} selects no Pods, so kubectl cannot forward to it. "
+                    "Run the command in the operator's Pod"
+                )
+        command = ["kubectl", "port-forward", f"--namespace={namespace}", f"--address={LOOPBACK}"]
+        command += [f"--context={self._context}"] if self._context else []
+        command += ["--pod-running-timeout=2s", f"{kind}/{name}", f":{port}"]
+        try:
+            self._open[host, port] = forward = PortForward(command, self._environ, self._seconds)
+        except ForwardError as error:
+            self._require_permissions(namespace)
+            raise ForwardError(f"{error}. See kubectl -n {namespace} get pods") from None
+        return LOOPBACK, forward.port
+
+    def _locate(self, host: str) -> tuple[str, str, str] | None:
+        """Return the kind, name and namespace of what a host means, or None if it is outside.
+
+        A name of the cluster is not looked up on this machine, where it could be a stranger's.
+        """
+        own = self._operator
+        in_the_pod = "deployment", own.name, own.namespace
+        with suppress(ValueError):
+            return in_the_pod if ip_address(host.strip("[]")).is_loopback else None
+        if host == "localhost":
+            return in_the_pod
+        if "." not in host:
+            return "service", host, own.namespace
+        found = _SERVICE.fullmatch(host) or _SHORT.fullmatch(host)
+        if found is None:
+            return None
+        pod, service, namespace = found.groupdict().get("pod"), found["service"], found["ns"]
+        # A name such as nas.lan means a Service only if there is one, as for the Pod's resolver.
+        is_sure = host.endswith((".svc", ".svc.cluster.local"))
+        if not (is_sure or self._reader.get("services", service, namespace)):
+            return None
+        return ("pod", pod, namespace) if pod else ("service", service, namespace)
+
+    def _require_permissions(self, namespace: str) -> None:
+        rights = [Right(verb, "", "pods", namespace=namespace) for verb in ("get", "list")]
+        rights.append(Right("create", "", "pods", "portforward", namespace))
+        with suppress(ApiFailure):
+            if missing := [
+                each for each in rights if not is_caller_allowed(self._reader.rest, each)
+            ]:
+                raise NotAllowedError(*missing)

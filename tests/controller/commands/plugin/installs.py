@@ -1,0 +1,74 @@
+"""Manifests as a cluster would hold them, for kinds that the sandbox does not serve."""
+
+import base64
+import copy
+
+from controller.commands.plugin.reader import Reader
+from informers import StatusError
+from tests.support.bed import ADMIN_PASSWORD
+from tests.support.kustomize import build
+
+HOME = "lldap-operator"
+HASH_KEY = bytes(range(200, 240))
+
+
+def secret(namespace=HOME, name=HOME, **data):
+    data = data or {"password": f"{ADMIN_PASSWORD}\n".encode(), "hash-key": HASH_KEY}
+    encoded = {key: base64.b64encode(value).decode() for key, value in data.items()}
+    return {"kind": "Secret", "metadata": {"name": name, "namespace": namespace}, "data": encoded}
+
+
+def service(namespace="lldap", name="lldap", **spec):
+    metadata = {"name": name, "namespace": namespace}
+    return {"kind": "Service", "metadata": metadata, "spec": spec or {"selector": {"app": name}}}
+
+
+class Cluster:
+    """Answers GET from `objects`, and with 403 for paths that contain a word of `forbidden`."""
+
+    def __init__(self, *objects, folder="operator"):
+        self.objects = copy.deepcopy([*(build(folder) if folder else ()), *objects])
+        self.forbidden, self.asked = set(), []
+
+    def reader(self, _rest=None):
+        return Reader(self)
+
+    def one(self, kind):
+        return next(each for each in self.objects if each["kind"] == kind)
+
+    @property
+    def container(self):
+        return self.one("Deployment")["spec"]["template"]["spec"]["containers"][0]
+
+    def get(self, path, **_):
+        self.asked.append(path)
+        if any(word in path for word in self.forbidden):
+            raise StatusError(403, "Forbidden", body_is_status=True)
+        words = path.partition("/v1/")[2].split("/")
+        namespace, words = (words[1], words[2:]) if len(words) > 2 else (None, words)
+        found = [
+            each
+            for each in self.objects
+            if f"{each['kind'].lower()}s" == words[0]
+            and each["metadata"].get("namespace") == namespace
+            and words[1:] in ([], [each["metadata"]["name"]])
+        ]
+        if not words[1:]:
+            return {"kind": "List", "metadata": {"resourceVersion": "1"}, "items": found}
+        if not found:
+            raise StatusError(404, "NotFound", details={"name": words[1]}, body_is_status=True)
+        return found[0]
+
+    def post(self, _path, body):
+        return {"status": {"allowed": not any(word in str(body) for word in self.forbidden)}}
+
+
+def write_kubectl(folder, script):
+    """Put a kubectl into the folder, which notes its arguments and its process id there."""
+    path = folder / "kubectl"
+    path.write_text(f'#!/bin/sh\necho "$@" >> {folder}/calls; echo $$ > {folder}/pid\n{script}\n')
+    path.chmod(0o755)
+
+
+def forwarding(port):
+    return f"echo 'Forwarding from 127.0.0.1:{port} -> 17170'; exec /bin/sleep 100"

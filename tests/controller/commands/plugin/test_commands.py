@@ -1,0 +1,129 @@
+"""The commands as `kubectl lldap`, with a kubeconfig and no variable."""
+
+import os
+from contextlib import ExitStack
+
+import pytest
+import yaml
+
+from controller.commands.cli import main
+from controller.commands.overview import PLUGIN, PROGRAM
+from sandbox.apiserver.http import ApiServerHttp
+from sandbox.lldap.http import LldapServer
+from tests.controller.commands.plugin.installs import (
+    Cluster,
+    forwarding,
+    secret,
+    service,
+    write_kubectl,
+)
+from tests.support.bed import CLUSTER, Bed
+from tests.support.docsetups import moved_in
+
+WHERE = (
+    "working on context prod, Deployment lldap-operator/lldap-operator, "
+    "lldap at http://lldap.lldap.svc:17170\n"
+)
+
+
+class Laptop:
+    """Has a kubeconfig whose current context leads nowhere, and whose context prod has lldap."""
+
+    def __init__(self, folder, capsys):
+        self.folder, self._capsys = folder, capsys
+        self.bed = Bed()
+        moved_in(self.bed)
+        self.cluster = Cluster(secret(), service(), folder="one-admin")
+        self.cluster.container["env"] += [
+            {"name": "LLDAP_CLUSTER_ID", "value": CLUSTER},
+            {"name": "LLDAP_PASSWORD_HASH_KEY_FILE", "value": ""},
+        ]
+
+    def write_kubeconfig(self, api):
+        api.kubeconfig(path := self.folder / "config")
+        config = yaml.safe_load(path.read_text())
+        prod = {**config["contexts"][0]["context"], "namespace": "people"}
+        config["contexts"] = [{"name": "prod", "context": prod}]
+        path.write_text(yaml.safe_dump({**config, "current-context": "other"}))
+        return str(path)
+
+    def run(self, *words, program=PLUGIN):
+        return main(["--context=prod", *words], program), *self._capsys.readouterr()
+
+
+@pytest.fixture
+def laptop(tmp_path, capsys, monkeypatch):
+    laptop = Laptop(tmp_path, capsys)
+    with ExitStack() as stack:
+        api = stack.enter_context(ApiServerHttp(laptop.bed.api))
+        lldap = stack.enter_context(LldapServer(laptop.bed.lldap))
+        write_kubectl(tmp_path, forwarding(lldap.url.rpartition(":")[2]))
+        monkeypatch.setenv("KUBECONFIG", laptop.write_kubeconfig(api))
+        monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+        monkeypatch.setattr("controller.commands.plugin.target.Reader", laptop.cluster.reader)
+        yield laptop
+
+
+def test_the_commands_that_read_use_the_operators_lldap(laptop):
+    code, out, err = laptop.run("access", "--user", "bob")
+    assert (code, out.splitlines()[1].split()[0], err) == (0, "family", "")
+    code, out, err = laptop.run("export", "--user=bob", "-n", "people")
+    assert (code, "username: bob" in out, "working on" in err) == (0, True, False)
+
+
+def test_a_plan_knows_the_operators_recycle_bin_and_the_contexts_namespace(laptop):
+    user = {"apiVersion": "lldap-operator.lukidoescode.com/v1alpha1", "kind": "LldapUser"}
+    user["metadata"] = {"name": "carol"}
+    user["spec"] = {"username": "carol", "email": "c@example.org", "passwordPolicy": "Ignore"}
+    laptop.bed.admin.post(
+        "/apis/lldap-operator.lukidoescode.com/v1alpha1/namespaces/people/lldapusers", user
+    )
+    laptop.bed.run(3)
+    user["metadata"], user["spec"]["username"] = {"name": "dave"}, "dave"
+    (file := laptop.folder / "dave.yaml").write_text(yaml.safe_dump(user))
+    code, out, _ = laptop.run("plan", "--prune", str(file))
+    (line,) = (each for each in out.splitlines() if each.startswith("- carol"))
+    assert (code, "recycle bin" in line) == (1, True), out
+
+
+def test_a_command_that_changes_something_first_says_where(laptop):
+    assert laptop.run("purge", "--user=bob")[2].startswith(WHERE)
+    assert laptop.run("export", "--invite", "--dry-run", "-n=people")[2].startswith(f"# {WHERE}")
+    laptop.cluster.one("Deployment")["spec"]["replicas"] = 0
+    code, out, err = laptop.run("release", "--namespace", "people")
+    assert (code, err) == (0, WHERE)
+    assert "user bob in lldap is no longer owned by people/bob" in out
+
+
+def test_release_changes_nothing_without_the_permissions(laptop):
+    laptop.cluster.forbidden = {"secrets"}
+    code, out, err = laptop.run("release", "--all")
+    assert (code, out) == (2, "")
+    assert err.startswith("you may not get secrets lldap-operator in namespace lldap-operator")
+    assert laptop.bed.ready("LldapUser", "bob", "people") == ("True", "Verified")
+
+
+@pytest.mark.parametrize("program", [PLUGIN, PROGRAM])
+def test_release_frees_only_the_objects_without_an_operator_or_under_its_released_name(
+    laptop, program
+):
+    if program == PLUGIN:
+        laptop.cluster.objects.clear()
+    code, out, err = laptop.run("release", "--all", program=program)
+    assert (code, err.splitlines()[-1]) == (0, "working on context prod")
+    assert "LldapUser people/bob released" in out
+    assert "no longer owned" not in out
+
+
+def test_with_lldap_url_no_operator_is_looked_for(laptop, monkeypatch):
+    monkeypatch.setenv("LLDAP_URL", "http://127.0.0.1:1")
+    code, _, err = laptop.run("access")
+    assert (code, "LLDAP_ADMIN_PASSWORD" in err, laptop.cluster.asked) == (2, True, [])
+
+
+def test_a_kubeconfig_may_be_a_pipe(laptop):
+    readable, writable = os.pipe()
+    os.write(writable, (laptop.folder / "config").read_bytes())
+    os.close(writable)
+    with os.fdopen(readable):
+        assert laptop.run("access", f"--kubeconfig=/dev/fd/{readable}")[0] == 0
