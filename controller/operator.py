@@ -11,9 +11,10 @@ from functools import partial
 from controller.api import KINDS, LLDAP_GROUP
 from controller.configuration.rules import Rules
 from controller.dispatch.config import harness_config
+from controller.dispatch.connection import Connection
 from controller.dispatch.dispatch import Dispatcher
 from controller.dispatch.errors import explain_probe
-from controller.dispatch.gate import Connection, Gate, WorkKey
+from controller.dispatch.gate import Gate, WorkKey
 from controller.dispatch.instances import LabelledInstances
 from controller.dispatch.uninstall import UninstallGuard, UninstallPoller
 from controller.harness import (
@@ -52,7 +53,9 @@ from controller.reconcilers.entry.objectclasses import add_object_classes
 from controller.reconcilers.login.binding import strong_password
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
+from controller.watching.differences import DifferenceHandler
 from controller.watching.handlers import KindHandler, SecretHandler
+from controller.watching.polling import LldapPoller
 from controller.watching.queues import (
     PRIORITY_LISTED,
     PRIORITY_WAITED,
@@ -88,6 +91,7 @@ class Parts:
     max_deletions_per_minute: int
     resync_seconds: float
     workers: int
+    poll_seconds: float = 15.0
     new_password: Callable[[], str] = strong_password
     client: Client | None = None
     """Instead of one for `session`."""
@@ -118,8 +122,33 @@ class Operator:
         self.cache = Cache(listers, self.secrets.lister)
         self.kube = Kube(parts.rest)
         self._guard = UninstallGuard(self.kube, parts.own_namespace)
-        self.directory = self._connect()
-        self.gate, self.mirror = self.directory.gate, self.directory.mirror
+        client = parts.client or Client(parts.session, ids_first=True)
+        server_key = ServerKey(parts.session)
+        self.mirror = Mirror(parts.rules.own_user, index_key, clock=parts.clock)
+        connection = self._connect(client, server_key)
+        self.gate = Gate(
+            connection.probe,
+            connection.check,
+            explain=explain_probe,
+            opened=self._gate_opened,
+            clock=parts.clock,
+            random=parts.rng,
+        )
+        self.poller = LldapPoller(
+            connection,
+            self.compare_all,
+            shortest=parts.poll_seconds,
+            resync_seconds=parts.resync_seconds,
+            clock=parts.clock,
+        )
+        self.directory = LiveDirectory(
+            client=client,
+            mirror=self.mirror,
+            gate=self.gate,
+            owner_attribute=OperatorAttribute(client, self.mirror, SHAPE, list(Target)),
+            server_key=server_key,
+            refresh=connection.refresh,
+        )
         self.pending = PendingStatuses(self.kube, lambda: self.mirror.server_uuid)
         self.rate_limiter = DeletionRateLimiter(
             parts.max_deletions_per_minute, parts.clock.monotonic
@@ -147,6 +176,7 @@ class Operator:
         )
         self.reconcilers = Reconcilers(shared)
         self._add_handlers()
+        self._add_jobs()
         self.pool = WorkerPool(self.queues, self._reconcile_functions())
 
     # --- informers ---------------------------------------------------------------------------
@@ -196,59 +226,37 @@ class Operator:
 
     # --- lldap -------------------------------------------------------------------------------
 
-    def _connect(self) -> LiveDirectory:
-        parts, rules = self._parts, self._parts.rules
-        client = parts.client or Client(parts.session, ids_first=True)
-        mirror = Mirror(rules.own_user, index_key, clock=parts.clock)
-        server_key = ServerKey(parts.session)
+    def _connect(self, client: Client, server_key: ServerKey) -> Connection:
+        parts = self._parts
 
-        def after_read() -> None:
-            add_object_classes(rules, client)
+        def after_refresh() -> None:
+            add_object_classes(parts.rules, client)
             try:
                 server_key.refresh()
             except LldapError as error:  # All but passwords works without the paths of OPAQUE.
                 _LOG.warning("lldap's key was not checked: %s", explain_probe(error).message)
 
-        connection = Connection(
+        handler = DifferenceHandler(
+            self.cache, self.mirror, self.queues, parts.clock, parts.resync_seconds
+        )
+        return Connection(
             parts.session,
             client,
-            mirror,
-            self.cache.usernames,
-            self.compare_all,
-            read=after_read,
-            period=parts.resync_seconds or math.inf,
+            self.mirror,
+            expected=self.cache.usernames,
+            on_differences=handler.on_differences,
+            on_replaced=self.compare_all,
+            on_refresh=after_refresh,
             clock=parts.clock,
         )
+
+    def _add_jobs(self) -> None:
         enqueue = partial(self.queues.add, priority=PRIORITY_WAITED)
-        uninstall = UninstallPoller(self.cache, self._guard.is_in_progress, enqueue, parts.clock)
-
-        def probe() -> None:
-            try:
-                connection.probe()
-            except Exception:
-                uninstall.step()
-                raise
-
-        def check() -> None:
-            connection.check()
-            self.reconcilers.recheck.step()
-            uninstall.step()
-
-        gate = Gate(
-            probe,
-            check,
-            explain=explain_probe,
-            opened=self._gate_opened,
-            clock=parts.clock,
-            random=parts.rng,
+        uninstall = UninstallPoller(
+            self.cache, self._guard.is_in_progress, enqueue, self._parts.clock
         )
-        return LiveDirectory(
-            client=client,
-            mirror=mirror,
-            gate=gate,
-            owner_attribute=OperatorAttribute(client, mirror, SHAPE, list(Target)),
-            server_key=server_key,
-            refresh=connection.refresh,
+        self.gate.set_jobs(
+            while_open=[self.poller.step, self.reconcilers.recheck.step], always=[uninstall.step]
         )
 
     def _gate_opened(self, waiting: Collection[WorkKey]) -> None:

@@ -2,10 +2,11 @@
 
 import threading
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from lldap.clock import Clock
+from lldap.differences import Difference, Differences
 from lldap.errors import NotAdmin
 from lldap.models import (
     AttributeSchema,
@@ -38,6 +39,8 @@ class Refreshed:
     groups: frozenset[int]
     edges: frozenset[tuple[str, int]]
     attributes: frozenset[tuple[Target, str]]
+    differences: Differences = field(default_factory=Differences, compare=False)
+    """What others have changed since the read before. The first read has none."""
 
 
 class _Change(NamedTuple):
@@ -49,7 +52,7 @@ class _Change(NamedTuple):
 
 
 class Mirror:
-    """Caches lldap and our own confirmed changes. It is thread-safe; only `refresh` does I/O.
+    """Caches lldap and our own confirmed changes. It is thread-safe; only bulk reads do I/O.
 
     - Lookups take ids and names in any letter case, as lldap does, and do not depend on how much
       there is. What they return is immutable.
@@ -77,12 +80,13 @@ class Mirror:
         self._generation = 0
         self._shown_since: float | None = None
         self._slow = False
+        self._differences = Differences()  # what reads of single entries have shown
 
     # What was read
 
     @property
     def generation(self) -> int:
-        """Return how often the cache was refreshed."""
+        """Return how often the cache was refreshed. Polls do not count."""
         with self._lock:
             return self._generation
 
@@ -102,23 +106,30 @@ class Mirror:
         """Read lldap and show what was read, with what was changed since kept.
 
         `expected` are ids of users that are probably there, beyond those shown already. The
-        reader is told ids, which help it to be quicker, at the first read and once one took
-        longer than SLOW_READ_SECONDS.
+        reader is told ids, which help it to be quicker, at the first read, at a poll, and once
+        a read took longer than SLOW_READ_SECONDS.
 
         Raises what the read raises, and NotAdmin if lldap's lists do not show the operator's own
         account in lldap_admin: another account is not shown everything, so that such a read is
         worth nothing. What is shown then stays.
         """
+        return self._read(reader, expected, is_poll=False)
+
+    def poll(self, reader: Client, expected: Iterable[str] = ()) -> Differences:
+        """Do what `refresh` does without a new generation, and return what others have changed."""
+        return self._read(reader, expected, is_poll=True).differences
+
+    def _read(self, reader: Client, expected: Iterable[str], *, is_poll: bool) -> Refreshed:
         with self._refreshing:
             began = self._clock.monotonic()
             with self._lock:
                 self._changes = []
-                ids_help = self._slow or not self._generation
+                ids_help = is_poll or self._slow or not self._generation
                 known = [*self._picture.users, *expected] if ids_help else []
             try:
                 directory = reader.read_directory(known)
                 self._require_admin(directory)
-                return self._take_over(Picture.of(directory, self._index), began)
+                return self._take_over(Picture.of(directory, self._index), began, is_poll=is_poll)
             finally:
                 with self._lock:
                     self._changes = None
@@ -130,20 +141,23 @@ class Mirror:
                 return
         raise NotAdmin(f"{self._own_user} is not in {LLDAP_ADMIN}")
 
-    def _take_over(self, fresh: Picture, began: float) -> Refreshed:
+    def _take_over(self, fresh: Picture, began: float, *, is_poll: bool) -> Refreshed:
         """Show `fresh`, which may be of before or after each of our own changes since `began`."""
         with self._lock:
             changes = self._changes or []
             for change in changes:
                 change.show(fresh)
+            differences, self._differences = self._differences, Differences()
+            if self._shown_since is not None:
+                differences.add(self._picture, fresh)
             self._picture, fresh = fresh, self._picture  # the old one is freed after the lock
             self._shown_since = began
-            self._generation += 1
+            self._generation += not is_poll
             changed = {
                 kind: frozenset(change.name for change in changes if change.kind == kind)
                 for kind in ("users", "groups", "edges", "attributes")
             }
-            return Refreshed(self._generation, **changed)
+            return Refreshed(self._generation, **changed, differences=differences)
 
     # Lookups
 
@@ -252,23 +266,45 @@ class Mirror:
         key = user_key(user_id)
         self._change("users", key, lambda picture: picture.drop_user(key))
 
+    def miss_user(self, user_id: str) -> None:
+        """Remove a user that a read has not found. The next bulk read reports the difference."""
+        self.set_groups(user_id, ())
+        with self._lock:
+            if user := self._picture.users.get(user_key(user_id)):
+                self._differences.users[user.id] = Difference(user, None)
+        self.drop_user(user_id)
+
     def set_groups(self, user_id: str, group_ids: Iterable[int]) -> None:
-        """Store that the user is in these groups and in no other."""
+        """Store the groups that a read has found. The next bulk read reports the differences."""
         wanted = frozenset(group_ids)
         shown = self.groups_of(user_id)
+        with self._lock:
+            for group_id in sorted(wanted ^ shown):
+                self._differences.edges[user_key(user_id), group_id] = group_id in wanted
         for group_id in wanted - shown:
             self.add_edge(user_id, group_id)
         for group_id in shown - wanted:
             self.remove_edge(user_id, group_id)
 
     def put_group(self, group: GroupWithMembers) -> None:
-        """Store the group with its members."""
+        """Store the group. The next bulk read reports the differences in its members."""
+        with self._lock:
+            before = self._picture.members.get(group.id, set())
+            self._differences.add_members(group.id, before, set(group.members))
         shown = replace(group, attributes=digested(group.attributes))
         self._change("groups", group.id, lambda picture: picture.put_group(shown))
 
     def drop_group(self, group_id: int) -> None:
         """Remove the group and its memberships."""
         self._change("groups", group_id, lambda picture: picture.drop_group(group_id))
+
+    def miss_group(self, group_id: int) -> None:
+        """Remove a group that a read has not found. The next bulk read reports the difference."""
+        with self._lock:
+            if group := self._picture.groups.get(group_id):
+                self._differences.groups[group_id] = Difference(group, None)
+                self._differences.add_members(group_id, self._picture.members[group_id], set())
+        self.drop_group(group_id)
 
     def add_edge(self, user_id: str, group_id: int) -> None:
         """Store that the user is in the group, unless the group is not cached."""

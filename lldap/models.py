@@ -77,6 +77,14 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
     def __len__(self) -> int:
         return len(self._names)
 
+    def __eq__(self, other: object) -> bool:
+        # Each poll compares all accounts, and Mapping would make two dicts for each.
+        if isinstance(other, CompactAttributes) and self._names == other._names:
+            return self._values == other._values
+        return super().__eq__(other)
+
+    __hash__ = None  # type: ignore[assignment]
+
     def has_plain_values(self) -> bool:
         """Tell whether there is neither a digest nor a list, as in most accounts."""
         return {str}.issuperset(map(type, self._values))

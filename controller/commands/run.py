@@ -157,6 +157,7 @@ class Assembly:
             own_namespace=config.pod_namespace,
             max_deletions_per_minute=config.lldap_max_deletions_per_minute,
             resync_seconds=config.resync_seconds,
+            poll_seconds=config.lldap_poll_seconds,
             workers=config.workers,
         )
         self._made = operator = Operator(parts)
@@ -173,6 +174,9 @@ class Assembly:
         metrics.gate_open.set_function(lambda: self._elector.term is None or operator.gate.is_open)
         metrics.mirror_age.set_function(
             lambda: math.nan if (age := operator.mirror.age) is None else age
+        )
+        metrics.poll_interval.set_function(
+            lambda: operator.poller.interval if operator.mirror.loaded else math.nan
         )
         metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
         recycle_bin = operator.reconcilers.sweeper.bin

@@ -201,9 +201,17 @@ class Config:
         default="0",
         refuses_near_names=False,
     )
+    lldap_poll_seconds: float = setting(
+        values.seconds,
+        "The shortest time between two polls, which read lldap to notice changes made there. The "
+        "operator polls less often if polling would take more than 1 % of the time. 0 is never.",
+        default="15",
+        refuses_near_names=False,
+    )
     resync_seconds: float = setting(
         values.seconds,
-        "How often everything is compared with lldap, in seconds; 0 is never.",
+        "How often everything is compared with lldap, in seconds. 0 is never, and also switches "
+        "polling off.",
         default="600",
     )
     workers: int = setting(

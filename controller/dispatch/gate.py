@@ -3,13 +3,11 @@
 import logging
 import random
 import threading
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Sequence
 
 from controller.api.reasons import Reason
 from controller.harness import UNTIL_WOKEN, ReasonedError, fail
 from controller.process.clock import Clock
-from lldap import Client, Mirror, NotAdmin, Session
-from lldap.names import LLDAP_ADMIN
 
 PROBE_SECONDS = (1.0, 5.0)  # between two probes: soon after a restart, yet no storm of logins
 CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that are gone
@@ -17,6 +15,8 @@ CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that ar
 _LOG = logging.getLogger("controller.dispatch.gate")
 
 WorkKey = tuple[str, str]  # kind, namespace/name
+Job = Callable[[], float]
+"""Does periodic work if it is due, and returns the seconds until it is due again."""
 
 
 class Gate:
@@ -49,6 +49,8 @@ class Gate:
         self._looked = clock.monotonic()  # when the last probe or check ended
         self._opened_at = clock.monotonic()
         self._wake: Callable[[], None] = lambda: None
+        self._jobs_while_open: Sequence[Job] = ()
+        self._jobs: Sequence[Job] = ()
         self._lock = threading.Lock()  # guards the next two
         self._closed: ReasonedError | None = fail(
             Reason.LLDAP_UNAVAILABLE, "lldap was not reached yet since the operator started"
@@ -62,6 +64,10 @@ class Gate:
         reads all of lldap, of every error.
         """
         self._wake = wake
+
+    def set_jobs(self, *, while_open: Sequence[Job], always: Sequence[Job]) -> None:
+        """Have `step` run these jobs. An error of one in `while_open` closes the gate."""
+        self._jobs_while_open, self._jobs = while_open, always
 
     @property
     def is_open(self) -> bool:
@@ -105,24 +111,30 @@ class Gate:
             )
 
     def step(self) -> float:
-        """Probe if closed, check now and then if open; seconds until the next step. One thread."""
-        is_open = self.is_open
-        left = self._looked + CHECK_SECONDS - self._clock.monotonic()
-        if is_open and left > 0:
-            return left
+        """Probe if closed, run jobs and check if open; seconds until the next step. One thread."""
+        waits = []
         try:
-            if is_open:
-                self._check()
-            else:
-                self._probe()
+            waits += self._step_while_open() if self.is_open else self._step_while_closed()
         except Exception as error:  # noqa: BLE001 - whatever it is, the gate is closed and says so
             self.close(self._explain(error))
-        else:
-            if not is_open:
-                self._open()
         self.probed = True
+        if not self.is_open:
+            waits = [self._random.uniform(*PROBE_SECONDS)]
+        return min([*waits, *(job() for job in self._jobs)])
+
+    def _step_while_open(self) -> list[float]:
+        waits = [job() for job in self._jobs_while_open]
+        left = self._looked + CHECK_SECONDS - self._clock.monotonic()
+        if left <= 0:
+            self._check()
+            self._looked, left = self._clock.monotonic(), CHECK_SECONDS
+        return [left, *waits]
+
+    def _step_while_closed(self) -> list[float]:
+        self._probe()
         self._looked = self._clock.monotonic()
-        return CHECK_SECONDS if self.is_open else self._random.uniform(*PROBE_SECONDS)
+        self._open()
+        return [CHECK_SECONDS]
 
     def _open(self) -> None:
         with self._lock:
@@ -131,84 +143,3 @@ class Gate:
             self._opened_at = self._clock.monotonic()
         _LOG.info("lldap can be used; objects that waited: %d", len(waiting))
         self._opened(waiting)
-
-
-class Connection:
-    """What a gate asks of lldap: whether it can be worked with, and what is in it.
-
-    It is thread-safe, and makes one bulk read at a time.
-
-    `expected` gives ids of users that are probably in lldap: with them the bulk read of many users
-    is quicker. `compare` has every object compared with lldap: every `period` seconds, and when
-    another lldap answers than before, such as one with an empty database. `read` is called after
-    each bulk read, one call at a time.
-    """
-
-    def __init__(
-        self,
-        session: Session,
-        client: Client,
-        mirror: Mirror,
-        expected: Callable[[], Iterable[str]],
-        compare: Callable[[], None],
-        *,
-        read: Callable[[], None],
-        period: float,
-        clock: Clock,
-    ) -> None:
-        self._session = session
-        self._client = client
-        self._mirror = mirror
-        self._expected = expected
-        self._compare = compare
-        self._read = read
-        self._period = period
-        self._clock = clock
-        self._compare_at = clock.monotonic() + period
-        self._reading = threading.Lock()  # guards _server as well
-        self._server: str | None = None  # the uuid of lldap_admin at the last bulk read
-        self._is_admin = True  # as far as it is known
-
-    def check(self) -> None:
-        """Raise if the operator lacks its rights. Read all of lldap if it is another one, or time.
-
-        If the reading fails, the gate closes, and what opens it has everything compared too.
-        """
-        admins = self._require_admin()
-        if self._client.group(admins).uuid != self._server:
-            self.refresh()
-        elif self._clock.monotonic() >= self._compare_at:
-            self._compare_at = self._clock.monotonic() + self._period
-            self.refresh()
-            self._compare()
-
-    def _require_admin(self) -> int:
-        """The id of lldap_admin, by the operator's own groups as they are now."""
-        groups = self._client.own_groups()
-        found = [group_id for group_id, name in groups.items() if name == LLDAP_ADMIN]
-        self._is_admin = bool(found)
-        if not found:
-            raise NotAdmin(f"the operator's own account is not in {LLDAP_ADMIN}")
-        return found[0]
-
-    def probe(self) -> None:
-        """Raise unless work can go on; then the mirror shows the whole of lldap as it is now.
-
-        A new login, whose token has the roles as they are now, and the operator's own groups. An
-        account that was seen to lack its rights is not logged in again and again until it has
-        them: lldap answers for its groups from the database, whatever the token says.
-        """
-        if not self._is_admin:
-            self._require_admin()
-        self._session.renew()
-        self._require_admin()
-        self.refresh()
-
-    def refresh(self) -> None:
-        """Read all of lldap into the mirror. Changes that are made meanwhile are kept."""
-        with self._reading:
-            self._mirror.refresh(self._client, self._expected())
-            before, self._server = self._server, self._mirror.server_uuid
-            self._read()
-        if before not in {None, self._server}:
-            self._compare()

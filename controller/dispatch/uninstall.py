@@ -101,13 +101,14 @@ class UninstallPoller:
         self._clock = clock
         self._due = clock.monotonic() + POLL_SECONDS
 
-    def step(self) -> None:
-        """Ask the API server, if it is time."""
-        if self._clock.monotonic() < self._due:
-            return
+    def step(self) -> float:
+        """Ask the API server if it is time, and return the seconds until the next time."""
+        if (left := self._due - self._clock.monotonic()) > 0:
+            return left
         for kind in KINDS:
             waiting = [each for each in self._cache.deleting(kind) if not is_paused(each)]
             if waiting and self._is_in_progress(kind):
                 for each in waiting:
                     self._enqueue(kind.kind, each.key)
         self._due = self._clock.monotonic() + POLL_SECONDS
+        return POLL_SECONDS

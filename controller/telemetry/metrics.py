@@ -162,6 +162,11 @@ class Metrics:
             "lldap_operator_mirror_age_seconds",
             "Age of the operator's cache of lldap: seconds since it last read all of lldap.",
         )
+        self.poll_interval = families.gauge(
+            "lldap_operator_poll_interval_seconds",
+            "The present time between two polls of lldap. It grows with the time that a poll "
+            "takes. 0 if polling is switched off.",
+        )
         self.dead_marks = families.gauge(
             "lldap_operator_dead_marks",
             "Accounts and groups whose owner no longer exists; `doctor` names them.",

@@ -165,12 +165,14 @@ class Bed(Kubectl):
         return busy or self.api.store.revision != revision
 
     def _step_gate(self):
-        """Its look at an lldap that is well is none of the calls that tests count."""
-        gate, log = self.operator.gate, self.lldap.log
-        idle, before = gate.is_open, len(log)
+        """Its checks and polls of an lldap that is well are none of the calls that tests count."""
+        gate, mirror, log = self.operator.gate, self.operator.mirror, self.lldap.log
+        idle, before, generation, age = gate.is_open, len(log), mirror.generation, mirror.age
         gate.step()
         if idle and gate.is_open:
-            log[before:] = [each for each in log[before:] if each.call.operation not in CHECK]
+            has_polled = mirror.generation == generation and mirror.age < age
+            kept = [each for each in log[before:] if each.call.operation not in CHECK]
+            log[before:] = [] if has_polled else kept
 
     def has_looked(self):
         """Whether the workers may begin."""

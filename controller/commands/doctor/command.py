@@ -7,10 +7,12 @@ from controller.commands.connections import api_server, lldap_server
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
 from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.polling import check_polling
 from controller.commands.doctor.server import check_lldap, check_passwords
 from controller.configuration.config import load
 from controller.configuration.values import Adoption
 from controller.process.clock import SystemClock
+from lldap import Client
 from lldap.serverkey import ServerKey
 
 
@@ -35,8 +37,10 @@ def run_doctor(
         lldap_server(config, clock) as (session, own),
         api_server(config.kubeconfig, config.call_seconds, clock) as rest,
     ):
-        directory = check_lldap(config, session, findings)
+        client = Client(session, ids_first=True)
+        directory = check_lldap(config, client, findings)
         if directory is not None:
+            check_polling(config, client, directory, findings, clock)
             check_passwords(session, own, findings)
         check_base_dn(config, findings)
         ClusterChecks(config, rest, directory, findings, ServerKey(session)).run()

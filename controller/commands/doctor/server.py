@@ -64,11 +64,11 @@ _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
 }
 
 
-def check_lldap(config: Config, session: Session, findings: Findings) -> Directory | None:
+def check_lldap(config: Config, client: Client, findings: Findings) -> Directory | None:
     """Check the login, and return what lldap holds if that can be read."""
     name = config.lldap_admin_username
     try:
-        directory = whole_directory(Client(session, ids_first=True), name)
+        directory = whole_directory(client, name)
     except (LldapError, CredentialsError) as error:
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
         findings.wrong(subject, _describe(error), fix)

@@ -77,7 +77,7 @@ class LiveDirectory:
         try:
             user, groups = self.client.user_with_groups(user_id)
         except NotFound:
-            self.mirror.drop_user(user_id)
+            self.mirror.miss_user(user_id)
             return None
         if not self._are_mirrored(groups):  # one is new or renamed: by its name it may give rights
             with self._learning:  # one read serves all workers that have met it
@@ -98,7 +98,7 @@ class LiveDirectory:
         try:
             group = self.client.group(group_id)
         except NotFound:
-            self.mirror.drop_group(group_id)
+            self.mirror.miss_group(group_id)
             return None
         self.mirror.put_group(group)
         return group

@@ -11,11 +11,14 @@ from controller.reconcilers.common.locks import group_lock, user_lock
 from controller.watching.queues import Queues
 from lldap.names import BUILT_IN_GROUPS
 
-RECHECK_SECONDS = 50.0  # with the pause between two steps it stays within a minute
+RECHECK_SECONDS = 50.0  # With the time for the calls it stays within a minute.
 
 
 class Recheck:
-    """Updates the cache and queues the objects. It makes no call if there is nothing to check."""
+    """Updates the cache and queues the objects.
+
+    It makes no call if there is nothing to check, or if lldap is polled often enough.
+    """
 
     def __init__(
         self,
@@ -28,16 +31,25 @@ class Recheck:
         self._directory = directory
         self._queues = queues
         self._clock = clock
-        self._due = clock.monotonic() + RECHECK_SECONDS
+        self._read_at = self._queued_at = clock.monotonic()
 
-    def step(self) -> None:
-        """Run the checks if they are due. Raises what lldap's client raises."""
-        if self._clock.monotonic() < self._due:
-            return
-        self._due = self._clock.monotonic() + RECHECK_SECONDS
-        declared = self._declarations()
-        self._check_disabled_accounts(declared)
-        self._check_built_in_groups(declared)
+    def step(self) -> float:
+        """Run the checks if they are due, and return the seconds until they are due again.
+
+        Raises what lldap's client raises.
+        """
+        now = self._clock.monotonic()
+        self._read_at = max(self._read_at, now - (self._directory.mirror.age or 0.0))
+        must_read = now >= self._read_at + RECHECK_SECONDS
+        if must_read:
+            self._read_at = now
+            self._check_disabled_accounts(self._declarations())
+        if must_read or now >= self._queued_at + RECHECK_SECONDS:
+            # A member can also become undeclared by a change in Kubernetes, which no poll shows.
+            self._queued_at = now
+            self._check_built_in_groups(self._declarations(), must_read=must_read)
+        due = min(self._read_at, self._queued_at) + RECHECK_SECONDS
+        return max(0.0, due - self._clock.monotonic())
 
     def _check_disabled_accounts(self, declared: Declarations) -> None:
         mirror = declared.mirror
@@ -55,14 +67,15 @@ class Recheck:
                 self._reread_user(user_id)
                 self._queues.set_timer(owner, 0)
 
-    def _check_built_in_groups(self, declared: Declarations) -> None:
+    def _check_built_in_groups(self, declared: Declarations, *, must_read: bool) -> None:
         mirror = declared.mirror
         for group in filter(None, map(mirror.group_by_name, sorted(BUILT_IN_GROUPS))):
             owner = declared.active_owner(group)
             if owner is None or not is_exact(owner):
                 continue
-            with self._directory.locks.hold([group_lock(group.id)]):
-                self._directory.read_group(group.id)
+            if must_read:
+                with self._directory.locks.hold([group_lock(group.id)]):
+                    self._directory.read_group(group.id)
             if not all(map(mirror.user, mirror.members(group.id))):
                 self._directory.refresh()  # a member is an account that is new
             self._queues.set_timer(owner, 0)

@@ -26,8 +26,8 @@ from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.membership.resolver import allow_namespace_advice
 from controller.reconcilers.membership.writer import Members, grants, revocations
-from controller.telemetry.events import EventReason
-from controller.watching.queues import PRIORITY_CHANGED
+from controller.telemetry.events import EventReason, EventRecorder
+from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, User
 from lldap.names import group_key
 
@@ -42,6 +42,8 @@ class GroupMembers:
     declarations: Callable[[], Declarations]
     members: Members
     exact: ExactMembers
+    queues: Queues
+    events: EventRecorder
 
     def converge(self, resource: Resource, group: Group) -> str:
         """Apply the spec, and return what the object's message is to add."""
@@ -74,7 +76,7 @@ class GroupMembers:
             for user in declared.cache.rivals(LLDAP_USER, member):
                 is_blocked = ready_of(user.recorded).get("reason") == Reason.PROTECTED_ACCOUNT
                 if is_blocked and allows(resource, user.namespace):
-                    self.members.queues.add(user.kind, user.key, PRIORITY_CHANGED, overtake=False)
+                    self.queues.add(user.kind, user.key, PRIORITY_CHANGED, overtake=False)
 
     def apply(self, resource: Resource, group: Group) -> None:
         """Apply all but exactMembers. Members come first, because they may have to leave."""
@@ -133,7 +135,7 @@ class GroupMembers:
         )
         if KEPT_AT_GENERATION not in resource.recorded:
             note = f"{describe_entry(group)}: {words}{list_names(kept, 20)}"
-            self.members.publisher.events.warning(resource, EventReason.MEMBERS_KEPT, note)
+            self.events.warning(resource, EventReason.MEMBERS_KEPT, note)
         resource.status[KEPT_AT_GENERATION] = resource.generation
         return f". {words}{list_names(kept)}"
 

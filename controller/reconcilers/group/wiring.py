@@ -21,7 +21,13 @@ def build_group_reconcilers(
         queues=parts.queues,
         clock=parts.clock,
     )
-    members = GroupMembers(declarations=access.declarations, members=access.members, exact=exact)
+    members = GroupMembers(
+        declarations=access.declarations,
+        members=access.members,
+        exact=exact,
+        queues=parts.queues,
+        events=parts.publisher.events,
+    )
     ordinary = GroupReconciler(
         declarations=access.declarations,
         directory=parts.directory,

@@ -1,0 +1,35 @@
+"""Says how soon the operator notices a change made in lldap."""
+
+from controller.commands.doctor.findings import Findings
+from controller.configuration.config import Config
+from controller.dispatch.errors import explain_probe
+from controller.process.clock import Clock
+from controller.watching.polling import poll_interval
+from lldap import Client, Directory, LldapError
+
+
+def check_polling(
+    config: Config, client: Client, directory: Directory, findings: Findings, clock: Clock
+) -> None:
+    """Time one poll, and report the interval that the operator computes from such a time."""
+    shortest, resync = config.lldap_poll_seconds, config.resync_seconds
+    if not resync:
+        found = "RESYNC_SECONDS is 0, so the operator does not look for changes made in lldap"
+        findings.note("polling", found, "remove the setting")
+        return
+    every_resync = f"changes made in lldap are noticed at the resync, every {resync:g} s"
+    if not shortest:
+        findings.ok("polling", f"LLDAP_POLL_SECONDS is 0, so {every_resync}")
+        return
+    began = clock.monotonic()
+    try:
+        client.read_directory(user.id for user in directory.users)
+    except LldapError as error:
+        findings.unknown("polling", explain_probe(error).message, "run doctor again")
+        return
+    seconds = clock.monotonic() - began
+    interval = poll_interval(seconds, shortest=shortest, resync_seconds=resync)
+    words = (
+        every_resync if interval >= resync else f"lldap is polled every {round(interval, 1):g} s"
+    )
+    findings.ok("polling", f"a poll takes {seconds:.2f} s from here, so {words}")

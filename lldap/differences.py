@@ -1,0 +1,69 @@
+"""What others have changed in lldap: the differences between the cache and a later read."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Generic, NamedTuple, TypeVar
+
+from lldap.models import AttributeSchema, Group, Target, User
+from lldap.picture import Picture
+
+_Key = TypeVar("_Key")
+_Value = TypeVar("_Value")
+_Entry = TypeVar("_Entry", User, Group)
+
+
+class Difference(NamedTuple, Generic[_Value]):
+    """Holds what was cached and what was read. None stands for something that does not exist."""
+
+    before: _Value | None
+    after: _Value | None
+
+
+@dataclass(frozen=True, slots=True)
+class Differences:
+    """Holds differences by user id, group id, and target and name of an attribute."""
+
+    users: dict[str, Difference[User]] = field(default_factory=dict)
+    groups: dict[int, Difference[Group]] = field(default_factory=dict)
+    edges: dict[tuple[str, int], bool] = field(default_factory=dict)
+    """Whether the user has joined the group (True) or left it."""
+    attributes: dict[tuple[Target, str], Difference[AttributeSchema]] = field(default_factory=dict)
+
+    def __bool__(self) -> bool:
+        return bool(self.users or self.groups or self.edges or self.attributes)
+
+    def add(self, before: Picture, after: Picture) -> None:
+        """Add all that differs between two pictures."""
+        users, groups = _compare(before.users, after.users), _compare(before.groups, after.groups)
+        self.users.update({key: each for key, each in users.items() if not is_same(*each)})
+        self.groups.update({key: each for key, each in groups.items() if not is_same(*each)})
+        for group_id, members in _compare(before.members, after.members).items():
+            self.add_members(group_id, members.before or set(), members.after or set())
+        for target in Target:
+            for name, each in _compare(before.schemas[target], after.schemas[target]).items():
+                self.attributes[target, name] = each
+
+    def add_members(self, group_id: int, before: set[str], after: set[str]) -> None:
+        """Add who has joined or left a group."""
+        for user_id in sorted(before ^ after):
+            self.edges[user_id, group_id] = user_id in after
+
+
+def is_same(first: _Entry | None, second: _Entry | None) -> bool:
+    """Compare all but the date of the last change, which the cache may lack after its own write."""
+    return _without_date(first) == _without_date(second)
+
+
+def _without_date(entry: _Entry | None) -> _Entry | None:
+    if entry is None:
+        return None
+    attributes = {k: v for k, v in entry.attributes.items() if k != "modified_date"}
+    return replace(entry, attributes=attributes)
+
+
+def _compare(
+    before: Mapping[_Key, _Value], after: Mapping[_Key, _Value]
+) -> dict[_Key, Difference[_Value]]:
+    changed = [key for key, value in after.items() if before.get(key) != value]
+    gone = [key for key in before if key not in after]
+    return {key: Difference(before.get(key), after.get(key)) for key in (*changed, *gone)}
