@@ -155,7 +155,7 @@ LLDAP_GROUP: Final = Kind(
             type=Integer(format="int64"),
             description=(
                 "The number of members in lldap. It follows the operator's changes after some "
-                "seconds, and changes made in lldap at the next resync."
+                "seconds, and changes made in lldap at the next poll."
             ),
         ),
         Field(

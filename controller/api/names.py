@@ -90,7 +90,7 @@ METADATA: Final = {
     ),
     RECONCILE_AT_ANNOTATION: (
         "Annotation, any text: a new value makes the operator compare the object with lldap now, "
-        "without waiting for the resync. With `Manage` and `Generate` it also tests the password."
+        "without waiting for a poll. With `Manage` and `Generate` it also tests the password."
     ),
     RESET_PASSWORD_ANNOTATION: (
         "Annotation of an LldapUser, any text: a new value replaces a forgotten password and ends "

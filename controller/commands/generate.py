@@ -28,8 +28,9 @@ message that says what to do. [Troubleshooting](../run/troubleshooting.md) goes 
 
 ## Reasons of Ready
 
-The operator reconciles an object as soon as you change it, and at every resync. An object that is
-not Ready is also retried after the time in the table."""
+The operator reconciles an object as soon as you change it, when a poll finds a change in lldap
+that concerns it, and at every resync. An object that is not Ready is also retried after the time in
+the table."""
 
 OTHER_CONDITIONS = """## GroupsReady
 

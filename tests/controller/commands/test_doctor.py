@@ -114,6 +114,7 @@ def test_nothing_is_wrong_and_nothing_is_changed(ward):
     assert said.endswith("nothing is wrong\n")
     for expected in (
         "ok      lldap: admin can log in at http",
+        "ok      polling: a poll takes ",
         "ok      passwords: lldap speaks OPAQUE 0.7",
         ", asked as admin\n",
         "ok      rights in Kubernetes: all ",

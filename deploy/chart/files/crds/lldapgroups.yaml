@@ -234,7 +234,7 @@ spec:
                 type: boolean
               memberCount:
                 description: The number of members in lldap. It follows the operator's changes after some
-                  seconds, and changes made in lldap at the next resync.
+                  seconds, and changes made in lldap at the next poll.
                 type: integer
                 format: int64
               keptAtGeneration:
