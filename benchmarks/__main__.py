@@ -2,6 +2,7 @@
 
 With --only or --count, or after a failure, the page stays as it is. `python -m benchmarks page`
 measures nothing: it writes the page from kept results, by default those of the plan `targets`.
+The plans `polling` and `costs` each have a section of their own on the page.
 """
 
 import argparse
@@ -13,7 +14,7 @@ from dataclasses import replace
 from http.client import HTTPException
 from pathlib import Path
 
-from benchmarks import page, results
+from benchmarks import page, results, targets
 from benchmarks.bare import CallFailed
 from benchmarks.bed import Bed, bed
 from benchmarks.lldap_server import ROOT
@@ -34,8 +35,10 @@ def main() -> None:
         "--beside", action="append", type=Path, default=[], help="kept results, for the page too"
     )
     parser.add_argument("--results", type=Path, help="default: build/benchmarks/PLAN[-COUNT].json")
+    parser.add_argument("--of", choices=PLANS, default="targets", help="the plan for `page`")
     arguments = parser.parse_args()
-    name = "targets" if arguments.plan == PAGE else arguments.plan
+    name = arguments.of if arguments.plan == PAGE else arguments.plan
+    section = name if name in targets.OF_SECTION else page.RESULTS
     suffix = f"-{arguments.count}" if arguments.count else ""
     file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
     failed = []
@@ -47,14 +50,15 @@ def main() -> None:
     kept = Kept.read(file) if file.exists() else Kept({}, [])
     for path in arguments.beside:
         kept = kept.updated(Kept.read(path))
-    print(*page.target_table(kept.runs), sep="\n")
+    print(*page.target_table(kept.runs, section), sep="\n")
     if failed:
         raise SystemExit(f"failed: {'; '.join(failed)}")
     if not kept.runs:
         parser.error(f"there are no results in {file}")
-    if not (arguments.only or arguments.count):
-        page.write_page(ROOT / "docs/benchmarks.md", kept)
-        page.write_summary(ROOT / "docs/performance.md", kept)
+    if arguments.plan == PAGE or not (arguments.only or arguments.count):
+        page.write_page(ROOT / "docs/benchmarks.md", kept, section)
+        if section == page.RESULTS:
+            page.write_summary(ROOT / "docs/performance.md", kept)
 
 
 def _plan(arguments: argparse.Namespace) -> list[Contest]:

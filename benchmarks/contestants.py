@@ -139,11 +139,11 @@ _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
 def operator(
     bed: Bed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
 ) -> Process:
-    """The product, as it is shipped but for leader election and limits on deletions."""
+    """The product, as it is shipped but for leader election and what puts deletions off."""
     command = [
         sys.executable,
-        "-m",
-        "benchmarks.operator_main",
+        "-P",  # The packages come from `tree`.
+        str(ROOT / "benchmarks" / "operator_main.py"),
         "run",
         f"--lldap-url={bed.lldap}",
         f"--metrics-address=127.0.0.1:{bed.metrics_port}",
@@ -152,6 +152,7 @@ def operator(
         f"--watch-namespaces={namespace},lldap-operator",
         "--lldap-allow-unmanaged-references=true",
         "--lldap-max-deletions-per-minute=0",
+        "--lldap-recycle-bin-seconds=0",
         f"--lldap-cluster-id={CLUSTER}",
         "--leader-elect=false",
         f"--workers={THREADS}",

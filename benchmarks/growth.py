@@ -50,7 +50,7 @@ def exact_members(bed: Bed, size: int) -> Iterator[Run]:
 def _remove_strangers(bed: Bed, size: int) -> dict[str, float]:
     namespace, names, (exact, *others) = bed.namespace(), bed.names(size), bed.names(4, "g")
     declared = objects.groups([exact, *others]) + objects.users_in_groups(names, others)
-    with _settle(bed, namespace, declared, memberships=3 * size) as process:
+    with settle(bed, namespace, declared, memberships=3 * size) as process:
         group = _group_id(bed, exact)
         bed.change_each(f"addUserToGroup(userId: $it, groupId: {group}) {{ ok }}", "String!", names)
         began, lldap_began = process.sample(), cpu_seconds(bed.server.pid)
@@ -70,7 +70,7 @@ def reused_name(bed: Bed, size: int) -> Iterator[Run]:
     """A group is renamed and a new one takes its name: the memberships move there."""
     namespace, names, (name, other) = bed.namespace(), bed.names(size), bed.names(2, "g")
     declared = objects.groups([name]) + objects.users(names) + objects.memberships(names, [name])
-    with _settle(bed, namespace, declared, memberships=size) as process:
+    with settle(bed, namespace, declared, memberships=size) as process:
         old = _group_id(bed, name)
 
         def moved(event: str, obj: Object) -> bool:
@@ -141,14 +141,15 @@ def _sample_workers(bed: Bed, seen: Watch) -> dict[str, float]:
 
 
 @contextmanager
-def _settle(
-    bed: Bed, namespace: str, declared: list[Object], *, memberships: int
+def settle(
+    bed: Bed, namespace: str, declared: list[Object], *, memberships: int = 0, users: int = 0
 ) -> Iterator[Process]:
-    """An operator that is idle after so many memberships became Ready."""
+    """An operator that is idle after so many memberships, or else users, became Ready."""
     bed.clean_lldap()
     bed.create(namespace, declared)
+    kind = "LldapMembership" if memberships else "LldapUser"
     with ExitStack() as stack:
-        with Watch(bed.api, namespace, "LldapMembership", expected=memberships) as seen:
+        with Watch(bed.api, namespace, kind, expected=memberships or users) as seen:
             process = stack.enter_context(contestants.operator(bed, namespace, "mixed"))
             seen.wait(TIMEOUT_SECONDS, check=process.check)
         process.wait_until_idle(TIMEOUT_SECONDS)

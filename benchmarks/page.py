@@ -7,18 +7,19 @@ from pathlib import Path
 from benchmarks import targets
 from benchmarks.results import Kept, Run, medians
 
+RESULTS = "results"
 BEGIN = "<!-- results: begin (written by make bench) -->"
 END = "<!-- results: end -->"
 
 
-def write_page(path: Path, kept: Kept) -> None:
-    """Write all results into the page for contributors."""
-    lines = list(target_table(kept.runs))
+def write_page(path: Path, kept: Kept, section: str = RESULTS) -> None:
+    """Write all results into one section of the page for contributors."""
+    lines = list(target_table(kept.runs, section))
     for scenario in dict.fromkeys(run.scenario for run in kept.runs):
         lines += _table(scenario, [run for run in kept.runs if run.scenario == scenario])
     lines += ["\n### Machine and versions\n", "| | |", "|---|---|"]
     lines += [f"| {name} | {value} |" for name, value in kept.about.items()]
-    _replace_tables(path, lines)
+    _replace_tables(path, lines, section)
 
 
 def write_summary(path: Path, kept: Kept) -> None:
@@ -32,22 +33,26 @@ def write_summary(path: Path, kept: Kept) -> None:
     _replace_tables(path, lines)
 
 
-def _replace_tables(path: Path, lines: Sequence[str]) -> None:
-    """Put the lines between the two markers of the page; the words around them stay."""
-    before, rest = path.read_text(encoding="utf-8").split(BEGIN)
-    _, after = rest.split(END)
+def _replace_tables(path: Path, lines: Sequence[str], section: str = RESULTS) -> None:
+    """Put the lines between the two markers of a section; the words around them stay."""
+    begin, end = BEGIN.replace(RESULTS, section), END.replace(RESULTS, section)
+    before, rest = path.read_text(encoding="utf-8").split(begin)
+    _, after = rest.split(end)
     tables = "\n".join(lines)
-    path.write_text(f"{before}{BEGIN}\n\n{tables}\n\n{END}{after}", encoding="utf-8")
+    path.write_text(f"{before}{begin}\n\n{tables}\n\n{end}{after}", encoding="utf-8")
 
 
-def target_table(runs: Sequence[Run]) -> Iterator[str]:
-    """The lines of the table of targets."""
+def target_table(runs: Sequence[Run], section: str = RESULTS) -> Iterator[str]:
+    """The lines of a section's table of targets."""
     yield "| work | figure | measured | target | met |"
     yield "|---|---|---:|---|---|"
-    for target, text, value in targets.evaluate(medians(runs)):
+    for target, text, value in targets.evaluate(targets.OF_SECTION[section], medians(runs)):
         bound = f"at {'least' if target.at_least else 'most'} {target.bound:g}"
-        met = "yes" if target.is_met(value) else "**no**"
-        yield f"| {target.scenario} | {text} | {_number(value)} | {bound} | {met} |"
+        if value is None:
+            yield f"| {target.scenario} | {text} | not measured | {bound} | |"
+        else:
+            met = "yes" if target.is_met(value) else "**no**"
+            yield f"| {target.scenario} | {text} | {_number(value)} | {bound} | {met} |"
 
 
 def _table(scenario: str, runs: Sequence[Run]) -> Iterator[str]:

@@ -23,10 +23,7 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
     names = bed.names(size)
     bed.create_accounts(names)
     try:
-        with bed.directory() as lldap:
-            photo = picture(PHOTO_BYTES)
-            for name in names:
-                lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
+        upload(bed, names)
         one = Settled(bed, bed.namespace(), names[:1])
         yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
         proofs = (
@@ -42,6 +39,14 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
         yield Run(SCENARIO, "operator, adopting the others", size, _adopt(others))
     finally:
         bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
+
+
+def upload(bed: Bed, names: list[str]) -> None:
+    """Give each account a photo."""
+    with bed.directory() as lldap:
+        photo = picture(PHOTO_BYTES)
+        for name in names:
+            lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
 
 
 def _adopt(made: Settled) -> dict[str, float]:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from benchmarks import access, growth, isolation, photos, release, settled, throughput
+from benchmarks import access, growth, isolation, photos, polling, release, settled, throughput
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -48,11 +48,36 @@ def _targets(count: int) -> list[Contest]:
     return [
         _contest(throughput.NEW_USERS, count, 4, "operator", "kopf", "bare calls"),
         _contest(throughput.DELETED_USERS, count, 4, "operator", "kopf"),
-        _contest(throughput.WITH_GROUPS, count, 4),
+        _contest(throughput.WITH_GROUPS, count, 4, "operator", "bare calls"),
         _contest(throughput.WITH_PASSWORDS, max(1, count // 5), 1, "operator"),
         Contest({"one change": settled.one_change}, count),
         Contest({each: partial(release.run_option, each) for each in release.OPTIONS}, 1, 9),
         *_growth(count, commands=False),
+    ]
+
+
+def _polling(count: int) -> list[Contest]:
+    def answer(name: str, groups: int, size: int) -> Contest:
+        return Contest({name: partial(polling.answer, groups=groups)}, size)
+
+    def idle(name: str, size: int) -> Contest:
+        return Contest({name: partial(polling.idle, name)}, size)
+
+    return [
+        answer(f"{polling.ANSWER}, no groups", 0, 20),
+        answer(f"{polling.ANSWER}, no groups", 0, max(20, count * 3 // 10)),
+        answer(polling.ANSWER_WITH_GROUPS, 3, count),
+        idle(polling.IDLE, 20),
+        idle(polling.IDLE_MANY, 10 * count),
+        idle(polling.IDLE_PHOTOS, max(2, count // 2)),
+    ]
+
+
+def _costs(count: int) -> list[Contest]:
+    return [
+        _contest(throughput.NEW_USERS, count, 3, "operator", release.NAME, "kopf"),
+        _contest(throughput.DELETED_USERS, count, 3, "operator", release.NAME, "kopf"),
+        _contest(throughput.WITH_GROUPS, count, 3, "operator", release.NAME),
     ]
 
 
@@ -90,6 +115,8 @@ def only(plan: list[Contest], words: Sequence[str]) -> list[Contest]:
 
 PLANS: dict[str, Callable[[int], list[Contest]]] = {
     "targets": _targets,
+    "polling": _polling,
+    "costs": _costs,
     "quick": partial(_everything, factors=(1,), repetitions=4),
     "full": partial(_everything, factors=(1, 10, 50), repetitions=1),
 }

@@ -11,18 +11,20 @@ from pathlib import Path
 from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
 
-COMMIT = "84e69db"
-NAME = "version 0.2"
+COMMIT = "44dfce0"
+NAME = "version 0.3"
+OPTIONS_COMMIT = "84e69db"  # The last release that imported everything for an option.
+OPTIONS_NAME = "version 0.2"
 OPTIONS = ("--version", "--help")
 
 
 @functools.cache
-def checkout() -> Path:
+def checkout(commit: str = COMMIT) -> Path:
     """Unpack and compile the release, and return its folder. Raises RuntimeError."""
-    archive = subprocess.run(["git", "archive", COMMIT], cwd=ROOT, capture_output=True, check=False)
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
     if archive.returncode:
-        raise RuntimeError(f"the Git history lacks {COMMIT}: run `git fetch --unshallow`")
-    folder = ROOT / "build" / "benchmarks" / COMMIT
+        raise RuntimeError(f"the Git history lacks {commit}: run `git fetch --unshallow`")
+    folder = ROOT / "build" / "benchmarks" / commit
     folder.mkdir(parents=True, exist_ok=True)
     subprocess.run(["tar", "-x", "--exclude=tests"], cwd=folder, input=archive.stdout, check=True)
     compileall.compile_dir(folder, quiet=1)
@@ -31,7 +33,7 @@ def checkout() -> Path:
 
 def run_option(option: str, _bed: object, _size: int) -> Iterator[Run]:
     """Run `lldap-operator` with an option that only prints, in this version and in the release."""
-    for contestant, folder in (("this version", ROOT), (NAME, checkout())):
+    for contestant, folder in (("this version", ROOT), (OPTIONS_NAME, checkout(OPTIONS_COMMIT))):
         command = [sys.executable, "-m", "controller", option]
         environment = os.environ | {"PYTHONDONTWRITEBYTECODE": ""}
         with subprocess.Popen(

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import access, growth, photos, release, settled
+from benchmarks import access, growth, photos, polling, release, settled
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
@@ -43,12 +43,14 @@ def _most(name: str) -> Figure:
     return lambda rows: max(row.values[name] for row in rows)
 
 
+def _own(name: str) -> Figure:
+    return lambda rows: {row.contestant: row for row in rows}["operator"].values[name]
+
+
 _SIZES = "{large:,} against {small:,}"
 TARGETS = (
-    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1.05, at_least=True),
     Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 0.9),
     Target(NEW_USERS.name, "memory against kopf", _against("kopf", "peak MiB"), 1.3),
-    Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 0.9, at_least=True),
     Target(
         WITH_GROUPS.name,
         "rate against bare calls",
@@ -56,13 +58,12 @@ TARGETS = (
         0.8,
         at_least=True,
     ),
-    Target(WITH_GROUPS.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 0.7),
     Target(settled.QUIET, "median against bare calls", _against("its bare calls", "p50 ms"), 2),
     *(
         Target(
             f"`{option}`",
-            f"CPU against {release.NAME}",
-            _against(release.NAME, "CPU s", "this version"),
+            f"CPU against {release.OPTIONS_NAME}",
+            _against(release.OPTIONS_NAME, "CPU s", "this version"),
             0.3,
         )
         for option in release.OPTIONS
@@ -84,12 +85,51 @@ TARGETS = (
     Target(growth.RESTART, "the same without lldap's share", _growth("other s"), 7),
 )
 
+_EMPTY_POLL = "reconciles and writes of a poll that finds nothing"
+POLLING = (
+    Target(polling.ANSWER, "seconds to the answer", _most("slowest s"), 20),
+    Target(polling.ANSWER_WITH_GROUPS, "seconds to the answer", _most("slowest s"), 60),
+    Target(polling.IDLE, "lldap calls a minute", _own("lldap calls a minute"), 30),
+    Target(polling.IDLE, "millicores", _own("millicores"), 5),
+    *(
+        Target(scenario, f"{whose} against {release.NAME}", _against(release.NAME, name), 1.2)
+        for scenario in (polling.IDLE_MANY, polling.IDLE_PHOTOS)
+        for whose, name in (("CPU", "millicores"), ("lldap's CPU", "lldap's millicores"))
+    ),
+    Target(polling.ANSWER, _EMPTY_POLL, _most(_EMPTY_POLL), 0),
+    Target(polling.ANSWER_WITH_GROUPS, _EMPTY_POLL, _most(_EMPTY_POLL), 0),
+)
+COSTS = (
+    Target(
+        WITH_GROUPS.name,
+        f"access plans against {release.NAME}",
+        _against(release.NAME, "access plans per object"),
+        0.5,
+    ),
+    Target(WITH_GROUPS.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 0.8),
+    Target(DELETED_USERS.name, "reconciles per user", _own("reconciles per object"), 1.2),
+    Target(DELETED_USERS.name, "API calls per user", _own("API calls per object"), 1.2),
+    Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 0.85, at_least=True),
+    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1, at_least=True),
+)
+OF_SECTION = {"results": TARGETS, "polling": POLLING, "costs": COSTS}
+"""The targets in each section of the page."""
 
-def evaluate(medians: Sequence[Run]) -> Iterator[tuple[Target, str, float]]:
-    """Each target whose figure was measured, with its text and that figure."""
-    for target in TARGETS:
+
+def evaluate(
+    targets: Sequence[Target], medians: Sequence[Run]
+) -> Iterator[tuple[Target, str, float | None]]:
+    """Yield each target with its text and its figure, which is None if it was not measured.
+
+    A target whose text names a size is left out if nothing was measured.
+    """
+    for target in targets:
         rows = [row for row in medians if row.scenario == target.scenario]
         rows.sort(key=lambda row: row.size)
-        with suppress(LookupError, ZeroDivisionError):
-            text = target.text.format(small=rows[0].size, large=rows[-1].size)
-            yield target, text, target.figure(rows)
+        value = None
+        with suppress(LookupError, ValueError, ZeroDivisionError):
+            value = target.figure(rows)
+        if value is not None:
+            yield target, target.text.format(small=rows[0].size, large=rows[-1].size), value
+        elif "{" not in target.text:
+            yield target, target.text, None

@@ -16,6 +16,7 @@ SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
 PATIENCE = 60.0
 RATE = "objects per second"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
+_PLANS = re.compile(r"^access plans: (\d+)$", re.MULTILINE)
 
 Counts = dict[str, int]  # how many objects of each kind
 
@@ -74,6 +75,7 @@ def _deletions(bed: Bed, namespace: str, size: int) -> Counts:
 
 _ALL: dict[str, Start] = {
     "operator": contestants.operator,
+    release.NAME: contestants.released_operator,
     "bare calls": contestants.floor,
     "kopf": contestants.kopf,
 }
@@ -124,7 +126,10 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
         process = stack.enter_context(work.contestants[contestant](bed, namespace, work.job))
         values = _measured(process, watches, size)
         values |= {name: cpu - servers_began[name] for name, cpu in _servers_cpu(bed).items()}
-        values |= _calls(bed, size) if contestant in {"operator", release.NAME} else {}
+        is_ours = contestant in {"operator", release.NAME}
+        values |= _calls(bed, size) if is_ours else {}
+    if is_ours and (plans := _PLANS.search(process.log.read_text())):
+        values["access plans per object"] = int(plans[1]) / size
     return Run(work.name, contestant, size, values)
 
 
@@ -146,13 +151,17 @@ def _measured(process: Process, watches: list[watch.Watch], size: int) -> dict[s
     return values | ({"peak MiB": memory} if memory else {})
 
 
+def count_lldap_writes(found: dict[str, float]) -> float:
+    """Count the mutations in the operator's metrics."""
+    return sum(count for series, count in found.items() if _WRITE.match(series))
+
+
 def _calls(bed: Bed, size: int) -> dict[str, float]:
     found = contestants.metrics(bed)
-    writes = sum(count for series, count in found.items() if _WRITE.match(series))
     return {
         "lldap calls per object": contestants.total(found, CALLS) / size,
         "reconciles per object": contestants.total(found, "controller_runtime_reconcile_total")
         / size,
-        "lldap writes per object": writes / size,
+        "lldap writes per object": count_lldap_writes(found) / size,
         "API calls per object": contestants.total(found, "rest_client_requests_total") / size,
     }

@@ -35,11 +35,23 @@ def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
     assert text.endswith(f"{page.END}\nafter\n")
     assert "old" not in text
     assert "| operator | 1,000 | 1 | 120 | 4 |" in text
-    assert [line for line in text.splitlines() if "against" in line] == [
-        "| new users | rate against kopf | 1.2 | at least 1.05 | yes |",
+    assert "| new users | memory against kopf | not measured | at most 1.3 | |" in text
+    assert [line for line in text.splitlines() if line.endswith(("yes |", "no** |"))] == [
         "| new users | CPU against kopf | 0.8 | at most 0.9 | yes |",
         "| removals by exactMembers | CPU, 1,000 against 100 | 13 | at most 12 | **no** |",
     ]
+
+
+def test_a_plan_with_a_section_of_its_own_leaves_the_others_alone(tmp_path):
+    file, other = tmp_path / "page.md", f"{page.BEGIN}\nother\n{page.END}\n"
+    file.write_text(other + other.replace("results", "costs"))
+    runs = [
+        Run("deleted users", "operator", 300, {"reconciles per object": 1}),
+        Run("deleted users", "version 0.3", 300, {"reconciles per object": 2}),
+    ]
+    page.write_page(file, Kept({}, runs), "costs")
+    assert file.read_text().startswith(other)
+    assert "| deleted users | reconciles per user | 1 | at most 1.2 | yes |" in file.read_text()
 
 
 def test_the_page_for_users_gets_only_the_operators_time_and_memory(tmp_path):

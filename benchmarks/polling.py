@@ -1,0 +1,95 @@
+"""How soon a change made in lldap is answered, and what polling costs while nothing changes."""
+
+import time
+from collections.abc import Iterator
+
+from benchmarks import contestants, objects, photos, release, settled
+from benchmarks.bare import LldapConnection
+from benchmarks.bed import Bed
+from benchmarks.contestants import CALLS, Process, cpu_seconds
+from benchmarks.growth import settle
+from benchmarks.results import Run
+from benchmarks.seeding import seed_users
+from benchmarks.settled import RECONCILES, UPDATE_USER
+from benchmarks.throughput import count_lldap_writes
+
+ANSWER = "a change in lldap"
+ANSWER_WITH_GROUPS = "a change in lldap, users with three groups"
+IDLE = "idle, few users"
+IDLE_MANY = "idle, many users"
+IDLE_PHOTOS = "idle, photos of 2 MB"
+
+CHANGES = 3
+ASK_SECONDS = 0.25
+RESYNC_SECONDS = 600.0
+SHORT_IDLE_SECONDS = 120.0
+INTERVAL = "lldap_operator_poll_interval_seconds"
+DISPLAY_NAME = "query($id: String!) { user(userId: $id) { displayName } }"
+
+
+def answer(bed: Bed, size: int, *, groups: int) -> Iterator[Run]:
+    """Change display names in lldap, each just after the poll that found the one before."""
+    namespace, names, group_names = bed.namespace(), bed.names(size), bed.names(groups, "g")
+    declared = objects.groups(group_names) + objects.users_in_groups(names, group_names)
+    waits = {"memberships": groups * size} if groups else {"users": size}
+    with settle(bed, namespace, declared, **waits) as process, bed.directory() as lldap:
+        seconds = [_time_repair(lldap, name, process) for name in names[:CHANGES]]
+        process.wait_until_idle(RESYNC_SECONDS)
+        before = contestants.metrics(bed)
+        time.sleep(before[INTERVAL] + 5)
+        after = contestants.metrics(bed)
+    if contestants.count_calls(after, "directory") == contestants.count_calls(before, "directory"):
+        raise RuntimeError("no poll came within its interval")
+    values = {
+        "slowest s": max(seconds),
+        "interval s": after[INTERVAL],
+        "reconciles and writes of a poll that finds nothing": _work(after) - _work(before),
+    }
+    yield Run(ANSWER_WITH_GROUPS if groups else ANSWER, "operator", size, values)
+
+
+def _time_repair(lldap: LldapConnection, name: str, process: Process) -> float:
+    lldap.graphql(UPDATE_USER, {"user": {"id": name, "displayName": "by hand"}})
+    began = time.monotonic()
+    while lldap.graphql(DISPLAY_NAME, {"id": name})["user"]["displayName"] == "by hand":
+        process.check()
+        if time.monotonic() > began + 2 * RESYNC_SECONDS:
+            raise TimeoutError(f"the change was not undone: see {process.log}")
+        time.sleep(ASK_SECONDS)
+    return time.monotonic() - began
+
+
+def _work(found: dict[str, float]) -> float:
+    """Count reconciles and writes, but not events, which are sent long after their cause."""
+    updates = contestants.total(found, "rest_client_requests_total", "GET", "POST")
+    return contestants.total(found, RECONCILES) + updates + count_lldap_writes(found)
+
+
+def idle(scenario: str, bed: Bed, size: int) -> Iterator[Run]:
+    """Let this version and the release rest in turn. A large directory rests through a resync."""
+    bed.clean_lldap()
+    namespace, names = bed.namespace(), bed.names(size)
+    seed_users(bed, namespace, names)
+    seconds = SHORT_IDLE_SECONDS if scenario == IDLE else RESYNC_SECONDS
+    if scenario == IDLE_PHOTOS:
+        photos.upload(bed, names)
+    starts = {"operator": contestants.operator, release.NAME: contestants.released_operator}
+    for contestant, start in starts.items():
+        with start(bed, namespace, "users") as process:
+            settled.wait_until_settled(bed, process, size)
+            yield Run(scenario, contestant, size, _rest(bed, process, seconds))
+
+
+def _rest(bed: Bed, process: Process, seconds: float) -> dict[str, float]:
+    before, began, lldap = contestants.metrics(bed), process.sample(), cpu_seconds(bed.server.pid)
+    time.sleep(seconds)
+    process.wait_until_idle(settled.LISTING_SECONDS)
+    ended, lldap = process.sample(), cpu_seconds(bed.server.pid) - lldap
+    after, seconds = contestants.metrics(bed), ended.time - began.time
+    calls = contestants.total(after, CALLS) - contestants.total(before, CALLS)
+    values = {
+        "lldap calls a minute": calls / seconds * 60,
+        "millicores": (ended.cpu - began.cpu) / seconds * 1000,
+    }
+    values |= {"lldap's millicores": lldap / seconds * 1000} if bed.server.pid else {}
+    return values | ({"interval s": after[INTERVAL]} if INTERVAL in after else {})
