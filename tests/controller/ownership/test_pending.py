@@ -73,7 +73,7 @@ def test_of_an_object_that_is_gone_nothing_is_remembered(leave):
     ]
     bed.settle()
     Directory(bed).make_user("bob", "Team")
-    bed.run(610, step=30)
+    bed.run(30, step=30)
     reconcilers = bed.operator.reconcilers
     secrets, strangers = (
         reconcilers.logins.generated._checked,

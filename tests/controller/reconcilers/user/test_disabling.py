@@ -106,6 +106,7 @@ def test_what_a_session_undoes_is_taken_again_within_a_minute():
 @pytest.mark.parametrize("disabled", [False, True])
 def test_the_check_costs_a_few_requests_and_none_without_disabled_accounts(disabled):
     bed = Bed()
+    bed.start(poll_seconds=0)  # Polls would replace the check.
     for number in range(12):
         bed.user(f"user{number}", disabled=disabled)
     bed.settle()
