@@ -13,14 +13,19 @@ from controller.api.reasons import Reason
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import expiry_of, in_dry_run
-from controller.ownership.entries import claim_of, is_reserved, name_of
+from controller.ownership.entries import (
+    DISABLED_DOMAIN,
+    claim_of,
+    is_disabled_address,
+    is_reserved,
+    name_of,
+)
 from lldap import Group, User
 from lldap.names import group_key, user_key
 
 EXACT_MEMBERS = "exactMembers"
 ALLOWED_NAMESPACES = "allowedNamespaces"
 KEPT_AT_GENERATION = "keptAtGeneration"
-_DISABLED_DOMAIN = "@disabled.invalid"
 
 
 def named_groups(user: Resource) -> dict[str, str]:
@@ -90,9 +95,9 @@ def disabled_reason(user: Resource, now: datetime.datetime) -> Reason | None:
 
 def disabled_address(seed: str) -> str:
     """Return an e-mail address that reaches nobody, another one for each seed."""
-    return hashlib.sha256(seed.encode()).hexdigest()[:32] + _DISABLED_DOMAIN
+    return hashlib.sha256(seed.encode()).hexdigest()[:32] + DISABLED_DOMAIN
 
 
 def has_disabled_address(user: User) -> bool:
     """Tell whether "Forgot password" leads nowhere."""
-    return user.email.endswith(_DISABLED_DOMAIN) and user.email.count("@") == 1
+    return is_disabled_address(user.email)

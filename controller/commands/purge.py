@@ -1,8 +1,9 @@
 """`lldap-operator purge` deletes one user or group in the recycle bin at once."""
 
 import argparse
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
+from controller.api.commands import command_line
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.commands.connections import api_server, lldap_server, opaque_clients
 from controller.configuration.config import CredentialsError, add_flags, load
@@ -11,10 +12,18 @@ from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
 from controller.kubernetes.cluster import ClusterId
+from controller.kubernetes.resource import instance_of, reserves_name
 from controller.kubernetes.secrets import Secrets, is_generated
 from controller.login.record import is_locked_out
-from controller.ownership.binned import Binned, binned, binned_entries, describe_binned
-from controller.ownership.entries import Entry
+from controller.ownership.binned import (
+    Binned,
+    binned,
+    describe_binned,
+    describe_stay,
+    purge_command,
+)
+from controller.ownership.entries import Entry, claim_of, kind_of
+from controller.ownership.returning import is_other_person
 from controller.process.clock import SystemClock
 from controller.reconcilers.login.binding import strong_password
 from informers import ApiFailure, RestClient
@@ -60,7 +69,8 @@ class Purge:
         self, rules: Rules, rest: RestClient, client: Client, passwords: Passwords, say: Say
     ) -> None:
         self._rules = rules
-        self._secrets = Secrets(rest, Kube(rest))
+        self._kube = Kube(rest)
+        self._secrets = Secrets(rest, self._kube)
         self._client = client
         self._passwords = passwords
         self._say = say
@@ -71,8 +81,12 @@ class Purge:
         try:
             entry = self._find_group(group or "") if user is None else self._find_user(user)
             state = binned(entry) if entry else None
-            if entry is None or state is None or not state.is_of(self._rules):
-                self._say(f"{words} is not in the recycle bin; lldap-operator doctor lists what is")
+            if entry is None or state is None:
+                doctor = command_line("doctor", instance=self._rules.instance)
+                self._say(f"{words} is not in the recycle bin; {doctor} lists what is")
+                return FAILED
+            if refusal := self._refusal(entry, state):
+                self._say(f"nothing was deleted: {refusal}")
                 return FAILED
             is_complete = self._delete(entry, state)
         except (LldapError, CredentialsError) as error:
@@ -87,11 +101,55 @@ class Purge:
             return None
 
     def _find_group(self, name: str) -> Entry | None:
-        """Find the group by its former name, and read it again by itself."""
-        for group, state in binned_entries(self._client.read_directory().groups, self._rules):
-            if group_key(state.name) == group_key(name):
-                return self._client.group(int(group.id))
-        return None
+        """Find the newest group of that former name, preferably ours, and read it by itself."""
+        states = ((each, binned(each)) for each in self._client.read_directory().groups)
+        found = [
+            (state.is_of(self._rules), group.id)
+            for group, state in states
+            if state and group_key(state.name) == group_key(name)
+        ]
+        return self._client.group(max(found)[1]) if found else None
+
+    def _refusal(self, entry: Entry, state: Binned) -> str:
+        """Say why the entry must stay, or return an empty text."""
+        stay, mark = describe_stay(entry, state), state.mark
+        if mark.instance != self._rules.instance:
+            return f"{stay}. For that instance, run {purge_command(entry, state)}"
+        if not state.is_of(self._rules):
+            return (
+                f"{stay}, which is another cluster. Run this command there; if that cluster is "
+                "gone, add it to LLDAP_DEAD_CLUSTERS"
+            )
+        try:
+            claimant = next(self._claimants(entry, state), None)
+        except ApiFailure as error:
+            return f"an object may have come to restore it: {explain_probe(error).message}"
+        if claimant is None:
+            return ""
+        return (
+            f"{stay}, and {claimant.kind} {claimant.key} has come to restore it. To keep it, see "
+            "what that object's condition Ready says. Otherwise delete that object first"
+        )
+
+    def _claimants(self, entry: Entry, state: Binned) -> Iterator[Resource]:
+        """Yield the objects that will restore the entry, also after a pause."""
+        namespaces = {state.mark.namespace, state.successor.partition("/")[0]} - {""}
+        claim = entry.id if isinstance(entry, User) else group_key(state.name)
+        for namespace in filter(self._rules.watches, sorted(namespaces)):
+            for each in map(Resource, self._kube.iter_objects(kind_of(entry).kind, namespace)):
+                uuid = each.recorded.get("uuid")
+                has_other_group = uuid is not None and not isinstance(entry, User)
+                is_meant = uuid == entry.uuid or (
+                    claim_of(each) == claim
+                    and not (has_other_group or is_other_person(each, entry))
+                )
+                if (
+                    is_meant
+                    and state.is_for(each)
+                    and instance_of(each.raw) == self._rules.instance
+                    and reserves_name(each, is_named=each.key == state.successor)
+                ):
+                    yield each
 
     def _delete(self, entry: Entry, state: Binned) -> bool:
         if isinstance(entry, User):

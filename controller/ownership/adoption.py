@@ -4,16 +4,17 @@ import enum
 from collections.abc import Callable
 
 from controller.api import LLDAP_GROUP, DeletionPolicy
-from controller.api.commands import invite_command, purge_command
+from controller.api.commands import invite_command
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.configuration.values import Adoption
 from controller.harness import ReasonedError, Resource, bounded, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
-from controller.ownership.binned import Binned, binned, describe_binned, format_time
+from controller.ownership.binned import binned
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import (
+    NAME_FREED_SECONDS,
     Entry,
     claim_of,
     describe_entry,
@@ -24,10 +25,8 @@ from controller.ownership.entries import (
 from controller.ownership.formerowner import former_owner, noted_owner, was_of_namespace
 from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
 from controller.ownership.ownership import Ownership, moved_command
+from controller.ownership.returning import in_bin_error, is_other_person, other_person_error
 from controller.ownership.transfer import Transfers, how_to_move
-
-# The retry interval while the owner is deleted or renamed. No watch event reports the free name.
-NAME_FREED_SECONDS = 10.0
 
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
 
@@ -78,13 +77,15 @@ class AdoptionRules:
             return Standing.UNMARKED
         if (state := binned(entry)) is not None:
             if not self._may_adopt(resource, entry):
-                raise _binned_error(resource, entry, state)
+                raise in_bin_error(self._rules, resource, entry, state)
             self.refuse_if_claimed(resource, entry)
+            self._refuse_other_person(resource, entry)
             return Standing.RESTORE
         self._refuse_if_marked(resource, entry)
         self.refuse_if_claimed(resource, entry)
         if not self._may_adopt(resource, entry):
             raise self._not_adopted_error(resource, entry)
+        self._refuse_other_person(resource, entry)
         return Standing.TAKE_BACK if self._may_take_back(resource, entry) else Standing.ADOPT
 
     def refuse_if_claimed(self, resource: Resource, entry: Entry | None) -> None:
@@ -95,7 +96,11 @@ class AdoptionRules:
             return
         owners = [r for r in rivals if entry and self._ownership.is_ours(r, entry)]
         living = [resource, *filter(reserves_name, rivals)]
-        eligible = [r for r in living if entry is None or self._may_adopt(r, entry)]
+        eligible = [
+            r
+            for r in living
+            if entry is None or (self._may_adopt(r, entry) and not self._is_other_person(r, entry))
+        ]
         ranked = owners or rank_claimants(eligible, lambda r: _is_named(r, entry))
         if ranked and ranked[0] is not resource:
             advice = _WAIT_FOR_DELETION if ranked[0].deleting else "Delete one of the two objects"
@@ -119,6 +124,14 @@ class AdoptionRules:
             return True
         privileged = bool(self._privilege(resource.namespace, entry))
         return self._rules.may_adopt(resource.namespace, privileged=privileged)
+
+    def _is_other_person(self, resource: Resource, entry: Entry) -> bool:
+        is_own = self._ownership.has_signed_status(resource, entry.uuid)
+        return not is_own and is_other_person(resource, entry)
+
+    def _refuse_other_person(self, resource: Resource, entry: Entry) -> None:
+        if self._is_other_person(resource, entry):
+            raise other_person_error(resource, entry)
 
     def _may_take_back(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the namespace had the entry last. A group may have been renamed since."""
@@ -200,17 +213,6 @@ def with_invitation(beginning: str, rules: Rules, resource: Resource) -> str:
     by_hand = f'have an lldap admin set its attribute kubernetes-owner to "{invitation}"'
     messages = (f"{beginning}run {command}, or {by_hand}", f"{beginning}run {command}")
     return next((each for each in messages if bounded(each) == each), beginning + by_hand)
-
-
-def _binned_error(resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
-    mark, words = state.mark, describe_binned(entry, state)
-    return fail(
-        Reason.CONFLICT,
-        f"{words} is in the recycle bin of namespace {mark.namespace} (cluster {mark.cluster}, "
-        f"instance {mark.instance}) until {format_time(state.delete_at)}: {resource.key} changes "
-        "nothing. Choose another name, wait, or delete it for good with "
-        f"{purge_command(kind_of(entry), state.name, mark.instance)}",
-    )
 
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:

@@ -11,18 +11,29 @@ still see whose it was. Each value of this attribute is a word and its argument:
     secret alice-login
     name alice
     locked-out true
+    emptied true
+    email alice@example.org
+    managed sshpublickey
+    delete-attribute room
     group 7 a3e0…41
+    retained-group 9 77c2…0b
+    member 5b1e…d4
+    retained-member 90aa…3c
+    lost-group payroll
 
+Words that a release does not know mean nothing to it.
 The attribute counts only while `uid` is the one in the owner attribute. So it loses its meaning
 when an older release, `release` or an lldap admin changes the owner.
 """
 
 import datetime
+import functools
+import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
-from controller.api import API_VERSION, PasswordPolicy
+from controller.api import API_VERSION, DEFAULT_INSTANCE, PasswordPolicy, commands
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
@@ -33,9 +44,25 @@ from lldap import AttributeSchema, AttributeType, Group, Mirror, User
 from lldap.names import group_key
 
 BIN_SHAPE: Final = AttributeSchema(RECYCLE_BIN_ATTRIBUTE, AttributeType.STRING, is_list=True)
-MAX_REMEMBERED_GROUPS: Final = 1000  # MariaDB keeps 64 KiB of an attribute, and one takes 56 bytes.
+MAX_BYTES: Final = 60_000  # MariaDB keeps 64 KiB of an attribute.
+RENAMED_PREFIX: Final = "recycle-bin-"
+_BYTES_PER_VALUE: Final = 8  # lldap stores the length before each value of a list.
 
 Attributes = Mapping[str, Sequence[str]]
+
+
+class Remembered(NamedTuple):
+    """A group of an account, or a member of a group, that no manifest would bring back."""
+
+    uuid: str
+    group_id: int = 0
+    """It is 0 for a member."""
+    is_retained: bool = False
+    """A deleted object left it behind. It comes back only while its reason is still recorded."""
+
+    def __str__(self) -> str:
+        words = f"group {self.group_id}" if self.group_id else "member"
+        return f"{'retained-' if self.is_retained else ''}{words} {self.uuid}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,11 +82,20 @@ class Binned:
     """The name of the account's generated Secret."""
     is_locked_out: bool = False
     """The lock-out has begun: the account is being disabled, or the group is renamed."""
-    groups: frozenset[tuple[int, str]] = frozenset()
-    """The id and uuid of each group that the account had been given by hand."""
+    is_emptied: bool = False
+    """The group's members are remembered and being removed. 0.3.0 only renamed a group."""
+    emails: frozenset[str] = frozenset()
+    """The addresses that the account had before it was disabled."""
+    managed: frozenset[str] = frozenset()
+    """status.managed of the deleted object."""
+    attributes_to_delete: frozenset[str] = frozenset()
+    """The attributes whose LldapAttributeSchema was deleted during this entry's delay."""
+    memberships: frozenset[Remembered] = frozenset()
+    lost_groups: frozenset[str] = frozenset()
+    """status.lostGroups of the deleted object."""
 
     def values(self) -> tuple[str, ...]:
-        """Return the values of the attribute."""
+        """Return the values of the attribute. The last ones are left out if they do not fit."""
         words = {
             "uid": self.mark.uid,
             "deleted-at": format_time(self.deleted_at),
@@ -69,12 +105,18 @@ class Binned:
             "secret": self.secret,
             "name": self.name,
             "locked-out": "true" if self.is_locked_out else "",
+            "emptied": "true" if self.is_emptied else "",
         }
-        groups = sorted(self.groups)[:MAX_REMEMBERED_GROUPS]
-        return (
+        values = [
             *(f"{word} {text}" for word, text in words.items() if text),
-            *(f"group {number} {uuid}" for number, uuid in groups),
-        )
+            *(f"email {each}" for each in sorted(self.emails)),
+            *(f"managed {each}" for each in sorted(self.managed)),
+            *(f"delete-attribute {each}" for each in sorted(self.attributes_to_delete)),
+            *map(str, sorted(self.memberships)),
+            *(f"lost-group {each}" for each in sorted(self.lost_groups)),
+        ]
+        sizes = itertools.accumulate(len(each.encode()) + _BYTES_PER_VALUE for each in values)
+        return tuple(each for each, size in zip(values, sizes, strict=True) if size <= MAX_BYTES)
 
     def is_of(self, rules: Rules) -> bool:
         """Tell whether this operator looks after the entry."""
@@ -102,9 +144,15 @@ def index_key(attributes: Attributes) -> str | None:
     return _name_key(state.name) if state else owner_uid(attributes)
 
 
-def binned_group(mirror: Mirror, name: str) -> Group | None:
-    """Return the group that had this name before it was moved to the recycle bin."""
-    return max(mirror.groups_by_index(_name_key(name)), key=lambda each: each.id, default=None)
+def binned_groups(mirror: Mirror, name: str) -> list[Group]:
+    """List the groups that had this name before they went to the recycle bin, the newest first."""
+    return sorted(mirror.groups_by_index(_name_key(name)), key=lambda each: -each.id)
+
+
+def is_past_delay(entry: Entry) -> bool:
+    """Tell whether the entry is in the recycle bin, and its lock-out has begun."""
+    state = binned(entry)
+    return state is not None and state.is_locked_out
 
 
 def deleted_object(entry: Entry, state: Binned) -> Resource:
@@ -123,6 +171,29 @@ def describe_binned(entry: Entry, state: Binned) -> str:
     return f"{'user' if isinstance(entry, User) else 'group'} {state.name}"
 
 
+def describe_stay(entry: Entry, state: Binned) -> str:
+    """Say in whose recycle bin the entry is, and until when."""
+    mark = state.mark
+    instance = "" if mark.instance == DEFAULT_INSTANCE else f", instance {mark.instance}"
+    return (
+        f"{describe_binned(entry, state)} is in the recycle bin of namespace {mark.namespace} "
+        f"(cluster {mark.cluster}{instance}) until {format_time(state.delete_at)}"
+    )
+
+
+def describe_delay(entry: Entry, what: str) -> str:
+    """Say when an entry in the recycle bin gives up `what`. Return "" if it holds nothing."""
+    state = binned(entry)
+    if state is None or state.is_locked_out:
+        return ""
+    return f"{describe_stay(entry, state)}, and keeps {what} until {format_time(state.lock_out_at)}"
+
+
+def purge_command(entry: Entry, state: Binned) -> str:
+    """Return the command that deletes this entry at once."""
+    return commands.purge_command(kind_of(entry), state.name, state.mark.instance)
+
+
 def format_time(moment: datetime.datetime) -> str:
     """Format a time as Kubernetes does."""
     return moment.astimezone(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
@@ -136,16 +207,24 @@ def _parse(attributes: Attributes) -> Binned | None:
     """Read the attribute. One that is not understood means nothing, so it deletes nothing."""
     if RECYCLE_BIN_ATTRIBUTE not in attributes:
         return None
-    pairs = [value.partition(" ")[::2] for value in attributes[RECYCLE_BIN_ATTRIBUTE]]
-    words, mark = dict(pairs), mark_of(attributes)
+    mark = mark_of(attributes)
+    values = tuple(attributes[RECYCLE_BIN_ATTRIBUTE])
+    return _parse_values(values, mark) if isinstance(mark, Mark) else None
+
+
+@functools.lru_cache(maxsize=256)
+def _parse_values(values: tuple[str, ...], mark: Mark) -> Binned | None:
+    pairs = [value.partition(" ")[::2] for value in values]
+    words = dict(pairs)
     deleted, lock_out, delete = (
         parse_expiry(words.get(word)) for word in ("deleted-at", "lock-out-at", "delete-at")
     )
-    if not (isinstance(mark, Mark) and mark.uid == words.get("uid")):
+    if not (mark.uid == words.get("uid") and deleted and lock_out and delete and words.get("name")):
         return None
-    if not (deleted and lock_out and delete and words.get("name")):
-        return None
-    groups = (text.partition(" ") for word, text in pairs if word == "group")
+
+    def all_of(wanted: str) -> frozenset[str]:
+        return frozenset(text for word, text in pairs if word == wanted)
+
     return Binned(
         mark=mark,
         name=words["name"],
@@ -155,5 +234,18 @@ def _parse(attributes: Attributes) -> Binned | None:
         successor=words.get("successor", ""),
         secret=words.get("secret", ""),
         is_locked_out="locked-out" in words,
-        groups=frozenset((int(number), uuid) for number, _, uuid in groups if number.isdecimal()),
+        is_emptied="emptied" in words,
+        emails=all_of("email"),
+        managed=all_of("managed"),
+        attributes_to_delete=all_of("delete-attribute"),
+        memberships=frozenset(filter(None, itertools.starmap(_parse_remembered, pairs))),
+        lost_groups=all_of("lost-group"),
     )
+
+
+def _parse_remembered(word: str, text: str) -> Remembered | None:
+    kind, is_retained = word.removeprefix("retained-"), word.startswith("retained-")
+    number, _, uuid = text.partition(" ")
+    if kind == "group" and number.isdecimal():
+        return Remembered(uuid, int(number), is_retained)
+    return Remembered(text, is_retained=is_retained) if kind == "member" else None

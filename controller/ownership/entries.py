@@ -9,6 +9,9 @@ from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS, group_key
 
 SHOWN_NAME_BYTES = 128  # of a group's name in a message, which has to say more than that
+DISABLED_DOMAIN = "@disabled.invalid"
+# The retry interval while an owner is deleted or renamed. No watch event reports the free name.
+NAME_FREED_SECONDS = 10.0
 
 Entry = User | Group
 
@@ -62,3 +65,8 @@ def is_built_in(group: str) -> bool:
     one of lldap's databases ignores those behind.
     """
     return group_key(group).strip() in BUILT_IN_GROUPS
+
+
+def is_disabled_address(email: str) -> bool:
+    """Tell whether it is an address that the operator gives to a disabled account."""
+    return email.endswith(DISABLED_DOMAIN) and email.count("@") == 1

@@ -1,8 +1,9 @@
 """The attribute kubernetes-former-owner, by which lldap says where an entry came from.
 
-It has up to two values. A retained entry has its last owner attribute there, so that the namespace
-can take it back. An account that another namespace adopted uninvited has `taken-from <namespace>`,
-because its former holder may still have a refresh token. Older releases ignore the attribute.
+A retained entry has its last owner attribute there, so that the namespace can take it back, and a
+retained account also `email <address>`. An account that another namespace adopted uninvited has
+`taken-from <namespace>`, because its former holder may still have a refresh token. Older releases
+ignore the values that they do not know.
 """
 
 from typing import Final
@@ -20,12 +21,27 @@ FORMER_OWNER_SHAPE: Final = AttributeSchema(
 )
 TAKEN_FROM: Final = "takenFrom"  # The status has a copy, because people can remove the attribute.
 _TAKEN_FROM_PREFIX: Final = "taken-from "
+_EMAIL_PREFIX: Final = "email "
 
 
-def former_owner_values(mark: Mark | None, taken_from: str | None) -> tuple[str, ...]:
+def former_owner_values(
+    mark: Mark | None, taken_from: str | None, email: str = ""
+) -> tuple[str, ...]:
     """Return the values of the attribute."""
-    values = [str(mark)] if mark else []
-    return (*values, _TAKEN_FROM_PREFIX + taken_from) if taken_from else tuple(values)
+    values = (mark, email and _EMAIL_PREFIX + email, taken_from and _TAKEN_FROM_PREFIX + taken_from)
+    return tuple(str(each) for each in values if each)
+
+
+def former_emails(entry: Entry) -> set[str]:
+    """Return the address in the last spec of a retained account, if it was noted."""
+    values = entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ())
+    return {each.removeprefix(_EMAIL_PREFIX) for each in values if each.startswith(_EMAIL_PREFIX)}
+
+
+def is_retained(entry: Entry) -> bool:
+    """Tell whether a deleted object has left the entry, and nothing has claimed it since."""
+    noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
+    return mark_of(entry.attributes) is None and any(isinstance(each, Mark) for each in noted)
 
 
 def former_owner(resource: Resource, entry: Entry) -> Mark | None:

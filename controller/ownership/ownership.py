@@ -8,7 +8,7 @@ from controller.harness import Resource, Service
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
-from controller.ownership.binned import Binned, binned
+from controller.ownership.binned import Binned, binned, binned_groups
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM, taken_from
 from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
@@ -74,7 +74,26 @@ class Ownership:
         A signed status counts too, because an older database may show an owned entry in the bin.
         """
         is_meant = state.is_for(resource) or self.has_signed_status(resource, entry.uuid)
-        return is_meant and state.is_of(self._rules)
+        return is_meant and state.is_of(self._rules) and not self.owns_group(resource)
+
+    def owns_group(self, resource: Resource) -> bool:
+        """Tell whether it is an LldapGroup that has a group, and so takes over no other one."""
+        return kind_of(resource) is not LLDAP_USER and bool(self.entries(resource))
+
+    def group_in_bin(self, resource: Resource) -> Group | None:
+        """Return the group in the recycle bin that an LldapGroup may restore.
+
+        That is the one in its signed status, or else one with its name, if no group has that now.
+        """
+        if kind_of(resource) is LLDAP_USER:
+            return None
+        number, name = resource.recorded.get("groupId"), claim_of(resource)
+        own = self._mirror.group(number) if isinstance(number, int) else None
+        found = [own] if own and self.has_signed_status(resource, own.uuid) else []
+        if self._mirror.group_by_name(name) is None:
+            found += binned_groups(self._mirror, name)
+        states = ((group, binned(group)) for group in found)
+        return next((g for g, s in states if s and self.may_restore(resource, g, s)), None)
 
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
         """Return the namespace that the account came from without a hand-over or an invitation."""

@@ -20,6 +20,7 @@ from controller.kubernetes.resource import (
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Invitation
+from controller.ownership.ownership import Ownership
 
 SUSPENDED_SECONDS = 30.0  # How often a deletion checks whether a pause or dry run has ended.
 
@@ -44,10 +45,11 @@ def refuse_while_suspended(words: str, heirs: Iterable[Resource]) -> None:
 class Transfers:
     """Finds the successors of objects. It writes nothing, and is thread-safe."""
 
-    def __init__(self, rules: Rules, cache: Cache, kube: Kube) -> None:
+    def __init__(self, rules: Rules, cache: Cache, kube: Kube, ownership: Ownership) -> None:
         self._rules = rules
         self._cache = cache
         self._kube = kube
+        self._ownership = ownership
 
     def invitation(self, owner: Resource) -> Invitation | None:
         """Return an invitation for the named successor. A bare name is in the same namespace."""
@@ -75,7 +77,7 @@ class Transfers:
             each
             for each in self._cache.rivals(kind_of(entry), name_of(entry))
             if each.uid != owner.uid and self.may_inherit(owner, each)
-            if reserves_name(each, is_named=is_named)
+            if reserves_name(each, is_named=is_named) and not self._ownership.owns_group(each)
         )
 
     def successor(self, owner: Resource, entry: Entry) -> Resource | None:
@@ -104,7 +106,8 @@ class Transfers:
 
     def _rivals(self, owner: Resource, entry: Entry) -> list[Resource]:
         claimants = self._cache.claimants(kind_of(entry), name_of(entry))
-        return [each for each in claimants if each.uid != owner.uid and not each.deleting]
+        others = (each for each in claimants if each.uid != owner.uid and not each.deleting)
+        return [each for each in others if not self._ownership.owns_group(each)]
 
     def _still_claims(self, candidate: Resource) -> bool:
         try:

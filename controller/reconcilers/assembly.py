@@ -6,10 +6,16 @@ from controller.reconcilers.attributeschema.wiring import build_attribute_schema
 from controller.reconcilers.common.handler import FinalizingHandler, KindDeletion, KindReconciler
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.recheck import Recheck
-from controller.reconcilers.entry.wiring import build_bin_sweeper, build_entry_parts
+from controller.reconcilers.entry.wiring import EntryParts, build_entry_parts
 from controller.reconcilers.group.wiring import build_group_reconcilers
 from controller.reconcilers.login.wiring import build_logins
-from controller.reconcilers.membership.wiring import build_access_parts, build_membership_reconciler
+from controller.reconcilers.membership.wiring import (
+    AccessParts,
+    build_access_parts,
+    build_membership_reconciler,
+)
+from controller.reconcilers.recyclebin.lockout import BinLockOut
+from controller.reconcilers.recyclebin.sweeper import BinSweeper
 from controller.reconcilers.user.wiring import build_user_reconciler
 
 
@@ -23,8 +29,8 @@ class Reconcilers:
         self.user = build_user_reconciler(parts, entry, access, self.logins)
         self.group, self.built_in_group = build_group_reconcilers(parts, entry, access)
         self.membership = build_membership_reconciler(parts, access)
-        self.attribute_schema = build_attribute_schema_reconciler(parts)
-        self.sweeper = build_bin_sweeper(parts, entry, access, self.logins.lock_outs)
+        self.attribute_schema = build_attribute_schema_reconciler(parts, entry.deletion.bin)
+        self.sweeper = self._build_sweeper(parts, entry, access)
         self.recheck = Recheck(access.declarations, parts.directory, parts.queues, parts.clock)
         self.declarations = access.declarations
         self._memories = (
@@ -44,6 +50,35 @@ class Reconcilers:
             each.kind.kind: FinalizingHandler(each, deletion, parts.guard, parts.directory)
             for each, deletion in deletions
         }
+
+    def _build_sweeper(
+        self, parts: SharedParts, entry: EntryParts, access: AccessParts
+    ) -> BinSweeper:
+        """Build what locks out and deletes entries of the recycle bin, from parts of each kind."""
+        lock_out = BinLockOut(
+            bin=entry.deletion.bin,
+            directory=parts.directory,
+            declarations=access.declarations,
+            members=access.members,
+            logins=self.logins.lock_outs,
+            queues=parts.queues,
+            events=parts.publisher.events,
+        )
+        return BinSweeper(
+            bin=entry.deletion.bin,
+            rules=parts.rules,
+            cache=parts.cache,
+            directory=parts.directory,
+            declarations=access.declarations,
+            live_successors=entry.deletion.live_successors,
+            guard=parts.guard,
+            rate_limiter=parts.rate_limiter,
+            lock_out=lock_out,
+            generated=self.logins.lock_outs.generated,
+            delete_attribute=self.attribute_schema.delete_after_delay,
+            queues=parts.queues,
+            events=parts.publisher.events,
+        )
 
     def choose(self, resource: Resource) -> Handler[object]:
         """Return the reconciler of an object."""

@@ -29,13 +29,34 @@ class EventReason(enum.StrEnum):
         "Somebody changed a declared value in lldap, and the operator changed it back.",
     )
     DELETED = "Deleted", "A user, a group or an attribute was deleted in lldap."
-    RECYCLED = "Recycled", "An account or group was moved to the recycle bin."
+    RECYCLED = (
+        "Recycled",
+        "An account or group was moved to the recycle bin, or an attribute waits for one there.",
+    )
     RESTORED = (
         "Restored",
         (
             "An account or group was restored from the recycle bin, because an object names it "
             "again."
         ),
+        "Warning",
+    )
+    DELETION_POSTPONED = (
+        "DeletionPostponed",
+        (
+            "An entry of the recycle bin was found after its time, for example in a restored "
+            "database. It got a new period."
+        ),
+        "Warning",
+    )
+    RENAMED_AGAIN = (
+        "RenamedAgain",
+        "Somebody renamed a group that is in the recycle bin. To keep it, apply its object.",
+        "Warning",
+    )
+    NOT_REMEMBERED = (
+        "NotRemembered",
+        "An entry has more groups or members without a manifest than the recycle bin can remember.",
         "Warning",
     )
     RETAINED = (

@@ -77,27 +77,28 @@ def test_after_the_delay_an_account_is_disabled_and_comes_back_with_its_groups(b
     assert "back in book-club. It was not put back into lldap_admin" in warning
 
 
-def test_after_the_delay_a_group_is_renamed_and_comes_back_with_its_members(bed, directory):
+def test_after_the_delay_a_group_is_emptied_and_comes_back_with_its_members(bed, directory):
     uuid = directory.group_uuid("staff")
     directory.make_user("bob", "staff")
     remove(bed, "LldapGroup", "staff")
     pass_the_delay(bed)
     assert not directory.has_group("staff")
-    assert directory.members(f"recycle-bin-{uuid}") == {"bob", "dana"}
+    assert directory.members(f"recycle-bin-{uuid}") == set()
     restart(bed)
     make_groups(bed, "staff")
-    assert (directory.group_uuid("staff"), directory.members("staff")) == (uuid, {"bob", "dana"})
+    bed.until(lambda: directory.members("staff") == {"bob", "dana"})
+    assert directory.group_uuid("staff") == uuid
     joins(bed, "dana", [])
     bed.until(lambda: directory.members("staff") == {"bob"})
 
 
 @pytest.mark.parametrize("restored", [True, False])
-def test_a_generated_secret_stays_as_long_as_its_account(bed, directory, restored):
+def test_a_generated_secret_goes_with_its_password(bed, directory, restored):
     joins(bed, "wiki", [], **generate("wiki"))
     old = password_in(bed, "wiki")
     remove(bed, "LldapUser", "wiki")
     pass_the_delay(bed)
-    assert (password_in(bed, "wiki"), bed.login("wiki", old)) == (old, 401)
+    assert (password_in(bed, "wiki"), bed.login("wiki", old)) == (None, 401)
     if restored:
         joins(bed, "wiki", [], **generate("wiki"))
     bed.run(BIN, step=BIN / 2)
@@ -106,11 +107,10 @@ def test_a_generated_secret_stays_as_long_as_its_account(bed, directory, restore
         assert (bed.login("wiki", old), bed.login("wiki", password_in(bed, "wiki"))) == (401, 200)
 
 
-def test_another_namespace_waits_until_the_bin_has_deleted_the_entry(bed, directory):
+def test_another_namespace_waits_for_a_group_name_and_longer_for_a_username(bed, directory):
     uuids = directory.uuid("dana"), directory.group_uuid("staff")
     remove(bed, "LldapUser", "dana")
     remove(bed, "LldapGroup", "staff")
-    pass_the_delay(bed)
     bed.user("dana", "team-b")
     bed.group("staff", "team-b")
     for kind, name in (("LldapUser", "dana"), ("LldapGroup", "staff")):
@@ -118,9 +118,11 @@ def test_another_namespace_waits_until_the_bin_has_deleted_the_entry(bed, direct
         said = bed.message(kind, name, "team-b")
         assert f"{name} is in the recycle bin of namespace team-a" in said
         assert ") until 20" in said
+    pass_the_delay(bed)
+    becomes(bed, "LldapGroup", "staff", namespace="team-b")
+    assert bed.ready("LldapUser", "dana", "team-b") == ("False", "Conflict")
     bed.run(BIN, step=BIN / 2)
     becomes(bed, "LldapUser", "dana", namespace="team-b")
-    becomes(bed, "LldapGroup", "staff", namespace="team-b")
     assert directory.uuid("dana") != uuids[0]
     assert directory.group_uuid("staff") != uuids[1]
     assert directory.members("staff") == set()

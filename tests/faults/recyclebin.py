@@ -2,9 +2,9 @@
 
 import datetime
 
-from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from lldap.names import BUILT_IN_GROUPS
-from tests.faults.stores import annotated, deleting, key_of, mark
+from tests.faults.stores import annotated, deleting, grants, key_of, mark
 
 _FIELDS = {"LldapUser": "username", "LldapGroup": "displayName"}
 
@@ -34,14 +34,28 @@ def against_sweeping(stores, now, kind, row, operation):
             yield f"{key_of(obj)} has come to restore it"
 
 
+def against_erasing(stores, row, sent):
+    """Why an account outside the recycle bin must not be changed without an object."""
+    inserted = {each["name"]: each["value"] for each in sent["insertAttributes"]}
+    if {*inserted, *sent["removeAttributes"]} != {GRANTS_ATTRIBUTE}:
+        yield "no object asks for it"
+    before, after = grants(row.attributes), grants(inserted)
+    for number in {*before, *after}:
+        group = stores.group(number)
+        is_erased = number not in after and (group is None or "locked-out" in bin_words(group))
+        if before.get(number) != after.get(number) and not is_erased:
+            yield f"group {number} is not in the recycle bin"
+
+
 def against_restoring(stores, obj, row, write):
     """Why the reconcile of an object must not change a row that is in the recycle bin."""
     if not _may_restore(obj, row):
         yield "it is in the recycle bin for others"
     if write.operation == "addUserToGroup":
         number = write.variables["groupId"]
-        group = stores.group(number).columns
-        if f"group {number} {group['uuid']}" not in row.attributes[RECYCLE_BIN_ATTRIBUTE]:
+        group, user = stores.group(number).columns, stores.user(write.variables["userId"]).columns
+        noted = {each.removeprefix("retained-") for each in row.attributes[RECYCLE_BIN_ATTRIBUTE]}
+        if not noted & {f"group {number} {group['uuid']}", f"member {user['uuid']}"}:
             yield "the account did not have the group"
         if group["display_name"] in BUILT_IN_GROUPS:
             yield "a built-in group does not come back"

@@ -27,7 +27,7 @@ from controller.configuration.values import Adoption
 from controller.ownership.mark import Invitation, Mark, mark_of
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 from tests.faults.access import Access
-from tests.faults.recyclebin import against_restoring, against_sweeping, bin_words
+from tests.faults.recyclebin import against_erasing, against_restoring, against_sweeping, bin_words
 from tests.faults.stores import (
     active,
     deleting,
@@ -103,6 +103,12 @@ class Rights:
         ):
             return []
         kind, row = self._target(write)
+        is_membership = name in {"addUserToGroup", "removeUserFromGroup"}
+        group = self._stores.group(write.variables["groupId"]) if is_membership else None
+        if "locked-out" in bin_words(group) and (obj is None or obj["kind"] == LLDAP_GROUP.kind):
+            kind, row = LLDAP_GROUP.kind, group
+        if obj is None and name == "updateUser" and row and not bin_words(row):
+            return list(against_erasing(self._stores, row, write.variables["user"]))
         if bin_words(row) and obj is None:
             return list(against_sweeping(self._stores, self._bed.clock.now(), kind, row, name))
         if obj is None:

@@ -2,7 +2,7 @@
 
 import contextlib
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,
@@ -11,22 +11,32 @@ from controller.api import (
     Target,
 )
 from controller.api.reasons import Reason
-from controller.harness import Outcome, ReasonedError, Resource, converged, fail
+from controller.harness import Outcome, ReasonedError, Resource, StaleObject, converged, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import can_inherit
+from controller.ownership.binned import (
+    binned,
+    deleted_object,
+    describe_binned,
+    format_time,
+    is_past_delay,
+)
 from controller.ownership.claims import rank_claimants
+from controller.ownership.entries import Entry, describe_entry
 from controller.ownership.pending import MadeAttribute, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.transfer import refuse_while_suspended
 from controller.reconcilers.common.changes import Change, Create
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
-from controller.reconcilers.common.locks import attribute_lock
-from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.common.locks import attribute_lock, lock_of
+from controller.reconcilers.common.publisher import Drift, Publisher, list_names
 from controller.reconcilers.common.reading import full_pass_asked, read_spec
 from controller.reconcilers.entry.attributes import declares, lldap_target, shape_of, type_word
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
-from lldap import AttributeSchema, LldapError, NotFound
+from controller.watching.queues import PRIORITY_CHANGED, Queues
+from lldap import AttributeSchema, LldapError, NotFound, User
 from lldap import Target as LldapTarget
 
 SHOWN_HOLDERS = 3
@@ -43,6 +53,8 @@ class AttributeSchemaReconciler:
 
     cache: Cache
     directory: LiveDirectory
+    bin: RecycleBin
+    queues: Queues
     pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
     publisher: Publisher
@@ -226,6 +238,8 @@ class AttributeSchemaReconciler:
         if self._live(spec) == shape_of(spec):
             refuse_while_suspended(_words(spec), self._heirs(resource, spec))
             self._refuse_while_used(spec)  # By the cache, so that waiting costs no call.
+            if self._leave_to_recycle_bin(resource, spec):
+                return
         lock = attribute_lock(spec.target, spec.attribute_name)
         with self.directory.writing(resource, [lock]):
             live = self._read_again(spec)
@@ -245,7 +259,55 @@ class AttributeSchemaReconciler:
         self.rate_limiter.pass_or_wait(resource, _words(spec))
         self.directory.refresh()  # somebody may have set a value since the last bulk read
         self._refuse_while_used(spec)
-        self._remove(resource, spec)
+        if not all(map(is_past_delay, self._holding(spec.target, spec.attribute_name))):
+            raise StaleObject  # An entry in the recycle bin has a value after all.
+        self._remove(resource, spec.target, spec.attribute_name)
+
+    def _leave_to_recycle_bin(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
+        """Let the object go if entries in their delay have values, and tell whether they do.
+
+        Waiting for them would keep a namespace Terminating, so that nobody could restore them.
+        The last of them deletes the attribute when its delay is over.
+        """
+        name, ends = spec.attribute_name, []
+        for entry in self._holding(spec.target, name):
+            if is_past_delay(entry):
+                continue
+            with self.directory.writing(resource, [lock_of(entry)]):
+                live = self.directory.reread(entry)
+                if live is None or (state := binned(live)) is None or state.is_locked_out:
+                    raise StaleObject
+                names = state.attributes_to_delete | {name}
+                self.bin.write(live, replace(state, attributes_to_delete=names))
+            ends.append(state.lock_out_at)
+        if ends:
+            note = (
+                f"{_words(spec)} is deleted in lldap at {format_time(max(ends))}, unless an entry "
+                "of the recycle bin that has a value for it is restored until then"
+            )
+            self.publisher.events.normal(resource, EventReason.RECYCLED, note)
+        return bool(ends)
+
+    def delete_after_delay(self, entry: Entry, name: str) -> None:
+        """Delete an attribute whose object has left that to an entry in the recycle bin."""
+        target, state = Target.USER if isinstance(entry, User) else Target.GROUP, binned(entry)
+
+        def is_unused() -> bool:
+            live = self.directory.mirror.attribute(lldap_target(target), name)
+            return (
+                live is not None
+                and not any(declares(each, live) for each in self.cache.schemas(target, name))
+                and all(map(is_past_delay, self._holding(target, name)))
+            )
+
+        with self.directory.locks.hold([attribute_lock(target, name)]):
+            if state is None or not is_unused():
+                return
+            self.directory.refresh()  # Somebody may have set a value since the last bulk read.
+            if is_unused():
+                self._remove(deleted_object(entry, state), target, name)
+        for each in (r for other in Target for r in self.cache.schemas(other, name)):
+            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
     def _refuse_while_used(self, spec: AttributeSchemaSpec) -> None:
         holders = self._holders(spec)
@@ -257,24 +319,34 @@ class AttributeSchemaReconciler:
             )
 
     def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
-        name = spec.attribute_name
-        named = self.cache.naming_attribute(spec.target, name)
-        live = self.directory.mirror.holders(lldap_target(spec.target), name)
-        words = spec.target.lower()
-        return [f"{r.kind} {r.key}" for r in named if not r.deleting] + [
-            f"{words} {each} of lldap" for each in live
-        ]
+        """Name what keeps the attribute. The entries in this operator's recycle bin do not."""
+        named = self.cache.naming_attribute(spec.target, spec.attribute_name)
+        holders = [f"{r.kind} {r.key}" for r in named if not r.deleting]
+        for entry in self._holding(spec.target, spec.attribute_name):
+            if (state := binned(entry)) is None:
+                holders.append(f"{describe_entry(entry)} of lldap")
+            elif not (state.is_locked_out or state.is_of(self.bin.rules)):
+                holders.append(
+                    f"{describe_binned(entry, state)} (in the recycle bin of cluster "
+                    f"{state.mark.cluster}, in its delay until {format_time(state.lock_out_at)})"
+                )
+        return holders
 
-    def _remove(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
-        target, name = lldap_target(spec.target), spec.attribute_name
+    def _holding(self, target: Target, name: str) -> list[Entry]:
+        mirror = self.directory.mirror
+        entries = mirror.users() if target is Target.USER else mirror.groups()
+        return [each for each in entries if name in each.attributes]
+
+    def _remove(self, resource: Resource, target: Target, name: str) -> None:
+        states = ((each, binned(each)) for each in self._holding(target, name))
+        losing = [describe_binned(entry, state) for entry, state in states if state]
         with contextlib.suppress(NotFound):  # somebody was faster: success
-            self.directory.client.delete_attribute(target, name)
-        self.directory.mirror.drop_attribute(target, name)
-        self.publisher.events.normal(
-            resource,
-            EventReason.DELETED,
-            f"{_words(spec)} was deleted in lldap",
-        )
+            self.directory.client.delete_attribute(lldap_target(target), name)
+        self.directory.mirror.drop_attribute(lldap_target(target), name)
+        note = f"attribute {name} of {target}s was deleted in lldap"
+        if losing:
+            note += f", with its values in the recycle bin: {list_names(losing)}"
+        self.publisher.events.normal(resource, EventReason.DELETED, note)
 
 
 def _plan(spec: AttributeSchemaSpec, live: AttributeSchema | None) -> list[Change]:

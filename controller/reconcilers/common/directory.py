@@ -9,7 +9,6 @@ from typing import Any, TypeVar
 from controller.api import LLDAP_USER
 from controller.dispatch.gate import Gate
 from controller.harness import Resource
-from controller.ownership.binned import binned_group
 from controller.ownership.entries import Entry, claim_of, kind_of
 from controller.ownership.mark import OperatorAttribute
 from controller.reconcilers.common.changes import Update
@@ -58,8 +57,7 @@ class LiveDirectory:
         """What has the name in the spec of an LldapUser or LldapGroup, by the mirror."""
         if kind_of(resource) is LLDAP_USER:
             return self.mirror.user(claim_of(resource))
-        name = claim_of(resource)
-        return self.mirror.group_by_name(name) or binned_group(self.mirror, name)
+        return self.mirror.group_by_name(claim_of(resource))
 
     def read_named_by(self, resource: Resource) -> Entry | None:
         """The same by lldap itself."""

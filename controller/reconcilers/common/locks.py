@@ -46,6 +46,11 @@ def group_lock(group_id: int) -> Key:
     return ("group", str(group_id))
 
 
+def lock_of(entry: Entry) -> Key:
+    """The lock of an account or group."""
+    return group_lock(entry.id) if isinstance(entry, Group) else user_lock(entry.id)
+
+
 def attribute_lock(target: str, name: str) -> Key:
     """The lock of an attribute, while it is made or deleted."""
     return ("attribute", f"{target}/{name}")

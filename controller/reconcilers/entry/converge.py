@@ -7,16 +7,17 @@ from typing import Any, Generic, Protocol, TypeVar
 from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
 from controller.api.names import GRANTS_ATTRIBUTE
-from controller.harness import Outcome, ReasonedError, Resource, StaleObject
-from controller.login.status import PasswordStatus
+from controller.harness import Outcome, ReasonedError, Resource, StaleObject, StatusWriter
+from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.adoption import AdoptionRules, Standing
+from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
 from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields
+from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
@@ -87,6 +88,7 @@ class Entries:
     transfers: Transfers
     dependencies: AttributeDependencies
     pending: PendingStatuses
+    status: StatusWriter
     publisher: Publisher
 
     def converge(self, task: P, kind: EntryKind[P]) -> Outcome | None:
@@ -126,11 +128,21 @@ class Entries:
             task.resource.status.pop("managed", None)
         self._load_record(task)
         changes += [change for step in kind.steps for change in step.plan(task)]
+        if state := binned(task.entry):
+            changes += self._preview_restore(task, state, changes)
         if any(isinstance(each, (Create, SetFields)) for each in changes):
             kind.foresee_refusal(task)
         if task.wanted.missing:
             changes.append(Change(f"wait for a schema of {', '.join(task.wanted.missing)}"))
         return changes
+
+    def _preview_restore(self, task: Task, state: Binned, planned: list[Change]) -> list[Change]:
+        words = [
+            task.dropped(state.managed).describe(is_group=not isinstance(task.entry, User)),
+            *self.owners.restoring.preview(task.resource, task.entry, state),
+        ]
+        said = describe_changes(planned)
+        return [Change(each) for each in words if each and each not in said]
 
     def successor_note(self, task: Task) -> str:
         """Return a sentence for the Ready message if the named successor could not take over."""
@@ -160,7 +172,9 @@ class Entries:
     def _look_up(self, resource: Resource) -> Entry | None:
         """What belongs to the object, whatever its name, else what has the name in its spec."""
         named, owned = self.directory.named_by(resource), self.ownership.entries(resource)
-        return named if not owned or named in owned else owned[0]
+        if owned:
+            return named if named in owned else owned[0]
+        return self.ownership.group_in_bin(resource) or named
 
     def _observe(self, task: Task) -> None:
         """Read the entry for a dry run. A real reconcile meets a new namesake when it creates."""
@@ -206,10 +220,19 @@ class Entries:
         if (meant and meant.id) != (task.live and task.live.id):
             raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
         for change in _plan_ownership(task, self.adoption.standing(task.resource, task.live)):
-            if isinstance(change, Adopt):
-                task.observe(self.owners.adopt(task.resource, task.entry, change.standing))
-            else:
+            if not isinstance(change, Adopt):
                 self._create(task, kind)
+            elif state := binned(task.entry):
+                self._restore(task, state)
+            else:
+                task.observe(self.owners.adopt(task.resource, task.entry, change.standing))
+
+    def _restore(self, task: Task, state: Binned) -> None:
+        resource, dropped = task.resource, task.dropped(state.managed)
+        if lost := self.owners.restoring.lost_groups(resource, task.entry, state):
+            resource.status[LOST_GROUPS] = lost
+            task.persist_status(self.status)  # lldap is about to forget them.
+        task.observe(self.owners.adopt(resource, task.entry, Standing.RESTORE, dropped))
 
     def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
         return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}

@@ -165,7 +165,9 @@ class EntryDeletion:
             if resource.resource_version != cached:
                 raise StaleObject  # the informer lags, and may lack a successor too
         self.rate_limiter.pass_or_wait(resource, words)
-        if key := self.live_successors.find(resource, entry, overdue_seconds=-left):
+        if key := self.live_successors.find(
+            resource, entry, self.ownership.owns_group, overdue_seconds=-left
+        ):
             raise fail(
                 Reason.DELETING,
                 f"{words} is kept for {resource.kind} {key}, which the operator has not seen yet. "
@@ -229,7 +231,15 @@ class EntryDeletion:
         refuse_while_suspended(describe_entry(entry), self.transfers.heirs(resource, entry))
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         mark = self.ownership.new_mark(resource, origin)
-        self.bin.put(resource, entry, mark, self.live_successors.named_key(resource))
+        successor = self.live_successors.named_key(resource)
+        self.bin.put(resource, entry, mark, successor, self._managed(resource, entry))
+
+    def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
+        """Return the fields and attributes that the object has set in this very entry."""
+        fact, status = self.pending.get(resource), resource.recorded
+        made = fact.names if isinstance(fact, MadeAccount) and fact.uuid == entry.uuid else ()
+        recorded = status.get("managed") if status.get("uuid") == entry.uuid else None
+        return frozenset(recorded or made)
 
     def _retain(self, resource: Resource, entry: Entry) -> None:
         self.owners.disown(resource, entry, self.transfers.invitation(resource))

@@ -1,6 +1,5 @@
 """Changes who owns a user or group in lldap: adoption, hand-over and retention."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 
 from controller.api import MARK_ATTRIBUTE
@@ -17,6 +16,7 @@ from controller.ownership.formerowner import (
 )
 from controller.ownership.mark import Invitation, Origin
 from controller.ownership.ownership import Ownership
+from controller.ownership.returning import real_addresses
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.recyclebin.restoring import Restoring
@@ -32,8 +32,13 @@ class Owners:
     restoring: Restoring
     events: EventRecorder
 
-    def adopt(self, resource: Resource, entry: Entry, standing: Standing) -> Entry | None:
-        """Make the object the owner, and return the entry as it is then."""
+    def adopt(
+        self, resource: Resource, entry: Entry, standing: Standing, dropped: Update | None = None
+    ) -> Entry | None:
+        """Make the object the owner, and return the entry as it is then.
+
+        A restore sends `dropped` in the same call, so that no crash can leave a key behind.
+        """
         former, state = former_owner(resource, entry), binned(entry)
         origin = self.ownership.signed_origin(resource, entry)
         if origin is None and former and standing in {Standing.TAKE_BACK, Standing.RESTORE}:
@@ -43,14 +48,16 @@ class Owners:
         if state is None:
             self._write(entry, str(mark), former_owner_values(None, taken_from))
             self._report_adoption(resource, entry, standing)
+            adopted = self.directory.reread(entry)
         else:
-            with self.restoring.restore(resource, entry, state) as fields:
-                self._write(entry, str(mark), former_owner_values(None, taken_from), fields)
+            with self.restoring.restore(resource, entry, state, dropped or Update()) as also:
+                self._write(entry, str(mark), former_owner_values(None, taken_from), also)
+                adopted = self.directory.reread(entry)
         if taken_from is None:
             resource.status.pop(TAKEN_FROM, None)
         if standing is not Standing.UNMARKED:
             resource.status.pop("managed", None)  # The list was about another entry.
-        return self.directory.reread(entry)
+        return adopted
 
     def hand_over(self, resource: Resource, entry: Entry, successor: Resource) -> None:
         """Make the successor the owner. The entry keeps its origin."""
@@ -62,7 +69,8 @@ class Owners:
         """Replace the owner by a note of it, and by an invitation for a named successor."""
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         mark = self.ownership.new_mark(resource, origin)
-        note = former_owner_values(mark, self.ownership.taken_from(resource, entry))
+        email = min(real_addresses(resource.spec.get("email")), default="")
+        note = former_owner_values(mark, self.ownership.taken_from(resource, entry), email)
         self._write(entry, str(invitation or ""), note)
 
     def _write(
@@ -70,7 +78,7 @@ class Owners:
         entry: Entry,
         owner: str,
         note: tuple[str, ...],
-        fields: Mapping[str, str] | None = None,
+        also: Update | None = None,
     ) -> None:
         wanted = {
             MARK_ATTRIBUTE: (owner,) if owner else (),
@@ -79,7 +87,8 @@ class Owners:
         }
         insert = {name: values for name, values in wanted.items() if values}
         remove = tuple(name for name in wanted if name in entry.attributes and name not in insert)
-        update = Update(fields or {}, insert, remove)
+        also = also or Update()
+        update = Update(also.fields, insert, (*remove, *also.remove))
         if not update.remove and all(entry.attributes.get(k) == v for k, v in insert.items()):
             return  # An earlier attempt has written it.
         if note:

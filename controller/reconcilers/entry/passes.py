@@ -116,6 +116,17 @@ class EntryPass(Generic[S]):
         # `managed` is read from a status: what no spec can set was never this object's.
         return Update(fields, *self.wanted.changes(live.attributes, attributes - self.built_in))
 
+    def dropped(self, managed: frozenset[str]) -> Update:
+        """Return what clears the fields and attributes that `managed` has and the spec lacks."""
+        live, gone = self.entry, managed - self._managed(self.spec.attributes)
+        fields = {
+            python: ""
+            for name, python in self.fields.items()
+            if name in gone and self._declared(name) is None and getattr(live, python)
+        }
+        names = {name.removeprefix(_ATTRIBUTE) for name in gone.difference(self.fields)}
+        return Update(fields, remove=tuple(sorted(live.attributes.keys() & names - self.built_in)))
+
     def all_of(self, live: User | Group) -> frozenset[str]:
         """What an object owns that has set all that the user or group has."""
         fields = [name for name, python in self.fields.items() if getattr(live, python)]

@@ -12,11 +12,9 @@ from controller.reconcilers.entry.converge import Entries
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.owners import Owners
-from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.membership.wiring import AccessParts
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restoring import Restoring
-from controller.reconcilers.recyclebin.sweeper import BinSweeper
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -37,7 +35,7 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
     dependencies = AttributeDependencies(
         parts.cache, directory.mirror, required=rules.require_attribute_schema
     )
-    transfers = Transfers(rules, parts.cache, parts.kube)
+    transfers = Transfers(rules, parts.cache, parts.kube, ownership)
     adoption = AdoptionRules(
         rules,
         parts.cache,
@@ -54,7 +52,11 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         events=events,
     )
     restoring = Restoring(
-        declarations=declarations, members=access.members, events=events, bin=recycle_bin
+        declarations=declarations,
+        directory=directory,
+        members=access.members,
+        events=events,
+        bin=recycle_bin,
     )
     owners = Owners(directory=directory, ownership=ownership, restoring=restoring, events=events)
     entries = Entries(
@@ -65,6 +67,7 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         transfers=transfers,
         dependencies=dependencies,
         pending=parts.pending,
+        status=parts.status,
         publisher=parts.publisher,
     )
     fields = Fields(
@@ -82,7 +85,9 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         bin=recycle_bin,
         ownership=ownership,
         transfers=transfers,
-        live_successors=LiveSuccessors(rules, parts.kube, transfers, parts.clock.monotonic),
+        live_successors=LiveSuccessors(
+            rules, parts.cache, parts.kube, transfers, parts.clock.monotonic
+        ),
         pending=parts.pending,
         rate_limiter=parts.rate_limiter,
         publisher=parts.publisher,
@@ -94,25 +99,4 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         entries=entries,
         fields=fields,
         deletion=deletion,
-    )
-
-
-def build_bin_sweeper(
-    parts: SharedParts, entry: EntryParts, access: AccessParts, disabling: LockOuts
-) -> BinSweeper:
-    """Build the part that locks out and deletes what is in the recycle bin."""
-    return BinSweeper(
-        bin=entry.deletion.bin,
-        rules=parts.rules,
-        cache=parts.cache,
-        directory=parts.directory,
-        declarations=access.declarations,
-        live_successors=entry.deletion.live_successors,
-        guard=parts.guard,
-        rate_limiter=parts.rate_limiter,
-        members=access.members,
-        disabling=disabling,
-        generated=disabling.generated,
-        queues=parts.queues,
-        events=parts.publisher.events,
     )

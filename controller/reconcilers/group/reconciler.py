@@ -9,7 +9,14 @@ from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, fail
 from controller.ownership.adoption import AdoptionRules
-from controller.ownership.entries import claim_of, is_built_in, name_of, virtual_name
+from controller.ownership.binned import describe_delay
+from controller.ownership.entries import (
+    NAME_FREED_SECONDS,
+    claim_of,
+    is_built_in,
+    name_of,
+    virtual_name,
+)
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import Change, describe_changes
@@ -138,8 +145,13 @@ class GroupReconciler:
                 Reason.BUILT_IN_CONFLICT, f"group {name} is built into lldap and keeps its name"
             )
         other = self.directory.named_by(task.resource)
+        if other is not None and (delay := describe_delay(other, "that name")):
+            raise fail(
+                Reason.CONFLICT,
+                f"group {name} keeps its name for now: {delay}. The renaming follows then",
+                after=NAME_FREED_SECONDS,
+            )
         self.adoption.refuse_if_claimed(task.resource, other)
-        # A group in the recycle bin is found by its former name too.
         if other is not None and other.id != task.entry.id:
             mark = mark_of(other.attributes)
             whose = f" of {mark.key}" if isinstance(mark, Mark) else ""

@@ -294,30 +294,14 @@ class Members:
 
     # --- accounts in the recycle bin -------------------------------------------------------
 
-    def hand_given_groups(self, declared: Declarations, user: User) -> list[Group]:
-        """List the groups that the account is in without a recorded reason."""
-        account = declared.account(user)
-        groups = declared.groups(account.group_ids)
-        return [each for each in groups if not account.record.reasons_for(each)]
-
-    def leave_all_groups(self, declared: Declarations, user: User) -> None:
-        """Take an account that has no object out of every group, and erase its record."""
-        failures = Failures()
-        for group_id in sorted(self.directory.mirror.groups_of(user.id)):
-            with failures.deferred():
-                self._remove_member(declared, user, group_id)
-        failures.raise_first()
-        self.erase_reasons(declared, user, declared.account(user).record.group_ids)
-
     def erase_reasons(self, declared: Declarations, user: User, group_ids: set[int]) -> None:
         """Write the record without these groups."""
         self._write_record(declared, user, declared.account(user).record.without(group_ids))
 
-    def add_by_hand(self, declared: Declarations, user: User, group: Group) -> None:
-        """Add the account to a group without a reason, as an lldap admin would."""
-        with self.directory.locks.hold([group_lock(group.id)]):
-            if not self.directory.mirror.member(user.id, group.id):
-                self._add_member_locked(declared, user, group)
+    def add_by_hand_locked(self, declared: Declarations, user: User, group: Group) -> None:
+        """Add the account to a group and record no reason. The caller holds the group's lock."""
+        if not self.directory.mirror.member(user.id, group.id):
+            self._add_member_locked(declared, user, group)
 
     # --- the record ------------------------------------------------------------------------
 

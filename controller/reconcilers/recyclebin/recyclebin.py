@@ -1,14 +1,15 @@
 """The recycle bin, which keeps users and groups for a while after their objects were deleted.
 
 Its state is in lldap (see `controller.ownership.binned`). `sweeper` acts when an entry's time has
-come, and `restoring` takes an entry out.
+come, `lockout` ends its access, and `restoring` takes it out.
 """
 
 import datetime
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
-from controller.api import MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.passwordsecret import password_secret_ref
 from controller.configuration.rules import Rules
@@ -16,23 +17,36 @@ from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of
 from controller.login.record import GENERATING, is_locked_out, policy_of
+from controller.login.status import LOST_GROUPS
 from controller.ownership.binned import (
     BIN_SHAPE,
     Binned,
     binned,
     binned_entries,
+    deleted_object,
     describe_binned,
+    describe_stay,
     format_time,
+    purge_command,
 )
 from controller.ownership.entries import Entry, kind_of
+from controller.ownership.formerowner import is_retained
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.returning import real_addresses
 from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Update
-from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.directory import E, LiveDirectory
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import PRIORITY_CHANGED, Queues
-from lldap import Group, User
+from lldap import User
+
+
+class _Seen(NamedTuple):
+    uuid: str
+    state: Binned
+    was_overdue: bool
+    """Its time was over already when this process first saw it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -45,11 +59,13 @@ class RecycleBin:
     rate_limiter: DeletionRateLimiter
     queues: Queues
     events: EventRecorder
-    # lldap lets people remove attributes from their own account. The uuid and the state of each
-    # entry are kept here by kind and id, so that nobody escapes the lock-out in that way.
-    _seen: dict[tuple[str, str], tuple[str, Binned]] = field(default_factory=dict)
+    # People can remove attributes from their own account, and an older database lacks them. So the
+    # state of each entry is kept here too, by kind and id.
+    _seen: dict[tuple[str, str], _Seen] = field(default_factory=dict)
 
-    def put(self, resource: Resource, entry: Entry, mark: Mark, successor: str) -> None:
+    def put(
+        self, resource: Resource, entry: Entry, mark: Mark, successor: str, managed: frozenset[str]
+    ) -> None:
         """Move the entry of a deleted object into the bin."""
         rules, now = self.rules, self.clock.now()
         lock_out_at = _after(now, rules.deletion_delay_seconds)
@@ -61,6 +77,9 @@ class RecycleBin:
             delete_at=max(lock_out_at, _after(now, rules.recycle_bin_seconds)),
             successor=successor,
             secret=_generated_secret(resource),
+            emails=real_addresses(resource.spec.get("email")),
+            managed=managed,
+            lost_groups=frozenset(resource.recorded.get(LOST_GROUPS) or ()),
         )
         self.write(entry, state)
         self.enqueue(entry)
@@ -68,18 +87,25 @@ class RecycleBin:
             resource,
             EventReason.RECYCLED,
             f"{describe_binned(entry, state)} was moved to the recycle bin: it is "
-            f"{'disabled' if isinstance(entry, User) else 'renamed'} at "
+            f"{'disabled' if isinstance(entry, User) else 'renamed and emptied'} at "
             f"{format_time(state.lock_out_at)} and deleted at {format_time(state.delete_at)}. To "
             "get it back until then, apply the object again",
         )
 
     def entries(self) -> list[Entry]:
-        """List what the cache shows in this operator's bin."""
+        """List what the cache shows in this operator's bin, and what has to be put back there."""
         mirror = self.directory.mirror
         schema = mirror.schema()
         users = mirror.users() if RECYCLE_BIN_ATTRIBUTE in schema.user else ()
         groups = mirror.groups() if RECYCLE_BIN_ATTRIBUTE in schema.group else ()
-        return [entry for entry, _ in binned_entries([*users, *groups], self.rules)]
+        found = [entry for entry, _ in binned_entries([*users, *groups], self.rules)]
+        for kind, key in list(self._seen):
+            entry = mirror.user(key) if kind == LLDAP_USER.kind else mirror.group(int(key))
+            if entry is None:
+                self._forget(kind, key)
+            elif not binned(entry) and self._remembered(entry):
+                found.append(entry)
+        return found
 
     def enqueue(self, entry: Entry, priority: int = PRIORITY_CHANGED) -> None:
         """Have a worker look at an entry in the bin."""
@@ -87,29 +113,70 @@ class RecycleBin:
         self.queues.add(kind_of(entry).kind, key, priority, overtake=False)
 
     def state_of(self, entry: Entry) -> Binned | None:
-        """Return what lldap records, or what it recorded before the person removed it."""
-        if (state := binned(entry)) is not None:
-            if not state.is_of(self.rules):
-                return None
-            self._seen[_key(entry)] = (entry.uuid, state)
-            return state
-        uuid, state = self._seen.get(_key(entry), ("", None))
-        if state is None or uuid != entry.uuid or isinstance(entry, Group) or is_locked_out(entry):
+        """Return what lldap records, or else what it recorded before."""
+        if (state := binned(entry)) is None:
+            return self._remembered(entry)
+        if not state.is_of(self.rules):
             return None
-        return state if mark_of(entry.attributes) in {None, state.mark} else None
+        self._see(entry, state)
+        return state
 
-    def write(self, entry: Entry, state: Binned, name: str = "") -> None:
+    def _remembered(self, entry: Entry) -> Binned | None:
+        seen, mark = self._seen.get(_key(entry)), mark_of(entry.attributes)
+        if seen is None or seen.uuid != entry.uuid:
+            return None
+        if mark is None:
+            # Only an admin, or the command release, removes the owner of a locked-out entry.
+            is_open = isinstance(entry, User) and not is_locked_out(entry)
+            return seen.state if is_open and not is_retained(entry) else None
+        return seen.state if mark == seen.state.mark else None
+
+    def _see(self, entry: Entry, state: Binned) -> None:
+        seen, is_overdue = self._seen.get(_key(entry)), state.delete_at < self.clock.now()
+        if seen is not None and (seen.uuid, seen.state.delete_at) == (entry.uuid, state.delete_at):
+            is_overdue = seen.was_overdue
+        self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
+
+    def holds(self, entry: Entry) -> bool:
+        """Tell whether the entry was seen in the bin, and no restore has begun since."""
+        return _key(entry) in self._seen
+
+    def was_overdue(self, entry: Entry) -> bool:
+        """Tell whether this process has only ever seen the entry after its time was over."""
+        seen = self._seen.get(_key(entry))
+        return seen is None or seen.was_overdue
+
+    def write(self, entry: E, state: Binned, name: str = "") -> E:
         """Record the state in lldap. With `name`, rename the group in the same call."""
         values = {MARK_ATTRIBUTE: (str(state.mark),), RECYCLE_BIN_ATTRIBUTE: state.values()}
         update = Update({"display_name": name} if name else {}, values)
-        self.directory.write_own(entry, BIN_SHAPE, update)
-        self._seen[_key(entry)] = (entry.uuid, state)
+        written = self.directory.write_own(entry, BIN_SHAPE, update)
+        self._see(entry, state)
         self.directory.reread(entry)
+        return written
+
+    def postpone(self, entry: Entry, state: Binned) -> None:
+        """Give the entry a new period, as long as its first one if the bin is switched off."""
+        seconds = self.rules.recycle_bin_seconds
+        seconds = seconds or (state.delete_at - state.deleted_at).total_seconds()
+        later = replace(state, delete_at=_after(self.clock.now(), max(seconds, 1.0)))
+        self.write(entry, later)
+        self.events.warning(
+            deleted_object(entry, state),
+            EventReason.DELETION_POSTPONED,
+            f"{describe_stay(entry, later)}. It was found after its former time, "
+            f"{format_time(state.delete_at)}: lldap's database was restored, or the operator was "
+            "not running. To keep it, apply its object again. To delete it now, run "
+            f"{purge_command(entry, state)}",
+        )
 
     def forget(self, kind: Kind, entry_id: object) -> None:
         """Drop what is kept in memory for an entry that has left the bin."""
-        if (seen := self._seen.pop((kind.kind, str(entry_id)), None)) is not None:
-            self.rate_limiter.forget(seen[1].mark.namespace, uid=seen[0])
+        self._forget(kind.kind, str(entry_id))
+
+    def _forget(self, kind: str, entry_id: str) -> None:
+        if (seen := self._seen.pop((kind, entry_id), None)) is not None:
+            self.rate_limiter.forget(seen.state.mark.namespace, uid=seen.uuid)
 
 
 def _generated_secret(resource: Resource) -> str:

@@ -1,73 +1,125 @@
 """Takes a user or group out of the recycle bin for an object that names it."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
-from controller.access.specs import disabled_reason, is_exact
+from controller.access.plan import decide_one
+from controller.access.verdict import Verdict
 from controller.harness import Resource
-from controller.ownership.binned import Binned, describe_binned, format_time
-from controller.ownership.entries import Entry, is_reserved, kind_of
+from controller.ownership.binned import Binned, describe_binned, format_time, purge_command
+from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.locks import group_lock
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.recyclebin.memberships import Pair, Returning, plan_return
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
+
+MAX_LOST_GROUPS = 1000  # The CRD allows no more in the status.
 
 
 @dataclass(frozen=True, kw_only=True)
 class Restoring:
     """Undoes the lock-out of an entry in the recycle bin. The caller holds the entry's lock.
 
-    The address and the password of an account come back by the ordinary steps of a reconcile.
+    The address and the password of an account come back by the ordinary steps of a reconcile, and
+    so do the memberships that manifests declare.
     """
 
     declarations: Callable[[], Declarations]
+    directory: LiveDirectory
     members: Members
     events: EventRecorder
     bin: RecycleBin
 
+    def preview(self, resource: Resource, entry: Entry, state: Binned) -> list[str]:
+        """Name the remembered memberships that come back, for a dry run."""
+        declared = self.declarations().of(resource, entry)
+        back = plan_return(declared, entry, state).back
+        if isinstance(entry, Group):
+            return [f"add {user.id} to {state.name}" for user, _ in back]
+        groups = [group for _, group in back]
+        groups += _including_groups(declared, entry, groups)
+        return [f"add {entry.id} to {group.display_name}" for group in groups]
+
+    def lost_groups(self, resource: Resource, entry: Entry, state: Binned) -> list[str]:
+        """Return status.lostGroups for the object that restores an account."""
+        if isinstance(entry, Group):
+            return []
+        lost = plan_return(self.declarations().of(resource, entry), entry, state).lost
+        return sorted({*state.lost_groups, *_names(entry, lost)})[:MAX_LOST_GROUPS]
+
     @contextmanager
     def restore(
-        self, resource: Resource, entry: Entry, state: Binned
-    ) -> Iterator[Mapping[str, str]]:
-        """Give the groups back, and yield the fields to send together with the new owner.
+        self, resource: Resource, entry: Entry, state: Binned, dropped: Update
+    ) -> Iterator[Update]:
+        """Give the memberships back, and yield what to send together with the new owner.
 
-        The groups come first, because the change of owner erases the list of them.
+        The memberships come first, because the change of owner erases the list of them. An account
+        holds the locks of its groups until then: if it and a group were restored at once, each
+        would leave their membership to the other.
         """
-        note = (
-            f"{describe_binned(entry, state)} was restored from the recycle bin: it is the one "
-            f"that {state.mark.key} had until {format_time(state.deleted_at)}"
-        )
-        if isinstance(entry, User):
-            note += f", with the same uuid{self._rejoin(resource, entry, state)}"
-        else:
-            note += ", with the same members"
-        self.bin.forget(kind_of(entry), entry.id)
-        yield {"display_name": state.name} if isinstance(entry, Group) else {}
-        self.events.warning(
-            resource,
-            EventReason.RESTORED,
-            f"{note}. If the name is meant for something or somebody new, delete this object, run "
-            "lldap-operator purge, and apply the object again",
-        )
+        groups = state.memberships if isinstance(entry, User) else ()
+        with self.directory.locks.hold(group_lock(each.group_id) for each in groups):
+            self.bin.forget(kind_of(entry), entry.id)
+            declared = self.declarations().of(resource, entry)
+            returning = plan_return(declared, entry, state)
+            try:
+                for user, group in returning.back:
+                    self.members.add_by_hand_locked(declared, user, group)
+                yield replace(dropped, fields={**dropped.fields, **self._name(resource, entry)})
+            except Exception:
+                self.bin.enqueue(entry)  # It must not stay in the bin with these memberships.
+                raise
+        note = _describe_restore(entry, state, returning, dropped)
+        self.events.warning(resource, EventReason.RESTORED, note)
 
-    def _rejoin(self, resource: Resource, user: User, state: Binned) -> str:
-        """Add the account to the groups that it had by hand, and say what came of it."""
-        if not state.is_locked_out:
-            return ", password and groups"
-        declared, back, lost = self.declarations(), list[str](), list[str]()
-        is_disabled = disabled_reason(resource, declared.now) is not None
-        for group in declared.groups(number for number, _ in state.groups):
-            if (group.id, group.uuid) not in state.groups:
-                continue  # lldap has given the number to another group.
-            owner = declared.owner(group)
-            if is_disabled or is_reserved(group.display_name) or (owner and is_exact(owner)):
-                lost.append(group.display_name)
-            else:
-                self.members.add_by_hand(declared, user, group)
-                back.append(group.display_name)
-        return (f". It is back in {list_names(back, 10)}" if back else "") + (
-            f". It was not put back into {list_names(lost, 10)}" if lost else ""
-        )
+    def _name(self, resource: Resource, entry: Entry) -> dict[str, str]:
+        """Return a group's name, unless it is taken. The step that renames groups reports that."""
+        if isinstance(entry, User) or self.directory.named_by(resource) is not None:
+            return {}
+        return {"display_name": resource.spec["displayName"]}
+
+
+def _including_groups(declared: Declarations, user: User, groups: list[Group]) -> list[Group]:
+    """List the groups that the account joins because they include one of these."""
+    account = declared.account(user)
+    account = replace(account, group_ids=account.group_ids | {each.id for each in groups})
+    above = map(claim_of, declared.cache.groups_above(map(name_of, groups)))
+    return [
+        group
+        for group in filter(None, map(declared.mirror.group_by_name, sorted(above)))
+        if group.id not in account.group_ids
+        and decide_one(declared, account, group).verdict is Verdict.JOIN
+    ]
+
+
+def _names(entry: Entry, pairs: list[Pair]) -> list[str]:
+    return [group.display_name if isinstance(entry, User) else user.id for user, group in pairs]
+
+
+def _describe_restore(entry: Entry, state: Binned, returning: Returning, dropped: Update) -> str:
+    is_user = isinstance(entry, User)
+    kept = (", password and groups" if is_user else " and members") * (not state.is_locked_out)
+    back, lost = (list_names(_names(entry, each), 10) for each in returning)
+    removed = list_names(dropped.remove, 10)
+    sentences = (
+        (
+            f"{describe_binned(entry, state)} was restored from the recycle bin: it is the one "
+            f"that {state.mark.key} had until {format_time(state.deleted_at)}, with the same "
+            f"uuid{kept}"
+        ),
+        back and (f"It is back in {back}" if is_user else f"Members put back: {back}"),
+        lost and (f"It was not put back into {lost}" if is_user else f"Not put back: {lost}"),
+        removed and f"The spec no longer has these attributes, so they were removed: {removed}",
+        (
+            "If the name is meant for something or somebody new, delete this object, run "
+            f"{purge_command(entry, state)}, and apply the object again"
+        ),
+    )
+    return ". ".join(filter(None, sentences))

@@ -4,14 +4,13 @@ Each entry is a key of the work queue, so it has the workers, retries and timers
 """
 
 import logging
-import secrets
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import partial
 
 from controller.access.declarations import Declarations
 from controller.access.privileges import refuse_protected
-from controller.access.specs import has_disabled_address, user_id_of
-from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
@@ -20,7 +19,6 @@ from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
-from controller.login.record import is_locked_out
 from controller.ownership.binned import (
     Binned,
     binned,
@@ -30,21 +28,21 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.returning import is_other_person
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.locks import group_lock, user_lock
+from controller.reconcilers.common.locks import lock_of
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.login.lockout import LockOuts
-from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.recyclebin.lockout import BinLockOut
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
 from informers import ApiFailure, StatusError, StatusKind
-from lldap import Group, LldapError, UniqueViolation, User
+from lldap import Group, LldapError, User
 from lldap.names import group_key
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
+_TO_EMPTY = -1.0  # In place of a wait: the group's members are to be removed, outside of its lock.
 
 _LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
 
@@ -61,9 +59,10 @@ class BinSweeper:
     live_successors: LiveSuccessors
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
-    members: Members
-    disabling: LockOuts
+    lock_out: BinLockOut
     generated: GeneratedSecrets
+    delete_attribute: Callable[[Entry, str], None]
+    """Deletes an attribute of the entry from lldap's schema, unless something else needs it."""
     queues: Queues
     events: EventRecorder
 
@@ -85,148 +84,180 @@ class BinSweeper:
         mirror, is_user = self.directory.mirror, kind is LLDAP_USER
         entry = mirror.user(entry_id) if is_user else mirror.group(int(entry_id))
         if entry is not None and (state := self.bin.state_of(entry)):
-            if binned(entry) and (seconds := self._seconds_until_due(entry, state)) > 0:
+            if not self._needs_repair(entry, state) and (seconds := self._until_due(state)) > 0:
                 return seconds
-            lock = user_lock(entry_id) if is_user else group_lock(int(entry_id))
-            with self.directory.writing(deleted_object(entry, state), [lock]):
+            with self.directory.writing(deleted_object(entry, state), [lock_of(entry)]):
                 live = self.directory.reread(entry)
-                if live is not None and (state := self.bin.state_of(live)):
-                    return self._act(live, state)
+                state = self.bin.state_of(live) if live else None
+                left = self._act(live, state) if live and state else None
+            if left is not None:
+                return left if is_user else self._empty(int(entry_id), left)
+        if entry is not None:
+            self.lock_out.forget(entry)
         self.bin.forget(kind, entry_id)
         return None
 
-    def _put_back(self, entry: Entry, state: Binned) -> None:
-        self.bin.write(entry, state)
+    def _until_due(self, state: Binned) -> float:
+        due = state.delete_at if state.is_locked_out else state.lock_out_at
+        return (due - self.declarations().now).total_seconds()
+
+    def _needs_repair(self, entry: Entry, state: Binned) -> bool:
+        """Compare the entry with the caches."""
+        if not self._is_recorded(entry, state):
+            return True
+        return state.is_locked_out and (
+            not self.lock_out.is_complete(entry, state)
+            or bool(state.attributes_to_delete)
+            or self._has_secret(entry, state)
+        )
+
+    def _act(self, entry: Entry, state: Binned) -> float | None:
+        """Take the next step for an entry that was just read, and say when the next is due."""
+        if not self._is_recorded(entry, state):
+            self._record(entry, state)
+            return 0.0
+        if not state.is_locked_out:
+            return self._seconds_to_wait(entry, state) or self._lock_out(entry, state)
+        if self._needs_repair(entry, state) and (seconds := self._repair(entry, state)) is not None:
+            return seconds
+        if (seconds := self._seconds_to_wait(entry, state)) > 0:
+            return seconds
+        if self.bin.was_overdue(entry):
+            self.bin.postpone(entry, state)
+            return 0.0
+        self._delete(entry, state)
+        return None
+
+    def _is_recorded(self, entry: Entry, state: Binned) -> bool:
+        return binned(entry) is not None and state.mark.cluster == self.rules.cluster
+
+    def _record(self, entry: Entry, state: Binned) -> None:
+        """Write the state under this cluster's id, since LLDAP_DEAD_CLUSTERS is only temporary."""
+        self.bin.write(entry, replace(state, mark=replace(state.mark, cluster=self.rules.cluster)))
+        if binned(entry):
+            return
         self.events.warning(
             deleted_object(entry, state),
             EventReason.MARK_RESTORED,
             f"somebody removed the attribute {RECYCLE_BIN_ATTRIBUTE} or {MARK_ATTRIBUTE} from "
-            f"{describe_binned(entry, state)} in lldap; it was put back. To keep the account, "
-            "apply its object again",
+            f"{describe_binned(entry, state)} in lldap, or restored an older database; it is back "
+            f"in the recycle bin until {format_time(state.delete_at)}. To keep it, apply "
+            f"{kind_of(entry).kind} {state.mark.key} again",
         )
 
-    def _seconds_until_due(self, entry: Entry, state: Binned) -> float:
-        due = state.delete_at if self._is_locked_out(entry, state) else state.lock_out_at
-        return (due - self.declarations().now).total_seconds()
+    # --- the lock-out ----------------------------------------------------------------------
 
-    def _is_locked_out(self, entry: Entry, state: Binned) -> bool:
+    def _lock_out(self, entry: Entry, state: Binned) -> float:
         if isinstance(entry, Group):
-            return state.is_locked_out
-        has_groups = bool(self.directory.mirror.groups_of(entry.id))
-        is_disabled = is_locked_out(entry) and has_disabled_address(entry) and not has_groups
-        return state.is_locked_out and is_disabled
-
-    def _act(self, entry: Entry, state: Binned) -> float | None:
-        """Take the next step for an entry that was just read, and say when the next is due."""
-        if binned(entry) is None:
-            self._put_back(entry, state)
-            return 0.0
-        if (seconds := self._seconds_to_wait(entry, state)) > 0:
-            return seconds
-        if self._is_locked_out(entry, state):
-            self._delete(entry, state)
-            return None
-        if isinstance(entry, User):
-            return 0.0 if self._disable(entry, state) else CONFIRM_SECONDS
-        self._rename(entry, state)
+            self.lock_out.rename(entry, state)
+            return _TO_EMPTY
+        if not self.lock_out.disable(entry, state):
+            return CONFIRM_SECONDS
+        self._delete_secret(entry, state)
         return 0.0
 
+    def _empty(self, group_id: int, seconds: float) -> float:
+        """Remove the members of a group if `_act` has asked for that."""
+        if seconds != _TO_EMPTY:
+            return seconds
+        group = self.directory.mirror.group(group_id)
+        if group is not None and (state := binned(group)) and state.is_emptied:
+            self.lock_out.empty(group, state)
+        return 0.0
+
+    def _repair(self, entry: Entry, state: Binned) -> float | None:
+        """Complete the lock-out, which waits for no object. Return None if nothing has changed."""
+        refuse_protected(self.declarations(), state.mark.namespace, entry)
+        if self.guard.uninstalling(kind_of(entry)):
+            return LIST_SECONDS
+        if not self.lock_out.is_complete(entry, state):
+            return self._lock_out(entry, state)
+        if state.attributes_to_delete:
+            for name in sorted(state.attributes_to_delete & entry.attributes.keys()):
+                self.delete_attribute(entry, name)
+            self.bin.write(entry, replace(state, attributes_to_delete=frozenset()))
+            return 0.0
+        self._delete_secret(entry, state)
+        return None  # The informer may show the Secret for a little longer.
+
+    def _has_secret(self, entry: Entry, state: Binned) -> bool:
+        return bool(state.secret) and self.generated.may_exist(deleted_object(entry, state))
+
+    def _delete_secret(self, entry: Entry, state: Binned) -> None:
+        """Delete the generated Secret, unless an object has come that will write to it."""
+        is_ours = state.secret and self.rules.watches(state.mark.namespace)
+        if is_ours and not self._has_cached_claimant(entry, state, for_deletion=False):
+            self.generated.delete(deleted_object(entry, state))
+
+    # --- waiting ---------------------------------------------------------------------------
+
     def _seconds_to_wait(self, entry: Entry, state: Binned) -> float:
-        """Wait for the due time, for an object that may restore the entry, and for a turn."""
-        seconds, owner = self._seconds_until_due(entry, state), deleted_object(entry, state)
+        """Wait for the due time, for an object that names the entry, and for a turn."""
+        seconds, namespace = self._until_due(state), state.mark.namespace
         if seconds > 0:
             return seconds
-        if self._has_cached_claimant(entry, state):
-            self.rate_limiter.forget(owner.namespace, entry.uuid)
+        if self._has_cached_claimant(entry, state, for_deletion=state.is_locked_out):
+            self.rate_limiter.forget(namespace, entry.uuid)
             return LIST_SECONDS
-        refuse_protected(self.declarations(), owner.namespace, entry)
+        refuse_protected(self.declarations(), namespace, entry)
         # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
-        waiter = Resource({"metadata": {"namespace": owner.namespace, "uid": entry.uuid}})
+        waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
         place, wait_seconds = self.rate_limiter.take(waiter)
         if place:
             return wait_seconds
         waits = self._has_live_claimant(entry, state, -seconds)
         return LIST_SECONDS if waits or self.guard.uninstalling(kind_of(entry)) else 0.0
 
-    def _has_cached_claimant(self, entry: Entry, state: Binned) -> bool:
+    def _has_cached_claimant(self, entry: Entry, state: Binned, *, for_deletion: bool) -> bool:
         """Tell whether an object exists that may restore the entry, even a paused one."""
+        found = self.cache.rivals(kind_of(entry), _claim(entry, state))
+        if isinstance(entry, Group):  # After a restore of lldap, its object may have another name.
+            groups = self.cache.all(LLDAP_GROUP)
+            found += (each for each in groups if each.recorded.get("uuid") == entry.uuid)
         return any(
             reserves_name(each, is_named=each.key == state.successor)
-            and self.declarations().ownership.may_restore(each, entry, state)
-            for each in self.cache.rivals(kind_of(entry), _claim(entry, state))
+            and not self._is_no_claimant(entry, state, each, for_deletion=for_deletion)
+            for each in found
         )
+
+    def _is_no_claimant(
+        self, entry: Entry, state: Binned, resource: Resource, *, for_deletion: bool
+    ) -> bool:
+        """An object with another address holds back the deletion, but not the lock-out."""
+        ownership = self.declarations().ownership
+        if not ownership.may_restore(resource, entry, state):
+            return True
+        is_own = ownership.has_signed_status(resource, entry.uuid)
+        return not (for_deletion or is_own) and is_other_person(resource, entry)
 
     def _has_live_claimant(self, entry: Entry, state: Binned, overdue_seconds: float) -> bool:
         """Ask the API server the same, because the informers may lag."""
-        kind, claim, namespace = kind_of(entry).kind, _claim(entry, state), state.mark.namespace
+        kind, claim, namespace = kind_of(entry), _claim(entry, state), state.mark.namespace
+        excludes = partial(self._is_no_claimant, entry, state, for_deletion=state.is_locked_out)
         try:
             return bool(
-                self.live_successors.find_named(kind, state.successor, claim)
-                or self.live_successors.find_in(namespace, kind, claim, overdue_seconds)
+                self.live_successors.find_named(kind, state.successor, claim, excludes)
+                or self.live_successors.find_in(namespace, kind, claim, excludes, overdue_seconds)
             )
         except StatusError as error:
             # A RoleBinding goes with its namespace. That must not keep a login open.
-            must_know = self._is_locked_out(entry, state) and self.rules.watches(namespace)
+            must_know = state.is_locked_out and self.rules.watches(namespace)
             if error.kind is not StatusKind.FORBIDDEN or must_know:
                 raise
             return False
 
-    def _disable(self, user: User, state: Binned) -> bool:
-        """Disable the account as spec.disabled does, and tell whether lldap has confirmed it."""
-        if not state.is_locked_out:
-            by_hand = self.members.hand_given_groups(self.declarations(), user)
-            groups = frozenset((each.id, each.uuid) for each in by_hand)
-            state = replace(state, is_locked_out=True, groups=groups)
-            self.bin.write(user, state)
-        failures = Failures()
-        with failures.deferred():
-            self.members.leave_all_groups(self.declarations(), self.directory.latest(user))
-        is_done = self.disabling.lock_out(self.directory.latest(user))
-        failures.raise_first()
-        user = self.directory.latest(user)
-        if binned(user) is None:  # A session removed the attribute before it was ended.
-            self._put_back(user, state)
-        is_done = is_done and self._is_locked_out(user, state)
-        if is_done:
-            self._report(user, state, EventReason.DISABLED, "was disabled in lldap")
-        return is_done
-
-    def _rename(self, group: Group, state: Binned) -> None:
-        """Give the group a name that no filter of an application matches."""
-        state, name = replace(state, is_locked_out=True), f"recycle-bin-{group.uuid}"
-        try:
-            self.bin.write(group, state, name)
-        except UniqueViolation:  # Anybody can take a name that is foreseen.
-            name = f"recycle-bin-{secrets.token_hex(16)}"
-            self.bin.write(group, state, name)
-        self._report(group, state, EventReason.UPDATED, f"was renamed to {name}")
-        self._enqueue_dependents(group_key(state.name))
-
-    def _enqueue_dependents(self, name: str) -> None:
-        """Queue the groups that include the group, and the users whose status counts on it."""
-        user_ids = dict.fromkeys(map(user_id_of, self.cache.memberships_of_group(name)))
-        users = (user for each in user_ids for user in self.cache.rivals(LLDAP_USER, each))
-        for each in (*self.cache.groups_above([name]), *users):
-            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+    # --- the end ---------------------------------------------------------------------------
 
     def _delete(self, entry: Entry, state: Binned) -> None:
-        """Delete the Secret first, because afterwards nothing would say that it is left."""
-        owner = deleted_object(entry, state)
+        """Delete a Secret that is left first, because afterwards nothing would know of it."""
         if isinstance(entry, User):
-            if self.rules.watches(owner.namespace):
-                self.generated.delete(owner)
+            self._delete_secret(entry, state)
             self.declarations().records.forget(entry)
         self.directory.delete(entry)
-        self.bin.forget(kind_of(entry), entry.id)
         note = f"{describe_binned(entry, state)} was deleted from the recycle bin"
-        self.events.normal(owner, EventReason.DELETED, note)
+        self.events.normal(deleted_object(entry, state), EventReason.DELETED, note)
         for each in self.cache.rivals(kind_of(entry), _claim(entry, state)):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
-
-    def _report(self, entry: Entry, state: Binned, reason: EventReason, what: str) -> None:
-        until = format_time(state.delete_at)
-        note = f"{describe_binned(entry, state)} {what}; it is in the recycle bin until {until}"
-        self.events.normal(deleted_object(entry, state), reason, note)
 
 
 def _claim(entry: Entry, state: Binned) -> str:

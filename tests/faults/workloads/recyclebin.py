@@ -63,14 +63,14 @@ def group_renamed_and_deleted_by_the_bin(bed):
 
 
 @workload(**LONG)
-def group_restored_after_its_renaming(bed):
-    bed.group("staff")
-    bed.settle()
+def group_emptied_and_restored(bed):
+    _member(bed, "Ignore")
     bed.directory.make_user("bob", "staff")
-    _locked_out(bed, GROUP, "staff")
     yield
+    _locked_out(bed, GROUP, "staff")
     bed.group("staff")
     bed.expect("bob", groups=["staff"])
+    bed.expect("alice", groups=["staff"])
 
 
 @workload()

@@ -6,10 +6,10 @@ import pytest
 
 from controller.api import KINDS, PAUSED_ANNOTATION
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.commands.purge import Purge
 from controller.commands.release import Release
 from sandbox.lldap.faults import lose_answer, on, refuse
 from tests.behaviour.access import generate, groups_of, warnings
+from tests.controller.reconcilers.recyclebin.helpers import purge_command
 from tests.support import accounts, beds
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
@@ -103,7 +103,9 @@ def test_the_lock_out_is_confirmed_once_on_an_lldap_with_poor_dates(server):
     assert (bed.login("dana", OWN), bed.events.reasons().count("Disabled")) == (401, 1)
     bed.clear_logs()
     bed.run(1400, step=700)
-    assert bed.mutations() == []
+    # Without dates nothing shows a new password, so each resync replaces it.
+    assert set(bed.mutations()) == ({"/auth/opaque/register/finish"} if "no" in server else set())
+    assert bed.events.reasons().count("Disabled") == 1
     bed.run(700, step=700)
     assert is_empty(bed)
 
@@ -196,7 +198,7 @@ def test_without_permission_in_the_namespace_it_locks_out_and_does_not_delete(be
     assert (bed.login("dana", OWN), count_in_bin(bed)) == (401, 2)
     bed.start(rules={"namespaces": frozenset({"lldap-system"})})
     bed.api_transport.before = lambda call: denied if "/team-a/" in call.path else None
-    bed.run(2)
+    bed.run(1010, step=505)
     assert is_empty(bed)
 
 
@@ -231,9 +233,8 @@ def test_purge_deletes_one_entry_at_once_and_nothing_else(bed):
     bed.run(62, step=31)
     bed.delete("LldapUser", "wiki")
     bed.settle()
-    said, operator, directory = [], bed.operator, Directory(bed)
-    passwords = operator.reconcilers.logins.sessions.passwords
-    purge = Purge(operator.rules, bed.admin, operator.directory.client, passwords, said.append)
+    said, directory = [], Directory(bed)
+    purge = purge_command(bed, said.append)
     assert [purge.run(user="bob"), purge.run(user="nobody"), purge.run(group="dana")] == [1, 1, 1]
     assert [purge.run(user="Wiki"), purge.run(group="Staff")] == [0, 0]
     assert said[3:] == [

@@ -1,0 +1,105 @@
+"""Decides whether an object names the person whose account was deleted or retained.
+
+A username outlives its person, and so do the account's uuid, keys and groups. The e-mail address
+tells a person who returns from a new one with the same username.
+"""
+
+from controller.api.names import SUCCESSOR_ANNOTATION
+from controller.api.reasons import Reason
+from controller.api.shared import parse_expiry
+from controller.configuration.rules import Rules
+from controller.harness import ReasonedError, Resource, fail
+from controller.ownership.binned import (
+    Binned,
+    binned,
+    describe_delay,
+    describe_stay,
+    purge_command,
+)
+from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
+from controller.ownership.formerowner import former_emails, former_owner, is_retained
+from lldap import User
+from lldap.names import email_key
+
+_EMAIL_BYTES = 320  # This is the most that SMTP allows.
+
+
+def real_addresses(*addresses: object) -> frozenset[str]:
+    """Return those that can tell who a person is."""
+    texts = (each for each in addresses if isinstance(each, str))
+    return frozenset(
+        each
+        for each in texts
+        if 0 < len(each.encode()) <= _EMAIL_BYTES and not is_disabled_address(each)
+    )
+
+
+def is_other_person(resource: Resource, entry: Entry) -> bool:
+    """Tell whether the account is retained or past its delay, and had another address."""
+    if not isinstance(entry, User):
+        return False
+    if state := binned(entry):
+        created = parse_expiry(resource.created)
+        is_late = state.is_locked_out or (created is not None and created >= state.lock_out_at)
+        if not is_late or resource.key == state.successor:
+            return False
+    elif not is_retained(entry):
+        return False
+    known = _known_addresses(entry)
+    wanted = email_key(str(resource.spec.get("email", "")))
+    return bool(known) and wanted not in map(email_key, (*known, entry.email))
+
+
+def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
+    """Say what to do for the same person, and what for a new one."""
+    assert isinstance(user, User)
+    state, former = binned(user), former_owner(resource, user)
+    assert former is not None
+    # Another namespace is not told the address.
+    address = f" ({min(_known_addresses(user))})" if former.namespace == resource.namespace else ""
+    where, remove = (
+        (describe_stay(user, state), f"delete the account for good: {purge_command(user, state)}")
+        if state
+        else (f"user {user.id} was retained by {former.key}", "delete the account in lldap")
+    )
+    return fail(
+        Reason.CONFLICT,
+        f"{where}, and had another e-mail address: {resource.key} changes nothing. For the same "
+        f"person, apply the old address{address} first and the new one afterwards. For a new "
+        f"person, choose another username, or {remove}",
+    )
+
+
+def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
+    """Say how to get an entry that is in the recycle bin for others. What keeps it comes first."""
+    mark, old = state.mark, f"{kind_of(entry).kind} {state.mark.key}"
+    if state.is_of(rules):
+        keep = (
+            f"To move it here, apply {old} again with the annotation "
+            f"{SUCCESSOR_ANNOTATION}={resource.key}, and delete that object once it is Ready"
+        )
+        there = ""
+    else:
+        keep = (
+            f"To move it here, apply {old} again there with deletionPolicy: Retain, and delete "
+            "that object once it is Ready"
+        )
+        if mark.instance == rules.instance:
+            keep += "; if that cluster is gone, add it to LLDAP_DEAD_CLUSTERS"
+        there = " there"
+    where, after = describe_stay(entry, state), None
+    other = f"For a new person, choose another username, or delete it for good{there}: "
+    other += purge_command(entry, state)
+    if not isinstance(entry, User) and not state.is_locked_out:
+        where, after = describe_delay(entry, "its name"), NAME_FREED_SECONDS
+        other = "For a new group, wait"
+    elif not isinstance(entry, User):
+        other = f"For a new group, rename that one in lldap, or delete it for good{there}: "
+        other += purge_command(entry, state)
+    words = f"{where}: {resource.key} changes nothing. {keep}. {other}"
+    return fail(Reason.CONFLICT, words, after=after)
+
+
+def _known_addresses(user: User) -> frozenset[str]:
+    state = binned(user)
+    return real_addresses(user.email, *(state.emails if state else former_emails(user)))

@@ -1,0 +1,212 @@
+"""Ends the access that an entry in the recycle bin gives, and frees what it holds up."""
+
+import secrets
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+
+from controller.access.declarations import Declarations
+from controller.access.specs import has_disabled_address, user_id_of
+from controller.api import LLDAP_GROUP, LLDAP_USER
+from controller.login.record import is_locked_out
+from controller.ownership.binned import (
+    RENAMED_PREFIX,
+    Binned,
+    binned,
+    deleted_object,
+    describe_binned,
+    describe_stay,
+    format_time,
+)
+from controller.ownership.entries import Entry
+from controller.ownership.returning import real_addresses
+from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.locks import group_lock, user_lock
+from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.login.lockout import LockOuts
+from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.recyclebin.memberships import groups_to_remember, members_to_remember
+from controller.reconcilers.recyclebin.recyclebin import RecycleBin
+from controller.telemetry.events import EventReason, EventRecorder
+from controller.watching.queues import PRIORITY_CHANGED, Queues
+from lldap import Group, NotFound, UniqueViolation, User
+from lldap.names import group_key
+
+
+@dataclass(frozen=True, kw_only=True)
+class BinLockOut:
+    """Disables accounts, and renames and empties groups. One thread at a time works on an entry."""
+
+    bin: RecycleBin
+    directory: LiveDirectory
+    declarations: Callable[[], Declarations]
+    members: Members
+    logins: LockOuts
+    queues: Queues
+    events: EventRecorder
+    _locked_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uuid.
+
+    def is_complete(self, entry: Entry, state: Binned) -> bool:
+        """Tell from the cache whether the entry gives no access."""
+        mirror = self.directory.mirror
+        if isinstance(entry, Group):
+            return state.is_emptied and _is_renamed(entry) and not mirror.has_members(entry.id)
+        # Before 0.6.3 lldap does not show a new password, so each resync replaces it.
+        is_recent = mirror.generation <= self._locked_at.get(entry.uuid, 1)
+        is_seen = is_recent or entry.password_modified_date is not None
+        return state.is_locked_out and is_seen and self._is_disabled(entry)
+
+    def forget(self, entry: Entry) -> None:
+        """Drop what is kept in memory for an entry that has left the bin."""
+        self._locked_at.pop(entry.uuid, None)
+
+    # --- accounts --------------------------------------------------------------------------
+
+    def disable(self, user: User, state: Binned) -> bool:
+        """Disable the account as spec.disabled does, and tell whether lldap has confirmed it.
+
+        The caller holds the account's lock.
+        """
+        is_precaution = state.is_locked_out and self._is_disabled(user)
+        if not state.is_locked_out:
+            state = replace(
+                state,
+                is_locked_out=True,
+                emails=state.emails | real_addresses(user.email),
+                memberships=frozenset(groups_to_remember(self.declarations(), user)),
+            )
+            self._write_remembered(user, state)
+        failures = Failures()
+        with failures.deferred():
+            self._leave_all_groups(self.directory.latest(user), state)
+        is_done = self.logins.lock_out(self.directory.latest(user))
+        failures.raise_first()
+        if not (is_done and self._is_disabled(self.directory.latest(user))):
+            return False
+        self._locked_at[user.uuid] = self.directory.mirror.generation
+        if not is_precaution:
+            self._report(user, state, EventReason.DISABLED, "was disabled in lldap")
+        return True
+
+    def _is_disabled(self, user: User) -> bool:
+        has_groups = bool(self.directory.mirror.groups_of(user.id))
+        return is_locked_out(user) and has_disabled_address(user) and not has_groups
+
+    def _leave_all_groups(self, user: User, state: Binned) -> None:
+        declared, failures = self.declarations(), Failures()
+        for group_id in sorted(declared.mirror.groups_of(user.id)):
+            with failures.deferred(), self.directory.locks.hold([group_lock(group_id)]):
+                self._remove_member_locked(user.id, group_id)
+                self.members.recount(declared, declared.groups([group_id]))
+        failures.raise_first()
+        retained = {each.group_id for each in state.memberships if each.is_retained}
+        recorded = declared.account(user).record.group_ids
+        self.members.erase_reasons(declared, user, recorded - retained)
+
+    # --- groups ----------------------------------------------------------------------------
+
+    def rename(self, group: Group, state: Binned) -> None:
+        """Remember the group's members and free its name. The caller holds the group's lock."""
+        if state.is_emptied and _is_renamed(group):
+            return
+        mirror, was_locked_out = self.directory.mirror, state.is_locked_out
+        if not state.is_emptied:
+            if not all(map(mirror.user, mirror.members(group.id))):
+                self.directory.refresh()  # A member is an account that is new.
+            members = frozenset(members_to_remember(self.declarations(), group))
+            state = replace(state, is_locked_out=True, is_emptied=True, memberships=members)
+        if was_locked_out and _is_renamed(group):
+            self._write_remembered(group, state)
+            return
+        name = RENAMED_PREFIX + group.uuid
+        try:
+            self._write_remembered(group, state, name)
+        except UniqueViolation:  # Anybody can take a name that is foreseen.
+            name = RENAMED_PREFIX + secrets.token_hex(16)
+            self._write_remembered(group, state, name)
+        if was_locked_out:
+            self.events.warning(
+                deleted_object(group, state),
+                EventReason.RENAMED_AGAIN,
+                f"{describe_stay(group, state)}. Somebody renamed it in lldap; that was undone. To "
+                f"keep the group, apply LldapGroup {state.mark.key} again",
+            )
+        else:
+            what = f"was renamed to {name} and loses its members"
+            self._report(group, state, EventReason.UPDATED, what)
+
+    def empty(self, group: Group, state: Binned) -> None:
+        """Remove the members of a renamed group.
+
+        The caller holds no lock, because an account's lock is taken before that of its group.
+        """
+        declared, failures = self.declarations(), Failures()
+        retained = {each.uuid for each in state.memberships if each.is_retained}
+        holders = declared.records.holders(declared.mirror, group.id)
+        for user_id in sorted(declared.mirror.members(group.id) | holders):
+            with failures.deferred(), self.directory.locks.hold([user_lock(user_id)]):
+                with self.directory.locks.hold([group_lock(group.id)]):
+                    if not self.bin.holds(group):
+                        return
+                    if declared.mirror.member(user_id, group.id):
+                        self._remove_member_locked(user_id, group.id)
+                self._erase_reasons(declared, user_id, group, retained)
+        self._enqueue_dependents(declared, group_key(state.name))
+        failures.raise_first()
+
+    def _erase_reasons(
+        self, declared: Declarations, user_id: str, group: Group, retained: set[str]
+    ) -> None:
+        user = declared.mirror.user(user_id)
+        if user is None or user.uuid in retained:
+            return
+        if declared.account(user).record.reasons_for(group) and (
+            user := self.directory.read_user(user_id)
+        ):
+            self.members.erase_reasons(declared, user, {group.id})
+
+    def _enqueue_dependents(self, declared: Declarations, name: str) -> None:
+        """Queue the objects that name the group, and the users whose status counts on it."""
+        cache = declared.cache
+        memberships = cache.memberships_of_group(name)
+        user_ids = dict.fromkeys(map(user_id_of, memberships))
+        users = (user for each in user_ids for user in cache.rivals(LLDAP_USER, each))
+        waiting = cache.rivals(LLDAP_GROUP, name)
+        for each in (*cache.groups_above([name]), *users, *memberships, *waiting):
+            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+
+    # --- both ------------------------------------------------------------------------------
+
+    def _remove_member_locked(self, user_id: str, group_id: int) -> None:
+        with suppress(NotFound):  # Somebody was faster.
+            self.directory.client.remove_user_from_group(user_id, group_id)
+        self.directory.mirror.remove_edge(user_id, group_id)
+
+    def _write_remembered(self, entry: Entry, state: Binned, name: str = "") -> None:
+        """Record the state, and name the memberships that did not fit before they end."""
+        stored = binned(self.bin.write(entry, state, name))
+        lost = {each.uuid for each in state.memberships - (stored or state).memberships}
+        if not lost:
+            return
+        mirror = self.directory.mirror
+        if isinstance(entry, User):
+            what, names = "groups", [g.display_name for g in mirror.groups() if g.uuid in lost]
+        else:
+            what, names = "members", [user.id for user in mirror.users() if user.uuid in lost]
+        self.events.warning(
+            deleted_object(entry, state),
+            EventReason.NOT_REMEMBERED,
+            f"{describe_binned(entry, state)} has more {what} without a manifest than the recycle "
+            f"bin can remember. After a restore, add these {len(lost)} again in lldap: "
+            f"{list_names(names, 20)}",
+        )
+
+    def _report(self, entry: Entry, state: Binned, reason: EventReason, what: str) -> None:
+        until = format_time(state.delete_at)
+        note = f"{describe_binned(entry, state)} {what}; it is in the recycle bin until {until}"
+        self.events.normal(deleted_object(entry, state), reason, note)
+
+
+def _is_renamed(group: Group) -> bool:
+    return group.display_name.startswith(RENAMED_PREFIX)

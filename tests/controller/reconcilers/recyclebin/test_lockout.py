@@ -1,0 +1,185 @@
+"""After the delay an entry gives no access, and holds up nothing but a username."""
+
+import pytest
+
+from controller.api import PAUSED_ANNOTATION
+from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.ownership import binned
+from tests.behaviour.access import generate, groups_of, password_in, warnings
+from tests.controller.reconcilers.recyclebin.helpers import (
+    CONFLICT,
+    GROUP,
+    SCHEMA,
+    USER,
+    VERIFIED,
+    bed_with_bin,
+    is_disabled,
+    lock_out,
+    pass_the_delay,
+    pass_the_period,
+    rename_in_lldap,
+    resync,
+)
+from tests.support import accounts
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+HERS = "a password of her own"
+
+
+@pytest.fixture
+def bed():
+    """dana is in staff by her spec, and bob by hand."""
+    bed = bed_with_bin()
+    bed.group("staff")
+    bed.user("dana", groups=["staff"])
+    bed.settle()
+    Directory(bed).make_user("bob", "staff")
+    return bed
+
+
+def test_each_resync_undoes_what_was_done_to_a_group_by_hand(bed):
+    directory = Directory(bed)
+    renamed = f"recycle-bin-{directory.group_uuid('staff')}"
+    lock_out(bed, GROUP, "staff")
+    directory.make_user("eve", renamed)
+    rename_in_lldap(bed, renamed, "staff")
+    resync(bed)
+    assert directory.members(renamed) == set()
+    assert "apply LldapGroup team-a/staff again" in warnings(bed, "RenamedAgain")[0]
+    bed.clear_logs()
+    resync(bed)
+    assert bed.mutations() == []
+    bed.group("staff")
+    bed.run(2)
+    assert directory.members("staff") == {"bob", "dana"}
+
+
+def test_a_paused_object_does_not_keep_a_locked_out_account_from_being_repaired(bed):
+    lock_out(bed, USER, "dana")
+    bed.user("dana", annotations={PAUSED_ANNOTATION: "true"})
+    Directory(bed).add("dana", "staff")
+    resync(bed)
+    assert groups_of(bed, "dana") == set()
+
+
+@pytest.mark.parametrize("has_dates", [True, False])
+def test_a_password_that_is_set_in_the_bin_is_revoked(has_dates):
+    bed = bed_with_bin()
+    bed.lldap.hooks += [] if has_dates else [accounts.without_dates]
+    bed.user("dana")
+    lock_out(bed, USER, "dana")
+    bed.run(2)
+    bed.lldap.set_password("dana", HERS)
+    resync(bed)
+    assert bed.login("dana", HERS) == 401
+
+
+def test_the_attribute_is_put_back_after_the_lock_out_too(bed):
+    lock_out(bed, USER, "dana")
+    with bed.lldap.database() as store:
+        store.state.users.row("dana").attributes.pop(RECYCLE_BIN_ATTRIBUTE)
+    pass_the_period(bed)
+    assert not Directory(bed).has_user("dana")
+
+
+def test_members_that_do_not_fit_into_the_attribute_are_named(bed, monkeypatch):
+    monkeypatch.setattr(binned, "MAX_BYTES", 600)
+    directory, names = Directory(bed), {"bob", *(f"guest{number}" for number in range(9))}
+    for name in names - {"bob"}:
+        directory.make_user(name, "staff")
+    lock_out(bed, GROUP, "staff")
+    assert not any(groups_of(bed, name) for name in names)
+    (warning,) = warnings(bed, "NotRemembered")
+    named = set(warning.rpartition(": ")[2].split(", "))
+    bed.group("staff")
+    bed.run(2)
+    assert set() < named < names
+    assert directory.members("staff") == names - named | {"dana"}
+
+
+def test_the_address_and_the_secret_of_an_account_are_free(bed):
+    bed.user("wiki", **generate("login"))
+    lock_out(bed, USER, "wiki")
+    bed.user("wiki2", email="wiki@example.org", **generate("login"))
+    bed.run(2)
+    pass_the_period(bed)
+    assert bed.ready(USER, "wiki2") == VERIFIED
+    assert bed.login("wiki2", password_in(bed, "login")) == 200
+
+
+@pytest.mark.parametrize("has_bin", [True, False])
+@pytest.mark.parametrize("order", ["rename first", "in the delay", "after the delay"])
+def test_a_group_is_renamed_to_the_name_of_a_deleted_one_and_keeps_its_own_members(has_bin, order):
+    bed = bed_with_bin() if has_bin else Bed(deletion_delay_seconds=60)
+    directory = Directory(bed)
+    for name in ("admins", "new"):
+        bed.group(name)
+        bed.settle()
+        directory.make_user(f"in-{name}", name)
+    if order != "rename first":
+        bed.delete(GROUP, "admins")
+        bed.run(100 if order == "after the delay" else 10, step=10)
+    bed.merge(GROUP, "new", {"spec": {"displayName": "admins"}})
+    bed.settle()
+    if order == "rename first":
+        bed.delete(GROUP, "admins")
+        bed.settle()
+    if has_bin and order != "after the delay":
+        assert "admins is in the recycle bin of namespace team-a" in bed.message(GROUP, "new")
+    pass_the_delay(bed)
+    assert (bed.ready(GROUP, "new"), directory.members("admins")) == (VERIFIED, {"in-new"})
+    pass_the_period(bed)
+    assert len(bed.operator.mirror.groups()) == 4
+
+
+def test_a_revert_after_the_name_was_given_away_waits_and_loses_nothing(bed):
+    lock_out(bed, GROUP, "staff")
+    bed.group("staff", "team-b")
+    bed.settle()
+    bed.group("staff")
+    pass_the_period(bed)
+    assert bed.ready(GROUP, "staff") == CONFLICT
+    bed.group("staff", "team-b", displayName="crew")
+    resync(bed)
+    assert Directory(bed).members("staff") == {"bob", "dana"}
+
+
+@pytest.fixture
+def vera():
+    """vera has a room, whose schema says Delete."""
+    bed = bed_with_bin()
+    bed.schema("room", deletionPolicy="Delete")
+    bed.user("vera", attributes=accounts.attributes(room=["7"]))
+    bed.settle()
+    return bed
+
+
+def has_room(bed):
+    return "user attribute room" in Directory(bed).dump()
+
+
+def test_a_schema_does_not_wait_for_an_account_that_is_past_its_delay(vera):
+    lock_out(vera, USER, "vera")
+    vera.delete(SCHEMA, "user-room")
+    vera.settle()
+    assert (vera.exists(SCHEMA, "user-room"), has_room(vera)) == (False, False)
+    assert vera.events.seen[-1][3].endswith("with its values in the recycle bin: user vera")
+
+
+@pytest.mark.parametrize("back", ["nothing", "the schema", "the account"])
+def test_a_schema_goes_during_the_delay_and_its_attribute_when_the_delay_ends(vera, back):
+    vera.delete(SCHEMA, "user-room")
+    vera.delete(USER, "vera")
+    vera.run(11)
+    assert not vera.exists(SCHEMA, "user-room")
+    assert Directory(vera).user("vera").attributes["room"] == ["7"]
+    vera.start()
+    if back == "the schema":
+        vera.schema("room")
+    elif back == "the account":
+        vera.user("vera", attributes=accounts.attributes(room=["7"]))
+    pass_the_delay(vera)
+    assert is_disabled(vera, "vera") == (back != "the account")
+    assert ("room" in Directory(vera).user("vera").attributes) == has_room(vera)
+    assert has_room(vera) == (back != "nothing")
