@@ -38,16 +38,22 @@ Say = Callable[[str], None]
 def add_purge(parser: argparse.ArgumentParser) -> None:
     """Add the flags of the command."""
     which = parser.add_mutually_exclusive_group(required=True)
-    which.add_argument("--user", metavar="NAME", help="the username of the account")
-    which.add_argument("--group", metavar="NAME", help="the name that the group had")
+    which.add_argument("--user", metavar="NAME", help="The username of the account.")
+    which.add_argument("--group", metavar="NAME", help="The name that the group had.")
+    parser.add_argument("--dry-run", action="store_true", help="Only say what would be deleted.")
     add_flags(parser)
 
 
 def run_purge(
-    arguments: argparse.Namespace, environ: Mapping[str, str], detected: Mapping[str, str], say: Say
+    arguments: argparse.Namespace,
+    environ: Mapping[str, str],
+    detected: Mapping[str, str],
+    say: Say,
+    complain: Say | None = None,
 ) -> int:
     """Run the command and return its exit code. Raises ConfigError."""
     config, clock = load(environ, vars(arguments), detected), SystemClock()
+    complain = complain or say
     with (
         api_server(config.kubeconfig, config.call_seconds, clock) as rest,
         lldap_server(config, clock) as (session, own),
@@ -55,18 +61,27 @@ def run_purge(
         cluster = ClusterId(config.lldap_cluster_id, rest)
         cluster.step()
         if cluster.value is None:
-            say(f"nothing was deleted: {cluster.mistake or cluster.check()}")
+            complain(f"nothing was deleted: {cluster.mistake or cluster.check()}")
             return FAILED
         client, passwords = Client(session), Passwords(session, own, opaque_clients())
-        purge = Purge(Rules.of(config, cluster.value), rest, client, passwords, say)
-        return purge.run(user=arguments.user, group=arguments.group)
+        purge = Purge(
+            Rules.of(config, cluster.value), rest, client, passwords, say, complain=complain
+        )
+        return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
 
 
 class Purge:
     """Deletes an entry only if it is in the recycle bin of this cluster and instance."""
 
     def __init__(
-        self, rules: Rules, rest: RestClient, client: Client, passwords: Passwords, say: Say
+        self,
+        rules: Rules,
+        rest: RestClient,
+        client: Client,
+        passwords: Passwords,
+        say: Say,
+        *,
+        complain: Say | None = None,
     ) -> None:
         self._rules = rules
         self._kube = Kube(rest)
@@ -74,8 +89,11 @@ class Purge:
         self._client = client
         self._passwords = passwords
         self._say = say
+        self._complain = complain or say
 
-    def run(self, *, user: str | None = None, group: str | None = None) -> int:
+    def run(
+        self, *, user: str | None = None, group: str | None = None, dry_run: bool = False
+    ) -> int:
         """Delete the named user or group, and return the exit code."""
         words = f"group {group}" if user is None else f"user {user}"
         try:
@@ -83,16 +101,19 @@ class Purge:
             state = binned(entry) if entry else None
             if entry is None or state is None:
                 doctor = command_line("doctor", instance=self._rules.instance)
-                self._say(f"{words} is not in the recycle bin; {doctor} lists what is")
+                self._complain(f"{words} is not in the recycle bin; {doctor} lists what is")
                 return FAILED
             if refusal := self._refusal(entry, state):
-                self._say(f"nothing was deleted: {refusal}")
+                self._complain(f"nothing was deleted: {refusal}")
                 return FAILED
-            is_complete = self._delete(entry, state)
+            if not dry_run:
+                self._delete(entry)
         except (LldapError, CredentialsError) as error:
-            self._say(f"{words} may still be in lldap: {explain_probe(error).message}")
+            self._complain(f"{words} may still be in lldap: {explain_probe(error).message}")
             return FAILED
-        return 0 if is_complete else FAILED
+        verb = "would be deleted" if dry_run else "was deleted"
+        self._say(f"{describe_binned(entry, state)} of {state.mark.key} {verb} in lldap")
+        return 0 if not state.secret or self._delete_secret(state, dry_run=dry_run) else FAILED
 
     def _find_user(self, name: str) -> Entry | None:
         try:
@@ -151,7 +172,7 @@ class Purge:
                 ):
                     yield each
 
-    def _delete(self, entry: Entry, state: Binned) -> bool:
+    def _delete(self, entry: Entry) -> None:
         if isinstance(entry, User):
             if not is_locked_out(entry):  # lldap honours the tokens of a deleted account.
                 password = strong_password().encode()
@@ -160,19 +181,18 @@ class Purge:
             self._client.delete_user(entry.id)
         else:
             self._client.delete_group(entry.id)
-        self._say(f"{describe_binned(entry, state)} of {state.mark.key} was deleted in lldap")
-        return not state.secret or self._delete_secret(state)
 
-    def _delete_secret(self, state: Binned) -> bool:
+    def _delete_secret(self, state: Binned, *, dry_run: bool) -> bool:
         words = f"Secret {state.mark.namespace}/{state.secret}"
         try:
             found = self._secrets.read(state.mark.namespace, state.secret)
             if found is not None and is_generated(secret := Resource(found)):
                 account = f"{self._rules.instance}/{state.name}"
                 if secret.annotations.get(ACCOUNT_ANNOTATION) == account:
-                    self._secrets.delete(secret)
-                    self._say(f"{words} was deleted")
+                    if not dry_run:
+                        self._secrets.delete(secret)
+                    self._say(f"{words} {'would be' if dry_run else 'was'} deleted")
         except ApiFailure as error:
-            self._say(f"{words} is left for you to delete: {explain_probe(error).message}")
+            self._complain(f"{words} is left for you to delete: {explain_probe(error).message}")
             return False
         return True

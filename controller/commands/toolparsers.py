@@ -64,8 +64,8 @@ _TOOLS = {
 
 EXAMPLES = {
     "doctor": ("", "--context prod --lldap-instance team"),
-    "release": ("--all --dry-run", "--namespace people"),
-    "purge": ("--user carol", "--group book-club"),
+    "release": ("--all --dry-run", "-n people"),
+    "purge": ("--user carol --dry-run", "--group book-club"),
     "validate": ("people.yaml groups/", "-k clusters/home/people"),
     "plan": ("-f people.yaml", "-k people --prune -o markdown"),
     "access": ("--user alice", "-o csv > access.csv"),

@@ -90,7 +90,7 @@ class _Tools:
     def purge(self) -> int:
         with self._target() as target:
             complain(self._describe(target))
-            return run_purge(self._arguments, target.environ, self._detected, say)
+            return run_purge(self._arguments, target.environ, self._detected, say, complain)
 
     def release(self) -> int:
         with ExitStack() as stack:
@@ -107,7 +107,7 @@ class _Tools:
                     advice = "To free only the objects, run lldap-operator release"
                     raise DiscoveryError(f"{error}\nNothing was released. {advice}") from None
             complain(self._describe(target))
-            return run_release(self._arguments, target.environ, self._detected, say)
+            return run_release(self._arguments, target.environ, self._detected, say, complain)
 
     def _migrate(self, environ: Mapping[str, str]) -> int:
         with suppress(AttributeError):  # Manifests are UTF-8, whatever the locale.

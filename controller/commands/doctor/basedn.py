@@ -4,14 +4,15 @@ lldap's HTTP API does not show the base DN. Its root DSE does, to anybody, so no
 """
 
 import socket
-import ssl
 from contextlib import ExitStack
 from urllib.parse import urlsplit
 
 import sansldap
 
+from controller.commands.connections import ROUTE
 from controller.commands.doctor.findings import Findings
-from controller.configuration.config import Config
+from controller.configuration.config import Config, ConfigError
+from informers.server import tls_context
 
 _SUBJECT = "LLDAP_BASE_DN"
 _NAMING_CONTEXTS = "namingContexts"
@@ -32,7 +33,7 @@ def check_base_dn(config: Config, findings: Findings) -> None:
         return
     try:
         served = _read_base_dn(url, config)
-    except (OSError, UnicodeError) as error:
+    except (OSError, UnicodeError, ConfigError) as error:
         fix = "check LLDAP_LDAP_URL; if only applications may reach that port, ignore this"
         findings.unknown(_SUBJECT, f"{url} gives no answer ({error})", fix)
     except (sansldap.LDAPError, _NoRootDseError):
@@ -53,11 +54,11 @@ def _normalize(name: str) -> list[str]:
 def _read_base_dn(url: str, config: Config) -> str:
     server, client = urlsplit(url), sansldap.LDAPClient()
     is_tls = server.scheme == "ldaps"
-    address = server.hostname, server.port or (636 if is_tls else 389)
+    address = ROUTE.get().reach(server.hostname or "", server.port or (636 if is_tls else 389))
     with ExitStack() as stack:
         connection = stack.enter_context(socket.create_connection(address, config.call_seconds))
         if is_tls:
-            context = ssl.create_default_context(cafile=config.lldap_ca_file)
+            context = tls_context(str(config.lldap_ca_file or "") or None)
             connection = stack.enter_context(
                 context.wrap_socket(connection, server_hostname=server.hostname)
             )

@@ -3,9 +3,10 @@
 import argparse
 from collections.abc import Callable, Mapping
 
-from controller.commands.connections import api_server, lldap_server
+from controller.commands.connections import ROUTE, api_server, lldap_server
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
+from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.polling import check_polling
 from controller.commands.doctor.server import check_lldap, check_passwords
@@ -43,6 +44,8 @@ def run_doctor(
             check_polling(config, client, directory, findings, clock)
             check_passwords(session, own, findings)
         check_base_dn(config, findings)
+        if operator := ROUTE.get().operator:
+            check_deployment(operator, config, rest, findings)
         ClusterChecks(config, rest, directory, findings, ServerKey(session)).run()
     say(findings.summary)
     return 1 if findings.wrongs else 0

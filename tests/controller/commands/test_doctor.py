@@ -2,6 +2,7 @@
 
 import random
 import socketserver
+import ssl
 import threading
 from contextlib import ExitStack
 
@@ -11,6 +12,7 @@ import yaml
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.commands.cli import main
+from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
 from lldap.serverkey import ServerKey
@@ -21,7 +23,9 @@ from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
 from sandbox.lldap.transport import InProcessTransport
+from tests.informers.rawserver import RawServer
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.support.certificates import Authority
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
 from tests.support.sandboxed import DEFINITIONS, Sandbox
@@ -344,3 +348,25 @@ def test_a_configuration_that_cannot_be_used(monkeypatch, capsys):
     monkeypatch.setenv("LLDAP_URL", "")
     assert main(["doctor"]) == 2
     assert "LLDAP_URL: is not set" in capsys.readouterr().err
+
+
+def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_path, monkeypatch):
+    authority, made_here = Authority("ours"), ssl.create_default_context
+    ca, *files = (tmp_path / name for name in ("ca.pem", "server.pem", "server.key"))
+    ca.write_bytes(authority.pem)
+    authority.issue(*files)
+
+    def strict(**options):
+        context = made_here(**options)
+        context.verify_flags |= ssl.VERIFY_X509_STRICT  # as Python does since 3.13
+        return context
+
+    def answer_without_ldap(peer):
+        peer.sock.recv(1024)
+        peer.sock.sendall(b"no LDAP")
+
+    monkeypatch.setattr(ssl, "create_default_context", strict)
+    with RawServer(answer_without_ldap, server_context(*files)) as server:
+        url = server.url.replace("https", "ldaps")
+        _, said = ward.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url, LLDAP_CA_FILE=str(ca))
+    assert "does not answer as lldap's LDAP port does" in said, "the handshake must succeed"

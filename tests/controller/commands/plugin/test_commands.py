@@ -2,12 +2,14 @@
 
 import os
 from contextlib import ExitStack
+from unittest.mock import Mock
 
 import pytest
 import yaml
 
 from controller.commands.cli import main
 from controller.commands.overview import PLUGIN, PROGRAM
+from lldap import ConnectionFailed
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
 from tests.controller.commands.plugin.installs import (
@@ -90,7 +92,7 @@ def test_a_command_that_changes_something_first_says_where(laptop):
     assert laptop.run("purge", "--user=bob")[2].startswith(WHERE)
     assert laptop.run("export", "--invite", "--dry-run", "-n=people")[2].startswith(f"# {WHERE}")
     laptop.cluster.one("Deployment")["spec"]["replicas"] = 0
-    code, out, err = laptop.run("release", "--namespace", "people")
+    code, out, err = laptop.run("release", "-n", "people")
     assert (code, err) == (0, WHERE)
     assert "user bob in lldap is no longer owned by people/bob" in out
 
@@ -127,3 +129,41 @@ def test_a_kubeconfig_may_be_a_pipe(laptop):
     os.close(writable)
     with os.fdopen(readable):
         assert laptop.run("access", f"--kubeconfig=/dev/fd/{readable}")[0] == 0
+
+
+@pytest.mark.parametrize(
+    ("replicas", "ready", "is_cut_off", "line"),
+    [
+        (2, 2, False, "ok      the operator's connection: none of its groups reports"),
+        (2, 2, True, "WRONG   the operator's connection: its groups report: no route"),
+        (2, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator has no Pod"),
+        (0, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator is scaled to 0"),
+    ],
+)
+def test_doctor_says_what_a_port_forward_would_hide(laptop, replicas, ready, is_cut_off, line):
+    deployment = laptop.cluster.one("Deployment")
+    deployment["spec"]["replicas"], deployment["status"] = replicas, {"readyReplicas": ready}
+    laptop.cluster.container["image"] = "lldap-operator:0.3.0"
+    laptop.cluster.container["env"].append({"name": "LLDAP_BASE_DN", "value": ""})
+    if is_cut_off:
+        laptop.bed.lldap_transport.send = Mock(side_effect=ConnectionFailed("no route"))
+        laptop.bed.group("new", namespace="people")
+        laptop.bed.run(3)
+    out = laptop.run("doctor")[1]
+    assert line in out
+    assert "note    version: the operator is 0.3.0" in out
+
+
+def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(laptop):
+    bed = laptop.bed
+    code, out, err = laptop.run("purge", "--user=bob")
+    assert (code, out, "user bob is not in the recycle bin" in err) == (1, "", True)
+    bed.user("app", namespace="people", passwordPolicy="Generate", deletionPolicy="Delete")
+    bed.run(3)
+    bed.delete("LldapUser", "app", "people")
+    bed.run(310)  # After the deletion delay the account is disabled.
+    before = bed.mutations()
+    code, foreseen, _ = laptop.run("purge", "--user=app", "--dry-run")
+    assert (code, bed.mutations(), foreseen.count("would be deleted")) == (0, before, 2)
+    assert laptop.run("purge", "--user=app") == (0, foreseen.replace("would be", "was"), WHERE)
+    assert laptop.run("access", "--user=app")[0] == 1

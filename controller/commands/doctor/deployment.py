@@ -1,0 +1,61 @@
+"""The checks of the operator's Deployment, for a `doctor` that does not run in its Pod.
+
+A port-forward passes network policies and needs no name server. So that `doctor` reaches lldap does
+not show that the operator does. Only the operator's objects can show that.
+"""
+
+import re
+
+from controller.api import LLDAP_GROUP
+from controller.api.reasons import Reason
+from controller.commands.connections import OperatorDeployment, listed
+from controller.commands.doctor.findings import Findings
+from controller.configuration.config import Config
+from controller.harness import ready_of
+from controller.kubernetes.resource import instance_of
+from controller.version import VERSION
+from informers import ApiFailure, RestClient
+
+_CONNECTION = "the operator's connection"
+
+
+def check_deployment(
+    operator: OperatorDeployment, config: Config, rest: RestClient, findings: Findings
+) -> None:
+    """Check that the operator runs, in this version, and that it reaches lldap."""
+    kubectl = f"kubectl -n {operator.namespace}"
+    tag = re.search(r":v?(\d+\.\d+\.\d+)(@|$)", operator.image)
+    if tag and tag[1] != VERSION:
+        found = f"the operator is {tag[1]} and this command is {VERSION}, so a plan may be wrong"
+        findings.note("version", found, "install the same version of both")
+    if not operator.replicas:
+        fix = f"{kubectl} scale deployment {operator.name} --replicas=2"
+        findings.wrong("operator", f"{operator} is scaled to 0", fix)
+    elif not operator.ready_replicas:
+        fix = f"{kubectl} get pods, and {kubectl} logs deployment/{operator.name}"
+        findings.wrong("operator", f"{operator} has no Pod that is ready", fix)
+    else:
+        ready = f"{operator.ready_replicas} of {operator.replicas} Pods ready"
+        findings.ok("operator", f"{operator} has {ready}")
+        in_the_pod = f"{kubectl} exec deployment/{operator.name} -- lldap-operator doctor"
+        try:
+            _check_connection(config, rest, findings, in_the_pod)
+        except ApiFailure as error:
+            findings.unknown(_CONNECTION, str(error), in_the_pod)
+
+
+def _check_connection(config: Config, rest: RestClient, findings: Findings, fix: str) -> None:
+    """Look at the objects of the built-in groups, which exist once the operator has read lldap."""
+    states = [
+        ready
+        for kind, each in listed(rest, config.lldap_virtual_group_namespace)
+        if kind is LLDAP_GROUP and instance_of(each.raw) == config.lldap_instance
+        if (ready := ready_of(each.raw.get("status") or {}))
+    ]
+    failed = [each for each in states if each.get("reason") == Reason.LLDAP_UNAVAILABLE]
+    if failed:
+        findings.wrong(_CONNECTION, f"its groups report: {failed[0].get('message')}", fix)
+    elif states:
+        findings.ok(_CONNECTION, "none of its groups reports that lldap is unavailable")
+    else:
+        findings.unknown(_CONNECTION, "it has not read lldap's built-in groups yet", fix)
