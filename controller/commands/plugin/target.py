@@ -46,8 +46,10 @@ def operator_target(environ: Mapping[str, str], flags: Mapping[str, Any]) -> Ite
     try:
         context = current_context(kubeconfig, route.context)
     except ConfigError as error:
-        why = Mistake("LLDAP_URL", "is not set, so the settings have to come from the cluster")
-        raise ConfigError((*error.mistakes, why) if not route.context else error.mistakes) from None
+        if route.context:
+            raise
+        unset = Mistake("LLDAP_URL", "is not set, so the settings have to come from the cluster")
+        raise ConfigError((*error.mistakes, unset)) from None
     # Another shell may switch the current context while the command runs.
     route = replace(route, context=context and context.name)
     with ExitStack() as stack:

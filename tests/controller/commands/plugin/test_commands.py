@@ -63,6 +63,7 @@ def laptop(tmp_path, capsys, monkeypatch):
         monkeypatch.setenv("KUBECONFIG", laptop.write_kubeconfig(api))
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
         monkeypatch.setattr("controller.commands.plugin.target.Reader", laptop.cluster.reader)
+        monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: laptop.bed.stretch)
         yield laptop
 
 
@@ -161,7 +162,7 @@ def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(laptop
     bed.user("app", namespace="people", passwordPolicy="Generate", deletionPolicy="Delete")
     bed.run(3)
     bed.delete("LldapUser", "app", "people")
-    bed.run(310)  # After the deletion delay the account is disabled.
+    bed.run(3)
     before = bed.mutations()
     code, foreseen, _ = laptop.run("purge", "--user=app", "--dry-run")
     assert (code, bed.mutations(), foreseen.count("would be deleted")) == (0, before, 2)
