@@ -205,8 +205,8 @@ class Members:
             )
             events.warning(source, EventReason.TAKEN_OUT, note)
         else:
-            note = f"{user} in {group.display_name}: removed in lldap, since {decision.cause}"
-            events.normal(source, EventReason.REMOVED, note)
+            note = f"{user} in {group.display_name}: removed by the operator"
+            events.normal(source, EventReason.REMOVED, f"{note}, since {decision.cause}")
 
     def _remove_member(self, declared: Declarations, user: User, group_id: int) -> None:
         with self.directory.locks.hold([group_lock(group_id)]):
@@ -264,7 +264,7 @@ class Members:
         self.publisher.events.normal(
             source,
             EventReason.DRIFT if drift.is_found else EventReason.ADDED,
-            f"{user.id} in {group.display_name}: added in lldap{through}",
+            f"{user.id} in {group.display_name}: added by the operator{through}",
         )
 
     def _add_member_locked(self, declared: Declarations, user: User, group: Group) -> None:
