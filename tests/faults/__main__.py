@@ -22,7 +22,7 @@ def main():
         print(outcome.report())
         return 0 if outcome.good else 1
     names = given.workloads or sorted(REGISTRY)
-    campaign = Campaign(names, given.groups, given.every, given.seed)
+    campaign = Campaign(names, given.groups, given.every, given.offset)
     begun = time.monotonic()
     for failed in campaign.run(given.jobs):
         print(failed.report, flush=True)
@@ -42,7 +42,7 @@ def _arguments():
     parser.add_argument("--workloads", nargs="*", help="only these")
     parser.add_argument("--groups", nargs="*", default=GROUPS, choices=GROUPS, help="only these")
     parser.add_argument("--every", type=int, default=1, help="only every so many-th plan")
-    parser.add_argument("--seed", type=int, default=0, help="which of them")
+    parser.add_argument("--offset", type=int, default=0, help="which of them, from 0")
     parser.add_argument("--objects", type=int, default=0, help="so many come to rest as well")
     parser.add_argument("--jobs", type=int, default=2, help="processes")
     parser.add_argument("--save", type=Path, help="a folder for the files of plans that failed")

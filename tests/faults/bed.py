@@ -167,6 +167,10 @@ class FaultBed(Bed):
         if not is_free():
             self.work(GONE_SECONDS, until=is_free)
 
+    def wait_until_ready(self, kind, name):
+        """Let time pass until it is Ready. An object that is deleted unseen leaves no trace."""
+        self.work(GONE_SECONDS, until=lambda: self.current(kind, name)[0] == "True")
+
     # --- what a fault may need beside the call ---------------------------------------------
 
     def advance(self, seconds):

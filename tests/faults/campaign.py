@@ -104,21 +104,22 @@ def _tell(writing, work):
 class Campaign:
     """What was tried and what failed, by group."""
 
-    def __init__(self, workloads, groups, every, seed):
+    def __init__(self, workloads, groups, every, offset):
+        """The offsets from 0 to `every` - 1 together cover each plan once."""
         self.tried = Counter()
         self.failed = Counter()
         self._groups = groups
-        self._batches = [
-            Batch(
-                workload, tuple(groups), every, random.Random(f"{seed} {workload}").randrange(every)
-            )
-            for workload in workloads
+        # Each workload begins elsewhere, or a small sample would have only their first calls.
+        starts = {each: random.Random(f"0 {each}").randrange(every) for each in workloads}
+        self.batches = [
+            Batch(workload, tuple(groups), every, (start + offset) % every)
+            for workload, start in starts.items()
         ]
 
     def run(self, jobs):
         """Run all; gives what fails as it comes."""
         with multiprocessing.get_context("spawn").Pool(jobs) as pool:
-            for result in pool.imap_unordered(run_batch, self._batches):
+            for result in pool.imap_unordered(run_batch, self.batches):
                 self.tried += result.tried
                 self.failed += Counter(failed.group for failed in result.failed)
                 yield from result.failed

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.campaign import KEPT
+from tests.faults.campaign import KEPT, Campaign
 from tests.faults.plan import Fault, Plan
 from tests.faults.run import Prepared, run
 from tests.faults.workloads import REGISTRY
@@ -33,6 +33,11 @@ def test_a_plan_that_once_found_a_defect_passes(path):
     assert outcome.good, outcome.report()
 
 
+def test_the_offsets_of_a_sample_cover_all_plans():
+    samples = [Campaign(["group-created"], ["crash"], 9, offset) for offset in range(9)]
+    assert sorted(each.batches[0].first for each in samples) == list(range(9))
+
+
 def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
     outcome = run(Plan("group-created", (Fault("lldap createUser nobody#1", "refuse"),)))
     assert outcome.unreached == ["refuse at lldap createUser nobody#1"]
@@ -43,7 +48,11 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
 @pytest.mark.parametrize(
     ("left_out", "workload", "said"),
     [
-        ("membership.writer.Members._send_record", "groups-of-a-user", "the grant is not recorded"),
+        (
+            "membership.writer.Members._write_record",
+            "groups-of-a-user",
+            "the grant is not recorded",
+        ),
         (
             "membership.writer.Members._remove",
             "groups-exchanged",
@@ -54,14 +63,14 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
             "user-restored-after-the-lock-out",
             "alice: groups",
         ),
-        ("user.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
+        ("login.sessions.Sessions.end_before_deletion", "admin-deleted", "rights is still open"),
         (
             "entry.deletion.EntryDeletion.wait_for_turn",
             "user-deleted-after-the-delay",
             "delay is not over",
         ),
         (
-            "user.generatedsecrets.GeneratedSecrets.delete",
+            "login.generatedsecrets.GeneratedSecrets.delete",
             "created-user-deleted-orphan",
             "alice: secrets",
         ),

@@ -14,10 +14,8 @@ _STALE_MARK = (
 )
 
 _UNSEEN = {
-    # The second object is gone before the operator served it, so it took nothing that could go.
     # Nobody knew that the other group waits for this name: it takes it by a rename afterwards.
     "group-renamed-to-a-taken-name": (r"lldap group staff: None instead of .*",),
-    "user-retained-and-created-again": (r"lldap user alice: \{.*\} instead of None",),
 }
 """By the workload, what is so when an object or an edit of it was not seen in time."""
 

@@ -159,6 +159,7 @@ def group_with_members_adopted(bed):
     yield
     bed.group("board")
     yield
+    bed.wait_until_ready(GROUP, "board")
     bed.delete(GROUP, "board")
 
 

@@ -66,6 +66,7 @@ def user_retained_and_created_again(bed):
     yield
     bed.user("alice", deletionPolicy="Delete")
     yield
+    bed.wait_until_ready(USER, "alice")
     bed.delete(USER, "alice")
 
 
