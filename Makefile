@@ -77,11 +77,14 @@ failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=
 real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
 	$(BIN)/python -m tests.reallldap $(URL)
 
-faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 takes every ninth plan, PLAN=file replays one
-	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY),--objects 10000))
+faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 OFFSET=4 takes every ninth plan, PLAN=file replays one
+	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY) --offset $(or $(OFFSET),0),--objects 10000))
 
 sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
-	SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
+	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
+
+histories: $(STAMP) ## COUNT= histories of access from SEED=, listing all that fail; SHRINK=1 shortens those
+	$(BIN)/python -m tests.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
 mutants: $(STAMP) ## small errors put into the product, an hour and more; COUNT=, SEED=
 	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED))

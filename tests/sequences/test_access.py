@@ -73,12 +73,20 @@ def assert_uninstall_deletes_nothing(settings, steps, last_steps):
         comparison.play(step)
     for step in last_steps:
         player.play(step)
-    existing = {fact for fact in observer.facts() if fact.endswith(" exists")}
+    facts = observer.facts() | observer.logins().facts()
     assert player.uninstall() == []
-    assert existing - observer.facts() == set()
+    lost = facts - observer.facts() - observer.logins().facts()
+    assert [fact for fact in lost if fact.endswith(" exists")] == []
 
 
-@pytest.mark.parametrize("name", REGRESSIONS)
+def regression(name):
+    """A history with the key `fails` is known to fail, for that reason."""
+    reason = REGRESSIONS[name].get("fails")
+    marks = [pytest.mark.xfail(reason=reason, strict=True, raises=AssertionError)] if reason else []
+    return pytest.param(name, marks=marks)
+
+
+@pytest.mark.parametrize("name", [regression(name) for name in REGRESSIONS])
 def test_a_history_that_once_failed_ends_as_the_model_says(name):
     history = History.of(REGRESSIONS[name])
     wrong, comparison = compare(history)

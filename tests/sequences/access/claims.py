@@ -3,9 +3,9 @@
 import re
 from typing import NamedTuple
 
+from tests.sequences.access.passwords import GENERATING, OWN
 from tests.sequences.access.state import (
     BUILT_IN,
-    ENFORCING,
     GROUPS,
     HAND,
     INCLUDED,
@@ -23,6 +23,7 @@ class Status(NamedTuple):
     reason: str = ""
     message: str = ""
     groups_ready: bool = False
+    password_state: str = ""
     miscounted: int = 0  # status.memberCount less the members in lldap
 
 
@@ -53,37 +54,34 @@ def _user(model, user, status):
     missing = [g for g in named if not model.reasons[user, g] or model.entries[g].binned]
     if status.groups_ready and missing and not model.locks_out(obj):
         yield f"GroupsReady is True without {missing[0]}"
-    problem = _password_problem(model, user)
     if status.reason == "Progressing":
         yield "it has had time"
     elif not status.is_ready:
-        if not (problem or model.protectors(user) or model.denied & set(named)):
+        if not (_may_wait(model, user) or model.protectors(user) or model.denied & set(named)):
             yield "nothing is in its way"
     elif status.reason in {"Disabled", "Expired"}:
         if not (obj.spec.get("disabled") if status.reason == "Disabled" else model.expired(obj)):
             yield "its spec does not"
-        if account.password or any(model.reasons[user, each] for each in GROUPS + BUILT_IN):
-            yield "it has a password or a group"
+        if any(model.reasons[user, each] for each in GROUPS + BUILT_IN):
+            yield "it has a group"
     elif model.locks_out(obj) or account.disabled:
         yield "it is to be disabled"
     else:
-        yield from [problem] if problem else ()
+        yield from _password(model, user, status)
         yield from (f"it does not name {each}" for each in missing if each not in status.message)
 
 
-def _password_problem(model, user):
-    account, policy = model.entries[user], model.policy(user)
-    if account.disabled or policy == "Ignore":
-        return ""
-    if policy in ENFORCING:
-        works = account.password and account.password == model.secrets.get(model.secret_of(user))
-        if policy == "Generate" and model.names_foreign_secret(user):
-            return "the Secret is somebody else's"
-        return "" if works else "the Secret is not its password"
-    if policy == "GenerateOnce" and model.names_foreign_secret(user) and model.generated_for(user):
-        return "the Secret is somebody else's"
-    is_due = model.needs_first_password(user)
-    return "its first password is not set" if is_due else ""
+def _may_wait(model, user):
+    is_needed = model.is_owed_password(user) or model.policy(user) in GENERATING
+    return is_needed and not (model.can_use_secret(user) or model.entries[user].disabled)
+
+
+def _password(model, user, status):
+    password = model.entries[user].password
+    if model.is_owed_password(user) and not model.can_use_secret(user):
+        yield "it has no Secret for its password"
+    if password and status.password_state == ("Initial" if password == OWN else "Changed"):
+        yield f"its password is not {status.password_state}"
 
 
 def _membership(model, name, status):

@@ -1,15 +1,20 @@
 """Holds the operator to the model, one history at a time."""
 
+import logging
+import sys
+import traceback
 from collections import Counter
 from copy import deepcopy
 from dataclasses import replace
+from logging.handlers import BufferingHandler
 
 from tests.sequences.access import claims
-from tests.sequences.access.histories import shrink, tell
+from tests.sequences.access.histories import random_history, shrink, tell
 from tests.sequences.access.model import Model
 from tests.sequences.access.observer import Observer
 from tests.sequences.access.player import Player
 from tests.sequences.access.possible import INTERRUPTIONS, is_possible
+from tests.sequences.access.state import UNSEEN
 
 
 class Comparison:
@@ -23,6 +28,7 @@ class Comparison:
         self.counts = Counter()
         self.played = []
         self._statuses = {}  # at the last `settle`
+        self._logins = self.observer.logins()  # the same
         self._round = []  # the steps since the last `settle`
         self._wanted = [self.models[0].facts()]  # before them, and after each
 
@@ -32,40 +38,50 @@ class Comparison:
             return []
         self.played.append(step)
         self.player.play(step)
+        logins = self.observer.logins()
         if step == ["settle"]:
-            return self._compare()
+            return self._compare(logins)
         self._round.append(step)
         if step[0] in INTERRUPTIONS:
             self.models += [each for model in self.models for each in _outcomes(model)]
         for model in self.models:
             tell(model, step)
             self._wanted.append(_settled(model).facts())
-        return []
+        return sorted(self._lost_secrets(logins))
+
+    def _lost_secrets(self, logins):
+        return set.intersection(*(set(model.lost_secrets(logins)) for model in self.models))
 
     def review(self):
         """Return what is wrong in the output of `lldap-operator access` after the last round."""
         rows = self.observer.access()
         return min((sorted(claims.false_access(m, rows)) for m in self.models), key=len, default=[])
 
-    def _compare(self):
+    def _compare(self, logins):
         seen, statuses = self.observer.facts(), self.observer.statuses()
         before = deepcopy(self.models[0].reasons)
         for model in self.models:
             model.let_go([name for name in model.objects if name not in statuses])
-            model.settle(seen)
+        self.models = [each for model in self.models for each in _orders(model, seen)]
         allowed = [model.facts() for model in self.models]
         certain, possible = set.intersection(*allowed), set.union(*allowed)
         wrong = [f"missing: {fact}" for fact in certain - seen]
         wrong += [f"unwanted: {fact}" for fact in seen - possible]
         wrong += [f"not so for a while: {fact}" for fact in self._interrupted(seen)]
-        fitting = [m for m, facts in zip(self.models, allowed, strict=True) if facts == seen]
+        wrong += self._lost_secrets(logins)
+        broken = [set(model.broken_promises(logins)) for model in self.models]
+        wrong += set.intersection(*broken)
+        outcomes = zip(self.models, allowed, broken, strict=True)
+        fitting = [model for model, facts, promises in outcomes if facts == seen and not promises]
+        for model in fitting:
+            model.remember(logins)
         if fitting and not wrong:
             wrong = min((claims.false_statuses(m, statuses) for m in fitting), key=len)
-            wrong += self._false_preview(fitting[0], before, seen, statuses)
+            wrong += self._false_preview(fitting[0], before, seen | logins.facts(), statuses)
         self.counts["rounds"] += 1
         self.counts["open"] += certain != possible or any(model.open for model in self.models)
         self.counts["ended early"] += not (fitting or wrong)
-        self._statuses = statuses
+        self._statuses, self._logins = statuses, logins
         self._go_on_with(fitting, seen)
         return sorted(wrong)
 
@@ -75,7 +91,8 @@ class Comparison:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
                 self.counts["previews"] += 1
                 said, now = self._statuses[name], statuses.get(name, claims.NONE)
-                change = claims.Change(self._wanted[0], seen, reasons, model.reasons)
+                was = self._wanted[0] | self._logins.facts()
+                change = claims.Change(was, seen, reasons, model.reasons)
                 return claims.false_preview(name, said.message, change, now)
         return []
 
@@ -85,14 +102,12 @@ class Comparison:
             return set()
         throughout = seen.intersection(*self._wanted)
         in_lldap = {f for f in throughout if f.endswith(" exists") or " is in " in f}
-        in_lldap -= {fact for fact in in_lldap if fact.startswith("Secret")}
         return in_lldap - in_lldap.intersection(*self.observer.moments)
 
     def _go_on_with(self, fitting, seen):
         """If the operator was halfway between two models, none fits and the history ends."""
         self.models = []
         for model in fitting:
-            model.remember()
             self.models += [] if vars(model) in map(vars, self.models) else [model]
         self._round, self._wanted = [], [seen]
         self.observer.moments.clear()
@@ -102,6 +117,13 @@ def _settled(model, seen=frozenset()):
     copy = deepcopy(model)
     copy.settle(seen)
     return copy
+
+
+def _orders(model, seen):
+    """Settle it for each order of events that the facts do not tell from the other."""
+    yield (settled := _settled(model, seen))
+    if unseen := {each for each in settled.open if each.startswith(UNSEEN)}:
+        yield _settled(model, seen | unseen)
 
 
 def _outcomes(model):
@@ -127,3 +149,21 @@ def report(history):
     played = replace(history, steps=comparison.played)
     shortest = shrink(played, lambda each: wrong[0] in compare(each)[0])
     return str(shortest) + "".join(f"# {each}\n" for each in compare(shortest)[0])
+
+
+def judge(number, *, without=(), shrinks=False):
+    """Return what is wrong, which includes an error that the operator survived, and the counts."""
+    log, root = BufferingHandler(sys.maxsize), logging.getLogger()
+    log.setLevel(logging.ERROR)
+    root.addHandler(log)
+    try:
+        history = random_history(number, without)
+        wrong, comparison = compare(history)
+        if wrong and shrinks:
+            return f"\n{report(history)}", comparison.counts
+    except Exception:  # noqa: BLE001 - the other histories go on
+        return traceback.format_exc(), Counter()
+    finally:
+        root.removeHandler(log)
+    errors = [f"in the log: {each.getMessage()}" for each in log.buffer if each.exc_info]
+    return "; ".join([*wrong, *errors]), comparison.counts

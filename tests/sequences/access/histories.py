@@ -22,6 +22,7 @@ DEFAULTS = {
     "adoption": "Always",
     "deletion_delay": 0,
     "recycle_bin": False,
+    "dates": "exact",
 }
 WEIGHTS = {
     "create": 16,
@@ -45,6 +46,7 @@ WEIGHTS = {
     "change_password": 3,
     "reset_password": 4,
     "change_key": 2,
+    "upgrade_lldap": 2,
     "join_in_second_cluster": 2,
 }
 PASSWORD_STEPS = {
@@ -53,6 +55,7 @@ PASSWORD_STEPS = {
     "change_password",
     "reset_password",
     "change_key",
+    "upgrade_lldap",
 }
 # A plot is a few rounds that belong together, and that chance would seldom put in a row.
 PLOTS = {
@@ -188,6 +191,7 @@ class _Author:
             "change_password": [user],
             "reset_password": [user],
             "change_key": [],
+            "upgrade_lldap": [],
             "join_in_second_cluster": [self._some(BUILT_IN)],
         }
         (verb,) = self._random.choices(list(self._weights), list(self._weights.values()))
@@ -270,6 +274,7 @@ def random_history(seed, without=()):
         "adoption": source.choice(["Always", "IfUnprivileged"]),
         "deletion_delay": source.choice([0, 30]),
         "recycle_bin": source.choice([False, False, True]),
+        "dates": source.choice(["exact", "exact", "seconds", "exact"]),
     }
     settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
     model, steps = Model(settings), []

@@ -12,6 +12,8 @@ from tests.sequences.access.state import (
     NAMED,
     RETAINED,
     SPEC,
+    UNSEEN,
+    USERS,
     WRITTEN,
     State,
 )
@@ -66,14 +68,19 @@ class MembershipRules(State):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
         was_named, was_direct = why & NAMED, bool(why - {INCLUDED})
+        self.inherited -= set() if was_direct else {(user, group)}
+        is_own = (was_named or RETAINED in why) and (user, group) not in self.inherited
         asking = self._follow_spec(user, group, seen) | self._follow_membership(user, group)
         if asking and self.may_join(user, group):
             # A grant may or may not come before a deletion.
             going = self.objects[user].deleted or self.objects[group].deleted
             if was_direct or not going or self.either(f"{user} is in {group}", seen):
                 why |= asking
-        elif was_named or (why == {INCLUDED} and self._is_left_behind(group)):
+                self.inherited.discard((user, group))
+        elif is_own or (why == {INCLUDED} and self._is_left_behind(group)):
             why |= asking  # one takes over from the other
+        if WRITTEN in why and self._is_replaced(user, group) and not self.objects[user].deleted:
+            why.discard(SPEC)
         if self.acting(group) and not self.allows(group, user):
             self._take_namespace_off(user, group, was_named)
         if (was_named or why & NAMED) and not self.owner(group):
@@ -84,6 +91,16 @@ class MembershipRules(State):
             why.discard(RETAINED)
         elif was_named:
             why.discard(HAND)
+
+    def take_over_inclusions(self, group, seen):
+        """The group has just lost its object. An object that goes too may not see that."""
+        for user in USERS:
+            going = (each.deleted for each in self.memberships(user, group))
+            races = any(going) or (user in self.objects and self.objects[user].deleted)
+            if self.reasons[user, group] != {INCLUDED}:
+                continue
+            if not races or self.either(f"{UNSEEN}: {group} went before {user}", seen):
+                self.follow_names(user, group, seen)
 
     def _is_left_behind(self, group):
         return not (self.owner(group) or self.entries[group].binned)
@@ -97,6 +114,12 @@ class MembershipRules(State):
         if was_named and (person := self.owner(user)) and person.resting:
             person.outdated.add(group)
 
+    def _is_replaced(self, user, group):
+        """Whether a written membership stands for the same name as spec.groups would."""
+        person, written = self.acting(user), self._written(user, group)
+        asks = written and not (written.resting or written.deleted or self.expired(written))
+        return person and asks and written.misnamed[group] == person.misnamed[group]
+
     def _follow_spec(self, user, group, seen):
         """Take away what the LldapUser no longer asks for; return what it asks for."""
         why, person = self.reasons[user, group], self.owner(user)
@@ -106,17 +129,15 @@ class MembershipRules(State):
         if person.is_new and not written:
             why.discard(LOST)
         named = group in (person.spec.get("groups") or ())
-        replaced = written and not (written.resting or written.deleted or self.expired(written))
-        if not named or (replaced and group not in person.misnamed - written.misnamed):
+        if named and person.misnamed[group] and SPEC not in why:
             # A former name means the renamed group only for a member that it has named before.
-            is_meant = named and (group not in person.misnamed or why & NAMED)
-            if is_meant and group in person.misnamed:
-                why.add(WRITTEN)
-            person.admitted.discard(group)
+            is_same = not written or written.misnamed[group] == person.misnamed[group]
+            named = is_same and bool(why - {HAND, INCLUDED})
+        if not named:
             why.discard(SPEC)
-            return {SPEC} if is_meant and person.deleted else set()
-        if group in person.misnamed:
-            return why & {SPEC}
+        if not named or self._is_replaced(user, group):
+            person.admitted.discard(group)
+            return {SPEC} if named and person.deleted else set()
         if group not in self.denied:
             person.admitted.add(group)
             return {SPEC}
@@ -131,7 +152,8 @@ class MembershipRules(State):
         if not written or written.resting:
             return set()
         if not (written.deleted or self.expired(written)):
-            return why & {WRITTEN} if group in written.misnamed else {WRITTEN}
+            is_meant = WRITTEN in why or (SPEC in why and self._is_replaced(user, group))
+            return {WRITTEN} if is_meant or group not in written.misnamed else set()
         retains = written.spec.get("deletionPolicy") == "Retain" and not self.expired(written)
         if retains and WRITTEN in why:
             why.add(RETAINED)

@@ -3,7 +3,7 @@
 from copy import deepcopy
 
 from tests.sequences.access.memberships import MembershipRules
-from tests.sequences.access.passwords import PasswordRules
+from tests.sequences.access.passwords import OWN, PasswordPromises
 from tests.sequences.access.state import (
     BUILT_IN,
     GROUPS,
@@ -21,7 +21,7 @@ from tests.sequences.access.state import (
 )
 
 
-class Model(MembershipRules, PasswordRules):
+class Model(MembershipRules, PasswordPromises):
     """It has a method for each step of a history. Only `settle` does the operator's work."""
 
     def __init__(self, settings):
@@ -29,7 +29,7 @@ class Model(MembershipRules, PasswordRules):
         self.backup = None
         self._outage = False
         self._outsiders_groups = []
-        self._former = {}  # the uuids and passwords at the last comparison
+        self._former = {}  # the uuids at the last comparison
 
     # --- what people do in Kubernetes ----------------------------------------------------------
 
@@ -57,7 +57,7 @@ class Model(MembershipRules, PasswordRules):
     def delete_namespace(self, namespace):
         self.delete_all(namespace)
         for name in [each for each in self.secrets if self.home(each) == namespace]:
-            self.forget_secret(name)
+            self.delete_secret(name)
 
     def force_delete(self, name):
         del self.objects[name]
@@ -72,7 +72,7 @@ class Model(MembershipRules, PasswordRules):
     def rename_group(self, group, *_how):
         for name, each in self.objects.items():
             named = each.spec.get("groups") or each.spec.get("includeGroups") or pair_of(name)[1:]
-            each.misnamed |= {group} & set(named)
+            each.misnamed.update({group} & set(named))
 
     def hand_over(self, name):
         self._change_namespace(name)
@@ -84,8 +84,9 @@ class Model(MembershipRules, PasswordRules):
 
     def _change_namespace(self, name):
         self.moved ^= {name}
+        self.inherited |= {pair for pair, why in self.reasons.items() if why and pair[0] == name}
         for secret in [each for each in self.secrets if each.startswith(name)]:
-            self.forget_secret(secret)
+            self.delete_secret(secret)
 
     def restore(self, keeps):
         for name, each in self.objects.items():
@@ -93,10 +94,15 @@ class Model(MembershipRules, PasswordRules):
             each.has_finalizer &= "finalizers" in keeps
 
     def write_secret(self, name):
-        self.secrets[name] = self.new_number()
+        self.written |= {name} - self.secrets.keys()
+        self.secrets[name] = None
+        self.edits += 1
 
     def delete_secret(self, name):
-        self.forget_secret(name)
+        self.secrets.pop(name, None)
+        self.written.discard(name)
+        self.released.discard(name)
+        self.edits += 1
 
     def deny(self, group, code):
         (self.denied.add if code else self.denied.discard)(group)
@@ -119,34 +125,36 @@ class Model(MembershipRules, PasswordRules):
     stop_operator = stop_lldap
 
     def make_by_hand(self, name):
-        self.entries[name] = Entry(self.new_number(), password="own")
+        self.entries[name] = Entry(self.new_number(), password=OWN)
 
     def add_by_hand(self, user, group):
         self.reasons[user, group].add(HAND)
 
     def change_password(self, user):
         account = self.entries[user]
-        account.password, account.password_state = "own", "changed"
-        account.never_had_password = False
+        account.password, account.follows, account.lacks_password = OWN, (), ""
 
     def change_key(self):
         self.backup = None
         for entry in self.entries.values():
-            entry.password = None
+            entry.follows = ()
+
+    def upgrade_lldap(self):
+        self.backup, self.dates = None, "exact"
 
     def back_up_lldap(self):
         self.backup = deepcopy((self.entries, self.reasons))
 
     def restore_lldap(self):
         """What the operator had granted by then, and nothing asks for now, is revoked."""
-        newer, outsider = self.entries, self.entries.get(OUTSIDER)
+        outsider = self.entries.get(OUTSIDER)
         (self.entries, self.reasons), self.backup = self.backup, None
         if outsider and OUTSIDER not in self.entries:
             self.entries[OUTSIDER] = Entry(self.new_number())
         for name in self.objects.keys() & {*USERS, *GROUPS}:
             self.objects[name].owns = False
-            if name in self.entries:
-                self.entries[name].secret = newer[name].secret
+        for user in set(USERS) - self.objects.keys() - self.entries.keys():
+            self.released |= self.generated_for(user).keys()  # Nobody has deleted the account.
         for (user, group), why in self.reasons.items():
             if user in self.objects and not self.memberships(user, group) and why & {WRITTEN, LOST}:
                 why -= {WRITTEN, LOST, HAND}
@@ -155,28 +163,21 @@ class Model(MembershipRules, PasswordRules):
 
     def facts(self):
         """All that is so, as sentences."""
-        found = {f"Secret {name} exists" for name in self.secrets}
-        found |= {f"{user} is in {group}" for (user, group), why in self.reasons.items() if why}
+        found = {f"{user} is in {group}" for (user, group), why in self.reasons.items() if why}
         found |= {f"{OUTSIDER} is in {group}" for group in self._outsiders_groups}
         for name, entry in self.entries.items():
             hidden = entry.binned and name in GROUPS
             found.add(f"{name} has another name" if hidden else f"{name} exists")
-            uuid, password = self._former.get(name, (None, None))
-            if uuid not in {None, entry.uuid}:
+            if self._former.get(name, entry.uuid) != entry.uuid:
                 found.add(f"{name} has another uuid")
-            known = {"her own password": "own", "her former password": password}
-            known |= {f"Secret {secret}": value for secret, value in self.secrets.items()}
-            if name in USERS and entry.password:
-                found |= {f"{name} logs in with {k}" for k in known if known[k] == entry.password}
+            if entry.disabled and name in USERS:
+                found.add(f"{name} is disabled")
         return found
 
-    def remember(self):
-        """Note what the next comparison calls former."""
-        known = {fact.split()[0] for fact in self.facts() if "logs in" in fact}
-        self._former = {
-            name: (each.uuid, name in known and each.password)
-            for name, each in self.entries.items()
-        }
+    def remember(self, logins):
+        """Note what the next comparison starts from."""
+        self._former = {name: each.uuid for name, each in self.entries.items()}
+        self.note_passwords(logins)
 
     def settle(self, seen=frozenset()):
         """Do what the operator has to. Where the manual allows both, the facts `seen` decide."""
@@ -189,8 +190,8 @@ class Model(MembershipRules, PasswordRules):
         self._empty_bin()
         users = list(filter(self.entries.get, USERS))
         named = {pair for pair, why in self.reasons.items() if why & NAMED}
-        for user in users:
-            self.follow_password_policy(user)
+        for user in filter(self.acting, users):
+            self.expect_password(user)
         for user, group in self.reasons:
             self.follow_former_name(user, group, seen)
             self.follow_names(user, group, seen)
@@ -213,13 +214,16 @@ class Model(MembershipRules, PasswordRules):
         if obj and not (obj.owns or obj.resting):
             if name not in self.entries:
                 self.entries[name] = Entry(
-                    self.new_number(), "created", never_had_password=True, trusted_by=obj.uid
+                    self.new_number(), "created", lacks_password="never set", trusted_by=obj.uid
                 )
             elif not self.entries[name].origin:
                 self._adopt(name)
             obj.owns = True
         if (obj := self.acting(name)) and not self.protectors(name):
-            self.entries[name].disabled = self.locks_out(obj)
+            entry = self.entries[name]
+            if entry.disabled and entry.lacks_password == "never set":
+                entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
+            entry.disabled = self.locks_out(obj)
 
     def _adopt(self, name):
         entry = self.entries[name]
@@ -263,8 +267,11 @@ class Model(MembershipRules, PasswordRules):
     def _finalize_all(self, named, seen):
         going = [name for name in self.objects if self._may_go(name)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
-        for name in going:
+        for name in sorted(going, key=lambda name: name not in GROUPS):
+            was_owned = self.owner(name)
             self._finalize(name)
+            if was_owned and name in GROUPS and name in self.entries:
+                self.take_over_inclusions(name, seen)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
         leavers |= {user for user, group in named if self.reasons[user, group] == {INCLUDED}}
         for user, group in self._members if len(going) > 1 else named:
@@ -292,8 +299,6 @@ class Model(MembershipRules, PasswordRules):
         if goes and self.settings["recycle_bin"]:
             self._move_to_bin(name)
         elif goes:
-            for each in self.generated_for(name) if name in USERS else ():
-                self.forget_secret(each)
             self._delete_entry(name)
         elif name in USERS and policy != "Retain":
             for group in GROUPS + BUILT_IN:
@@ -318,9 +323,7 @@ class Model(MembershipRules, PasswordRules):
                 self._delete_entry(name)
 
     def _delete_entry(self, name):
-        entry = self.entries.pop(name)
-        if entry.binned and entry.secret in self.generated:
-            self.forget_secret(entry.secret)
+        del self.entries[name]
         for why in (why for pair, why in self.reasons.items() if name in pair):
             why.clear()
         for other in self.entries.values():

@@ -8,6 +8,7 @@ from contextlib import nullcontext
 from controller.api import API_VERSION, KINDS
 from controller.commands.access.command import add_access, run_access
 from tests.sequences.access.claims import Status
+from tests.sequences.access.passwords import OWN, Logins
 from tests.sequences.access.state import BUILT_IN, GROUPS, OUTSIDER, USERS
 from tests.support.planning import sources_of
 
@@ -21,7 +22,8 @@ class Observer:
         self.moments = []
         self._player, self._bed = player, player.bed
         self._groups = {}  # uuid → name in the model; a group keeps that when it is renamed
-        self._uuids, self._former, self._logins = {}, {}, {}
+        self._uuids, self._tried = {}, set()
+        self._known = {}  # what lldap stores → the password, and the key with which it works
         player.on_write = lambda: self.moments.append(self._directory()[0])
 
     def _directory(self):
@@ -33,6 +35,8 @@ class Observer:
                 if name in PEOPLE:
                     uuids[name] = row.columns["uuid"]
                     found.add(f"{name} exists")
+                    if row.columns["mail"].endswith("@disabled.invalid"):
+                        found.add(f"{name} is disabled")
             for row in store.state.groups.rows.values():
                 uuid, shown = row.columns["uuid"], row.columns["display_name"]
                 if shown in called:
@@ -48,31 +52,36 @@ class Observer:
 
     def facts(self):
         """Return the sentences of Model.facts. What is so now is "former" at the next call."""
+        found, uuids = self._directory()
+        found |= {f"{n} has another uuid" for n, u in uuids.items() if self._uuids.get(n, u) != u}
+        self._uuids = uuids
+        return found
+
+    def logins(self):
+        """Return the Secrets, but for those that go with their namespace, and the passwords."""
         secrets = {
             each["metadata"]["name"]: base64.b64decode(each["data"].get("password", "")).decode()
             for each in self._bed.admin.get("/api/v1/secrets")["items"]
+            if not self._is_terminating(each["metadata"]["namespace"])
         }
-        found, uuids = self._directory()
-        found |= {f"{n} has another uuid" for n, u in uuids.items() if self._uuids.get(n, u) != u}
-        found |= {f"Secret {name} exists" for name in secrets}
-        self._uuids = uuids
-        for user in USERS:
-            known = {f"Secret {k}": value for k, value in secrets.items() if k.startswith(user)}
-            known["her own password"] = f"{user}'s own password"
-            known["her former password"] = self._former.pop(user, "")
-            for name, password in known.items():
-                if self._logs_in(user, password):
-                    found.add(f"{user} logs in with {name}")
-                    self._former[user] = password
-        return found
+        known = {user: found for user in USERS if (found := self._password(user, secrets))}
+        working = {user for user, (_, key) in known.items() if key == self._player.keys}
+        return Logins(secrets, {user: password for user, (password, _) in known.items()}, working)
 
-    def _logs_in(self, user, password):
-        """A login is costly, so it is tried once for each stored password and key of lldap."""
+    def _is_terminating(self, namespace):
+        return "deletionTimestamp" in self._bed.api.store.get("namespaces", namespace)["metadata"]
+
+    def _password(self, user, secrets):
+        """A login is costly, so each password is tried once on what lldap stores."""
         with self._bed.lldap.database() as store:
-            key = (store.password(user), password, self._player.keys)
-        if all(key) and key not in self._logins:
-            self._logins[key] = self._bed.login(user, password) == 200
-        return self._logins.get(key, False)
+            stored = store.password(user)
+        in_secrets = [value for name, value in secrets.items() if name.startswith(user)]
+        for password in (*in_secrets, OWN) if stored else ():
+            if stored not in self._known and (stored, password) not in self._tried:
+                self._tried.add((stored, password))
+                if self._bed.login(user, password) == 200:
+                    self._known[stored] = password, self._player.keys
+        return self._known.get(stored)
 
     def access(self):
         """Return the rows of `lldap-operator access` by user and group."""
@@ -122,5 +131,6 @@ def _status_of(obj):
         is_ready=ready.get("status") == "True",
         reason=ready.get("reason", ""),
         message=ready.get("message", ""),
+        password_state=obj.get("status", {}).get("passwordState", ""),
         groups_ready=groups.get("status") == "True",
     )

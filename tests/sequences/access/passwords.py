@@ -1,116 +1,116 @@
-"""Which password an account has and which Secrets exist, by docs/guides/passwords.md."""
+"""What docs/guides/passwords.md promises. The model predicts no password and no Secret.
 
-from tests.sequences.access.state import State
+It is shown them after each step, and only notes what has to hold when the round is over.
+"""
+
+from typing import NamedTuple
+
+from tests.sequences.access.state import ENFORCING, USERS, State
 
 FOR_PEOPLE = ("InitialOnly", "GenerateOnce")
 GENERATING = ("Generate", "GenerateOnce")
+OWN = "a password of her own"
 
 
-class PasswordRules(State):
-    def policy(self, user):
-        return self.objects[user].spec["passwordPolicy"]
+class Logins(NamedTuple):
+    """What was observed."""
 
-    def secret_of(self, user):
-        return self.objects[user].spec["passwordSecretRef"]["name"]
+    secrets: dict  # name → password
+    passwords: dict  # user → password, if anybody knows it
+    working: set  # the users whose password was set with lldap's present key
+
+    def facts(self):
+        known = {"her own password": OWN} | {f"Secret {k}": v for k, v in self.secrets.items()}
+        found = {f"{name} exists" for name in known if name.startswith("Secret")}
+        return found | {
+            f"{user} logs in with {name}"
+            for user in self.working
+            for name, password in known.items()
+            if password == self.passwords[user]
+        }
+
+
+class PasswordPromises(State):
+    def can_use_secret(self, user):
+        name = self.secret_of(user)
+        return name not in self.written if self.policy(user) in GENERATING else name in self.secrets
+
+    def is_owed_password(self, user):
+        policy, lacks = self.policy(user), self.entries[user].lacks_password
+        is_first = lacks == "never set" or (lacks and policy == "GenerateOnce")
+        is_due = policy in FOR_PEOPLE and (is_first or self.objects[user].wants_reset)
+        return policy in ENFORCING or bool(is_due)
 
     def generated_for(self, user):
-        """The Secret that was generated last and the one that the spec names, if they are its."""
-        names = dict.fromkeys([self.entries[user].secret, self.secret_of(user)])
-        return [n for n in names if n in self.generated and self.policy(user) in GENERATING]
+        names = self.secrets.keys() - self.written - self.released
+        return {name: self.secrets[name] for name in sorted(names) if name.startswith(user)}
 
-    def forget_secret(self, name):
-        self.generated.discard(name)
-        self.released.discard(name)
-        return self.secrets.pop(name)
+    def _source(self, user):
+        return user in self.objects and (self.policy(user), self.secret_of(user), self.edits)
 
-    def follow_password_policy(self, user):
-        obj = self.acting(user)
-        if not obj:
-            return
-        account, policy = self.entries[user], self.policy(user)
+    def expect_password(self, user):
+        """The password stays, unless the spec asks for a lock-out or for the Secret's password."""
+        obj, account = self.objects[user], self.entries[user]
+        policy, name = self.policy(user), self.secret_of(user)
         if policy not in GENERATING:
-            self.released |= {name for name in self.generated if name.startswith(user)}
+            self.released |= self.generated_for(user).keys()
         if self.protectors(user):
-            for name in self._outdated_secrets(user) if policy == "GenerateOnce" else ():
-                self.forget_secret(name)
             return
-        if policy not in GENERATING:
-            account.secret = ""
         obj.wants_reset &= policy in FOR_PEOPLE and not (account.disabled or obj.is_new)
         if account.disabled:
-            self.lock_out(user)
             account.trusted_by = obj.uid
-        elif not obj.deleted:
-            if account.password_state == "revoked" and account.never_had_password:
-                account.trusted_by = obj.uid  # Once enabled, it is like a new account.
-            rules = {
-                "Manage": self._manage,
-                "Generate": self._generate,
-                "InitialOnly": self._set_initial,
-                "GenerateOnce": self._generate_once,
-                "Ignore": lambda _: None,
-            }
-            rules[policy](user)
+            self.lock_out(user)
+        elif not obj.deleted and self.is_owed_password(user) and self.can_use_secret(user):
+            self.released -= {name} if policy in GENERATING else set()
+            self.void |= {account.password} if obj.wants_reset and policy in GENERATING else set()
+            kept = set(self.generated_for(user).values()) - self.void
+            account.password = kept.pop() if policy == "Generate" and len(kept) == 1 else None
+            account.follows, account.trusted_by = self._source(user), obj.uid
+            account.lacks_password, obj.wants_reset = "", False
 
     def lock_out(self, user):
-        self.void |= {self.secrets[each] for each in self.generated_for(user)}
-        self.entries[user].password, self.entries[user].password_state = None, "revoked"
-
-    def _set(self, user, password):
-        account, obj = self.entries[user], self.objects[user]
-        account.password, account.password_state, account.trusted_by = password, "set", obj.uid
-        account.last_set = password
-        account.never_had_password = obj.wants_reset = False
-
-    def needs_first_password(self, user):
         account = self.entries[user]
-        was_enabled = account.password_state == "revoked" and self.policy(user) == "GenerateOnce"
-        return account.never_had_password or was_enabled or self.objects[user].wants_reset
+        self.void |= set(self.generated_for(user).values())
+        account.password, account.follows = None, ()
+        account.lacks_password = account.lacks_password or "revoked"
 
-    def _manage(self, user):
-        if password := self.secrets.get(self.secret_of(user)):
-            self._set(user, password)
+    def lost_secrets(self, logins):
+        """Yield what the operator must not have done in the last step, and note the Secrets."""
+        for name, value in self.secrets.items():
+            if name in self.written and value not in {None, logins.secrets.get(name)}:
+                yield f"Secret {name} is somebody else's, and was changed"
+            if value and value in set(logins.passwords.values()) - set(logins.secrets.values()):
+                yield f"Secret {name} had the only copy of a password"
+        self.secrets = dict(logins.secrets)
+        self.released &= self.secrets.keys()
 
-    def _set_initial(self, user):
-        if self.needs_first_password(user):
-            self._manage(user)
+    def broken_promises(self, logins):
+        """Yield what is wrong when the operator has had time."""
+        for user in USERS:
+            account, password = self.entries.get(user), logins.passwords.get(user)
+            left = {n for n in logins.secrets.keys() - self.written - self.released if user in n}
+            if not account:
+                yield from (f"Secret {name} has outlived its account" for name in left)
+                continue
+            if account.password not in {None, password}:
+                yield f"the password of {user} was replaced"
+            if account.disabled and password:
+                yield f"{user} is disabled and has a password"
+            if account.follows == self._source(user):
+                in_secret = logins.secrets.get(self.secret_of(user))
+                if user not in logins.working or password != in_secret:
+                    yield f"{user} cannot log in with its Secret"
+                elif password in self.void and self.policy(user) in GENERATING:
+                    yield f"{user} has a password again that was revoked or reset"
+            obj = self.acting(user)
+            is_served = obj and not (obj.deleted or account.disabled or self.protectors(user))
+            for name in left if is_served and self.can_use_secret(user) else ():
+                if name != self.secret_of(user) or logins.secrets[name] != password:
+                    yield f"Secret {name} is out of date"
 
-    def names_foreign_secret(self, user):
-        return self.secret_of(user) in self.secrets.keys() - self.generated
-
-    def _generate(self, user):
-        if not self.names_foreign_secret(user):
-            old, *_ = [*map(self.forget_secret, self.generated_for(user)), None]
-            self._write(user, old if old and old not in self.void else self.new_number())
-
-    def _write(self, user, password):
-        name = self.entries[user].secret = self.secret_of(user)
-        self.secrets[name] = password
-        self.generated.add(name)
-        self._set(user, password)
-
-    def _outdated_secrets(self, user):
-        """Return the Secrets with a first password that is no longer the account's."""
-        account = self.entries[user]
-        # A new object has no status that vouches for the password, so it tries it.
-        is_void = self.objects[user].is_new and account.password != account.last_set
-        is_in_use = account.password_state != "changed" and not is_void
-        kept = {account.last_set} if is_in_use else set()
-        return [name for name in self._first_secrets(user) if self.secrets[name] not in kept]
-
-    def _first_secrets(self, user):
-        return [name for name in self.generated_for(user) if name not in self.released]
-
-    def _generate_once(self, user):
-        is_due = self.needs_first_password(user)
-        if is_due and self.names_foreign_secret(user):
-            return
-        account = self.entries[user]
-        for name in self.generated_for(user) if is_due else self._outdated_secrets(user):
-            self.forget_secret(name)
-        if is_due:
-            self._write(user, self.new_number())
-        elif self._first_secrets(user) and self.secret_of(user) not in self.secrets:
-            name = self.secret_of(user)
-            self.secrets[name], account.secret = self.forget_secret(account.secret), name
-            self.generated.add(name)
+    def note_passwords(self, logins):
+        for user in filter(self.entries.get, USERS):
+            account = self.entries[user]
+            account.password, account.follows = logins.passwords.get(user), ()
+            if self.dates == "none" and not account.disabled:
+                account.lacks_password = ""  # From now on nobody can tell.

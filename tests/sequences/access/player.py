@@ -10,6 +10,7 @@ from controller.api import API_VERSION, GROUP, KINDS, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import ConnectionLostError
 from tests.sequences.access.histories import with_defaults
+from tests.sequences.access.passwords import OWN
 from tests.sequences.access.state import (
     BUILT_IN,
     GROUPS,
@@ -19,7 +20,7 @@ from tests.sequences.access.state import (
     State,
     pair_of,
 )
-from tests.support import backups, beds
+from tests.support import accounts, backups, beds
 from tests.support.bed import NAMESPACES, Bed
 from tests.support.directory import Directory
 from tests.support.installed import InstalledBed
@@ -62,6 +63,7 @@ class Player:
         self._delay = settings["deletion_delay"]
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
         rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
+        rules |= {"whole_seconds": settings["dates"] == "seconds"}
         self.bed = _Bed(seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules)
         self.directory = Directory(self.bed)
         self.on_write = lambda: None
@@ -78,6 +80,8 @@ class Player:
         pace = random.Random(settings["seed"]).choice([None, 1])
         self.bed.api.garbage_collector.writes_per_step = pace
         self.bed.lldap.hooks.append(self._on_lldap_call)
+        if settings["dates"] == "none":
+            self.bed.lldap.hooks.append(accounts.without_dates)
         self._hook_api()
         self.bed.settle()
 
@@ -304,6 +308,7 @@ class Player:
     def make_by_hand(self, name):
         if name in USERS:
             self.directory.make_user(name)
+            self.bed.lldap.set_password(name, OWN)
         else:
             self.directory.make_group(self.called[name])
         self._needs_resync = True
@@ -314,12 +319,21 @@ class Player:
         self._needs_resync = True
 
     def change_password(self, user):
-        self.bed.lldap.set_password(user, f"{user}'s own password")
+        self.bed.lldap.set_password(user, OWN)
         self._needs_resync = True
 
     def change_key(self):
         self.bed.lldap.change_key()
         self.keys += 1
+        self._needs_resync = True
+
+    def upgrade_lldap(self):
+        """lldap 0.6.3 gives every account the time of the upgrade as its dates."""
+        self.bed.lldap.hooks.remove(accounts.without_dates)
+        with self.bed.lldap.database() as store:
+            dates = dict.fromkeys(("modified_date", "password_modified_date"), store.now())
+            for row in store.state.users.rows.values():
+                row.columns |= dates
         self._needs_resync = True
 
     def back_up_lldap(self):

@@ -101,14 +101,15 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
         case ["reset_password", user]:
             policy = is_served(user) and model.policy(user)
-            is_blocked = policy == "GenerateOnce" and model.names_foreign_secret(user)
+            is_blocked = policy == "GenerateOnce" and not model.can_use_secret(user)
             return policy in {"InitialOnly", "GenerateOnce"} and not is_blocked
         case ["write_secret", name]:
             user = name.partition("-")[0]
             is_once = user in objects and model.policy(user) == "GenerateOnce"
-            return model.secrets.get(name) not in model.void and not is_once
+            return model.secrets.get(name) not in model.void - {None} and not is_once
         case ["delete_secret", name]:
-            return name in model.secrets
+            user = name.partition("-")[0]
+            return name in model.secrets or (user in objects and model.secret_of(user) == name)
         case ["new_year"]:
             return verbs <= set(OUTAGES)
         case ["make_by_hand", name]:
@@ -120,6 +121,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
         case ["change_password", user]:
             is_reset = user in objects and objects[user].wants_reset
             return is_visible(user) and not entries[user].disabled and not is_reset
+        case ["upgrade_lldap"]:
+            return model.dates == "none"
         case ["restore_lldap"]:
             return model.backup and _can_take_back(model)
     return True

@@ -616,3 +616,120 @@ exact members in a cycle take a user out of the including group too:
     - [settle]
     - [delete, ann, background]
     - [settle]
+a Secret is renamed after the key has changed:
+  fails: the Secret is only moved after a proof
+  steps:
+    - [create, bob, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [stop_lldap]
+    - [change_key]
+    - [edit, bob, {passwordSecretRef: {name: bob-2}}]
+    - [settle]
+a first password outlasts a crash and a new key:
+  fails: the key is only in the status
+  steps:
+    - [create, blue, {}]
+    - [settle]
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [crash_at_write, 8]
+    - [change_key]
+    - [settle]
+lldap is restored to before a first password that waited for its Secret:
+  steps:
+    - [write_secret, cyd-1]
+    - [create, blue, {}]
+    - [create, cyd, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete_secret, cyd-1]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+a Secret is renamed after a new key and a crash:
+  fails: the Secret is only moved after a proof
+  steps:
+    - [create, bob, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [change_key]
+    - [crash_at_write, 8]
+    - [edit, bob, {passwordSecretRef: {name: bob-2}}]
+    - [settle]
+an account that was once disabled waits for the password of its next object:
+  steps:
+    - [write_secret, ann-1]
+    - [create, ann, {expiresAt: '2030-01-01'}]
+    - [settle]
+    - [edit, ann, {expiresAt: null}]
+    - [settle]
+    - [force_delete, ann]
+    - [create, ann, {groups: [lldap_admin], passwordPolicy: Generate}]
+    - [settle]
+a retained name takes over from a retained inclusion:
+  steps:
+    - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
+    - [create, green, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [red, green]}]
+    - [settle]
+    - [stop_lldap]
+    - [delete, red, background]
+    - [delete, cyd, background]
+    - [settle]
+an account that was once disabled waits for its password after a restore:
+  steps:
+    - [write_secret, cyd-1]
+    - [create, cyd, {disabled: true, passwordPolicy: Generate}]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [edit, cyd, {disabled: null}]
+    - [lose_lldap_at_write, 1]
+    - [create, cyd-lldap_strict_readonly, {}]
+    - [restore, []]
+    - [settle]
+a retained name takes over from a retained membership of a renamed group:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, green, {deletionPolicy: Retain}]
+    - [create, bob, {groups: [green]}]
+    - [edit, bob, {deletionPolicy: Retain}]
+    - [create, bob-green, {deletionPolicy: Retain}]
+    - [settle]
+    - [rename_group, green, name reused]
+    - [settle]
+    - [delete_all, team-b, background]
+    - [settle]
+a former name keeps a member when its membership goes:
+  steps:
+    - [create, red, {}]
+    - [create, bob, {groups: [red]}]
+    - [create, bob-red, {}]
+    - [settle]
+    - [rename_group, red, '']
+    - [settle]
+    - [delete, bob-red, background]
+    - [settle]
+lldap is restored to before a first password, beside a group made by hand:
+  steps:
+    - [make_by_hand, blue]
+    - [write_secret, bob-1]
+    - [create, bob, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete_secret, bob-1]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+a membership that may not join takes over from no name:
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [rest, blue, dry-run]
+    - [edit, cyd, {deletionPolicy: Retain}]
+    - [delete, cyd, background]
+    - [settle]
+    - [adopt_elsewhere, cyd, {groups: [blue]}]
+    - [settle]
+    - [create, cyd-blue, {}]
+    - [settle]
+    - [rest, cyd, paused]
+    - [settle]

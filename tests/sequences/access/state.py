@@ -3,6 +3,7 @@
 An object is known by what it is for: "ann", "red", and the memberships "ann-red" and "ann-red-2".
 """
 
+from collections import Counter
 from dataclasses import dataclass, field
 from itertools import product
 
@@ -15,6 +16,7 @@ ENFORCING = ("Manage", "Generate")
 # Why somebody is in a group. LOST is a membership that went without its finalizer.
 HAND, SPEC, WRITTEN, LOST, INCLUDED = "hand", "spec", "written", "lost", "included"
 RETAINED = "retained"  # It is like HAND, but ends with allowedNamespaces.
+UNSEEN = "unseen"  # It marks an order of events that only later rounds may show.
 NAMED = frozenset({SPEC, WRITTEN, LOST})
 
 
@@ -30,7 +32,7 @@ class Object:
     wants_reset: bool = False  # reset-password-at has a value that was not acted on
     admitted: set = field(default_factory=set)  # names of spec.groups, at some time
     outdated: set = field(default_factory=set)  # groups that were revoked while it rested
-    misnamed: set = field(default_factory=set)  # groups that it names as before their renaming
+    misnamed: Counter = field(default_factory=Counter)  # renamings since it named each group
 
 
 @dataclass
@@ -40,12 +42,10 @@ class Entry:
     uuid: int
     origin: str = ""  # "created" or "adopted" while lldap names an owner
     left_by: tuple = ()  # the namespace that retained it, and its origin there
-    password: object = None
-    secret: str = ""  # the name of the generated one
     disabled: bool = False
-    password_state: str = ""  # "set" by the operator, "changed" in lldap, or "revoked"
-    last_set: object = None  # by the operator
-    never_had_password: bool = False
+    password: str | None = None  # It has to stay. Without one, the operator may set any.
+    follows: tuple = ()  # what made the Secret's password its password in this round
+    lacks_password: str = ""  # "never set" or "revoked"
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over
     binned: int = 0  # the year in which it went into the recycle bin
@@ -65,16 +65,19 @@ class State:
         self.entries = {name: Entry(0, "adopted") for name in BUILT_IN}
         self.reasons = {pair: set() for pair in product(USERS, GROUPS + BUILT_IN)}
         self.moved = set()  # users and groups that are not in their first namespace
-        self.secrets = {}  # name → password, which is a number
-        self.generated = set()  # names of Secrets
-        self.void = set()  # passwords
+        self.inherited = set()  # (user, group), granted in the namespace that the user has left
+        self.dates = settings["dates"]  # of lldap: "exact", whole "seconds" or "none"
+        self.secrets = {}  # name → password, or None until it is observed
+        self.written = set()  # Secrets that people made
+        self.edits = 0  # how often people have changed a Secret
+        self.void = set()  # passwords that the operator must not generate again
         self.released = set()  # generated Secrets that a change of policy has left to people
         self.denied = set()
         self.open = set()  # facts that the manual left open in the last `settle`
         self.numbers = 0
 
     def new_number(self):
-        """Return a password or uuid that nothing has had before."""
+        """Return a uid or uuid that nothing has had before."""
         self.numbers += 1
         return self.numbers
 
@@ -104,6 +107,12 @@ class State:
     def acting(self, name):
         found = self.owner(name)
         return found if found and not found.resting else None
+
+    def policy(self, user):
+        return self.objects[user].spec["passwordPolicy"]
+
+    def secret_of(self, user):
+        return self.objects[user].spec["passwordSecretRef"]["name"]
 
     def expired(self, obj):
         return int((obj.spec.get("expiresAt") or "9999")[:4]) <= self.year
