@@ -33,9 +33,13 @@ class Ldap:
     def attribute(self, user, name):
         return self._values(f"(uid={user})", name)
 
-    def _values(self, query, name):
+    def group_values(self, query, name):
+        """The values of an attribute in the groups that a filter finds."""
+        return self._values(query, name, "groups")
+
+    def _values(self, query, name, unit="people"):
         wanted = sansldap.LDAPFilter.from_string(query)
-        self._client.search_request(f"ou=people,{BASE}", filter=wanted, attributes=[name])
+        self._client.search_request(f"ou={unit},{BASE}", filter=wanted, attributes=[name])
         *entries, done = self._exchange()
         assert done.result.result_code.name == "SUCCESS", done
         return {v.decode() for entry in entries for each in entry.attributes for v in each.values}
