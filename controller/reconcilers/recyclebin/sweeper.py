@@ -12,11 +12,12 @@ from controller.access.declarations import Declarations
 from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import closes_gate, explain_probe
 from controller.dispatch.uninstall import UninstallGuard
-from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result
+from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import (
@@ -27,6 +28,7 @@ from controller.ownership.binned import (
     format_time,
 )
 from controller.ownership.entries import Entry, kind_of
+from controller.ownership.mark import Origin
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.returning import is_other_person
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
@@ -39,7 +41,7 @@ from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
 from informers import ApiFailure, StatusError, StatusKind
 from lldap import Group, LldapError, User
-from lldap.names import group_key
+from lldap.names import LLDAP_ADMIN, group_key
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
 _TO_EMPTY = -1.0  # In place of a wait: the group's members are to be removed, outside of its lock.
@@ -200,6 +202,7 @@ class BinSweeper:
             self.rate_limiter.forget(namespace, entry.uuid)
             return LIST_SECONDS
         refuse_protected(self.declarations(), namespace, entry)
+        _spare_adopted_admin(self.declarations(), entry, state)
         # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
         waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
         place, wait_seconds = self.rate_limiter.take(waiter)
@@ -258,6 +261,26 @@ class BinSweeper:
         self.events.normal(deleted_object(entry, state), EventReason.DELETED, note)
         for each in self.cache.rivals(kind_of(entry), _claim(entry, state)):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+
+
+def _spare_adopted_admin(declared: Declarations, entry: Entry, state: Binned) -> None:
+    """Raise while the namespace of the built-in groups is gone: somebody has to repair that.
+
+    The object of lldap_admin shows it, because the operator creates that again whenever it can.
+    """
+    mark, admins = state.mark, declared.mirror.group_by_name(LLDAP_ADMIN)
+    is_admin = isinstance(entry, User) and admins and declared.mirror.member(entry.id, admins.id)
+    is_adopted = mark.origin is Origin.ADOPTED and declared.rules.hands_out_rights(mark.namespace)
+    if admins is None or not (is_admin and is_adopted):
+        return
+    owner = declared.owner(admins)
+    is_back = owner is not None and owner.created >= format_time(state.deleted_at)
+    if owner is None or (is_back and declared.restore_seconds_left(owner)):
+        raise fail(
+            Reason.PROTECTED_ACCOUNT,
+            f"user {entry.id} is an adopted admin, and is not disabled while the namespace "
+            f"{mark.namespace} is deleted. Create the namespace again",
+        )
 
 
 def _claim(entry: Entry, state: Binned) -> str:
