@@ -5,15 +5,27 @@ site_dir: build/site
 strict: true
 use_directory_urls: false
 theme:
-  name: readthedocs
-  highlightjs: false
-  navigation_depth: 3
+  name: material
+  font: false # They would come from another host.
+  icon:
+    logo: material/account-key
+  features:
+    - content.code.copy
+    - navigation.footer
+    - search.highlight
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
 extra_css: [style.css]
 hooks: [docs/hooks.py]
 exclude_docs: /hooks.py
 plugins:
   - search
 markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
   - toc:
       permalink: true
 validation:
@@ -21,36 +33,44 @@ validation:
     anchors: warn
     absolute_links: warn
     unrecognized_links: warn
-  omitted_files: info
+  omitted_files: warn
+# Runbooks are joined into one page. Pages for contributors are linked from the home page.
+not_in_nav: |
+  /run/runbooks/Lldap*.md
+  /adr/*.md
+  /architecture.md
+  /benchmarks.md
+  /dependencies.md
+  /own-operator.md
 nav:
   - Home: index.md
   - Concepts: concepts.md
-  - Quick start: quickstart.md
-  - Install:
-      - With Helm: run/helm.md
-      - With Kustomize: run/install.md
-      - Move in from a running lldap: move/from-lldap.md
-      - Move in from bootstrap.sh: move/from-bootstrap.md
-      - Move in from Terraform: move/from-terraform.md
+  - Start with your lldap: start.md
+  - Quick start without an lldap: quickstart.md
   - Everyday tasks:
-      - Connect an application: guides/applications.md
-      - Users: guides/users.md
-      - Groups and memberships: guides/groups.md
-      - See who has access: guides/access.md
-      - Passwords: guides/passwords.md
       - Joining and leaving: guides/joining-and-leaving.md
+      - Users: guides/users.md
+      - Passwords: guides/passwords.md
+      - Groups and memberships: guides/groups.md
       - Admins: guides/admins.md
+      - Connect an application: guides/applications.md
+      - See who has access: guides/access.md
+      - Recycle bin: guides/recycle-bin.md
+  - Troubleshooting: run/troubleshooting.md
+  - Work from Git:
       - GitOps: guides/gitops.md
       - Validate, plan and dry-run: guides/validate-and-plan.md
-      - Recycle bin: guides/recycle-bin.md
-  - Advanced topics:
-      - Attributes: guides/attributes.md
-      - Linux and NAS accounts: guides/posix.md
-      - Ownership: guides/ownership.md
-      - Tenants and Kyverno: guides/tenants.md
-      - Several lldaps: guides/instances.md
+  - Install:
+      - Build the image: run/image.md
+      - With Helm: run/helm.md
+      - With Kustomize: run/install.md
+      - Settings: run/settings.md
+  - Move in:
+      - From a running lldap: move/from-lldap.md
+      - From bootstrap.sh: move/from-bootstrap.md
+      - From Terraform: move/from-terraform.md
+      - Comparison with other tools: compare.md
   - Operations:
-      - Troubleshooting: run/troubleshooting.md
       - Monitoring: run/monitoring.md
       - Runbooks: run/runbooks/README.md
       - Backup and restore: run/backup.md
@@ -61,6 +81,12 @@ nav:
       - Reliability: reliability.md
       - Releases: releases.md
       - Changelog: changelog.md
+  - Advanced topics:
+      - Attributes: guides/attributes.md
+      - Linux and NAS accounts: guides/posix.md
+      - Ownership and invitations: guides/ownership.md
+      - Tenants and Kyverno: guides/tenants.md
+      - Several lldaps: guides/instances.md
   - Reference:
       - LldapUser: reference/lldapuser.md
       - LldapGroup: reference/lldapgroup.md
@@ -69,21 +95,13 @@ nav:
       - Labels and annotations: reference/metadata.md
       - Conditions and reasons: reference/reasons.md
       - Events: reference/events.md
+      - Logs: reference/logs.md
       - Commands: reference/commands.md
+      - The output of access: reference/access-command.md
       - Configuration: reference/configuration.md
       - Metrics: reference/metrics.md
       - Limits: reference/limits.md
+      - Rules for users and groups: reference/rules.md
       - Membership rules: reference/access.md
       - What a tenant cannot do: reference/tenant-safety.md
-      - Comparison with other tools: compare.md
-  - Contributing:
-      - Architecture: architecture.md
-      - Benchmarks: benchmarks.md
-      - Write your own operator: own-operator.md
-      - Dependencies: dependencies.md
-      - "Decision 1: leader election": adr/0001-leader-election.md
-      - "Decision 2: one harness": adr/0002-harness.md
-      - "Decision 3: stable manifests": adr/0003-manifests-of-a-directory.md
-      - "Decision 4: the record of grants": adr/0004-grants.md
-      - "Decision 5: order of work": adr/0005-work-order.md
-      - "Decision 6: lost status updates": adr/0006-unrecorded.md
+      - Glossary: reference/glossary.md

@@ -7,12 +7,16 @@ from shlex import quote
 
 import pytest
 
+from lldap.opaque import Argon2
 from tests.docs.test_inline import kubectl_commands
+from tests.docs.test_start import APPLY_AGAIN
 from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docsetups import make_family, own_password
 from tests.support.helm import CHART, HELM, NO_HELM
+from tests.support.lldap_session import log_in
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
 
@@ -24,7 +28,9 @@ PAGES = [
     "run/upgrade.md",
     "guides/tenants.md",
 ]
-FIRST_PASSWORD = "kubectl get secret alice-password -o jsonpath={.data.password} | base64 -d"
+FIRST_PASSWORD = (
+    "kubectl -n people get secret alice-password -o jsonpath={.data.password} | base64 -d"
+)
 READ_PASSWORD = "kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password} | base64 -d"
 HELM_PAGE, SWITCH = DOCS / "run/helm.md", "## Switch to Helm"
 OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
@@ -39,7 +45,7 @@ def reader(tmp_path):
 
 
 def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):
-    assert {DOCS / page for page in (*PAGES, "run/helm.md")} == ON_A_CLUSTER
+    assert {DOCS / page for page in (*PAGES, "run/helm.md", "start.md")} == ON_A_CLUSTER
     start, trouble, uninstall, *again = (DOCS / page for page in PAGES)
     reader.go(start)
     lldap, password = reader.nodes.lldap, run(reader, FIRST_PASSWORD)
@@ -53,7 +59,7 @@ def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader)
     assert run(reader, WHAT_STAYS) == before
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     reader.shell.typed = run(reader, READ_PASSWORD)
-    run(reader, "kubectl delete namespace lldap-operator")
+    run(reader, "kubectl delete namespace lldap-operator people")
     for page in again:
         reader.go(page)
 
@@ -72,7 +78,7 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
     (values,) = (block for block in blocks(HELM_PAGE) if block.file)
     (reader.shell.folder / values.file).write_text(values.text)
     reader.go(HELM_PAGE, start=SWITCH)
-    run(reader, "kubectl -n lldap-operator exec deployment/lldap-operator -- lldap-operator doctor")
+    run(reader, "kubectl lldap doctor")
     assert (run(reader, OBJECTS), reader.nodes.lldap.directory()) == before
 
     newer = shutil.copytree(CHART, reader.shell.folder / "newer")
@@ -84,6 +90,24 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
     assert "conflict" in output
     run(reader, f"{upgrade} --force-conflicts")
     assert "Mail" in run(reader, "kubectl get crds -o jsonpath={..additionalPrinterColumns}")
+
+
+@pytest.mark.skipif(not HELM, reason=NO_HELM)
+def test_one_admin_moves_in_loses_the_namespace_people_and_backs_out(reader):
+    start = DOCS / "start.md"
+    run(reader, "kubectl create namespace auth")
+    reader.go(start, stop="## 2. Export")
+    lldap = reader.nodes.lldap
+    make_family(lldap.lldap, Argon2(permits=1))
+    reader.go(start, start="## 2. Export", stop="## Back out")
+    run(reader, "kubectl delete namespace people --timeout=60s")
+    run(reader, APPLY_AGAIN)
+    run(reader, "kubectl -n people wait --for=create lldapgroup/default--lldap-admin")
+    run(reader, "kubectl -n people wait --for=condition=GroupsReady lldapuser/alice")
+    assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
+    reader.go(start, start="## Back out")
+    assert "lldap-operator" not in run(reader, WHAT_GOES)
+    assert log_in(lldap.lldap, "alice", own_password("alice")).rights() == "admin"
 
 
 def save_release(reader):

@@ -13,7 +13,8 @@ from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.ldap import BASE, Ldap, binds
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.docpages import DOCS, ROOT, blocks, pages
-from tests.support.migration import VIRTUAL, apply_text
+from tests.support.docsetups import install
+from tests.support.migration import apply_text
 
 GUIDE = DOCS / "guides/applications.md"
 FILTER_START = re.compile(r"\((?:[&|!]\(|(?:memberOf|objectClass|uid|mail)=)", re.IGNORECASE)
@@ -23,6 +24,7 @@ INSUFFICIENT_ACCESS = 50
 
 def filters_in(text):
     """Yield each whole LDAP filter of a text."""
+    text = re.sub(r"\\\n *", "", text)  # A string in YAML goes on in the next line.
     position = 0
     while found := FILTER_START.search(text, position):
         position, depth = found.start() + 1, 1
@@ -44,7 +46,7 @@ def guide_block(word):
 
 def fill_in(query, login):
     """Fill in what Authelia and nslcd fill in, and the names of this lldap."""
-    names = {"{username_attribute}": "uid", "{mail_attribute}": "mail", "cn=family": "cn=staff"}
+    names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
     names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
     for name, value in names.items():
         query = query.replace(name, value)
@@ -72,7 +74,6 @@ def settings_of_authelia(bed):
     pod = deployment["spec"]["template"]["spec"]
     (container,), (volume,) = pod["containers"], pod["volumes"]
     secret = bed.get("Secret", volume["secret"]["secretName"], "auth")
-    assert deployment["metadata"]["annotations"] == {"reloader.stakater.com/search": "true"}
     assert secret["metadata"]["annotations"]["reloader.stakater.com/match"] == "true"
     found = {}
     for each in container["env"]:
@@ -93,39 +94,20 @@ def site(request):
     with ExitStack() as stack:
         url, port = stack.enter_context(running_lldap(request.param))
         bed = stack.enter_context(real_bed(url, None))
-        bed.start(rules={"ldap_url": f"ldap://127.0.0.1:{port}", "base_dn": BASE})
-        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "auth"}})
         admin = LldapAdmin(bed)
         for name in ("ann", "sam", "eve", "boss"):
             admin.make_user(name, f"{name}@example.org")
         admin.add("boss", 1)
-        admin.make_group("staff", "ann", "sam", "eve")
-        account = guide_block("# authelia-account.yaml")
-        apply_text(bed, account.replace("namespace: lldap-operator", f"namespace: {VIRTUAL}"))
-        apply_text(bed, guide_block("# groups.yaml"))
+        admin.make_group("family", "ann", "sam", "eve")
+        install(bed, LLDAP_LDAP_URL=f"ldap://127.0.0.1:{port}", LLDAP_BASE_DN=BASE)
+        apply_text(bed, guide_block("# accounts/authelia.yaml"))
         bed.run(3)
-        invite_staff(bed, admin)
         settings = settings_of_authelia(bed)
         assert settings["ADDRESS"] == f"ldap://127.0.0.1:{port}"
-        assert settings["USER"] == f"uid=authelia,ou=people,{settings['BASE_DN']}"
+        assert settings["USER"] == f"uid=svc-authelia,ou=people,{settings['BASE_DN']}"
         application = stack.enter_context(closing(Application(port)))
-        assert application.bind("authelia", settings["PASSWORD_FILE"])
+        assert application.bind("svc-authelia", settings["PASSWORD_FILE"])
         yield bed, application, port
-
-
-def invite_staff(bed, admin):
-    assert bed.ready("LldapGroup", "staff", "auth") == ("False", "NotAdopted")
-    (invitation,) = re.findall("`(invite .*?)`", GUIDE.read_text())
-    assert invitation in bed.message("LldapGroup", "staff", "auth")
-    groups = admin.ask("{groups {id displayName}}")["groups"]
-    (number,) = (each["id"] for each in groups if each["displayName"] == "staff")
-    change = {
-        "id": number,
-        "insertAttributes": [{"name": "kubernetes-owner", "value": [invitation]}],
-    }
-    admin.ask("mutation($g: UpdateGroupInput!) {updateGroup(group: $g) {ok}}", g=change)
-    bed.run(720, step=60)
-    assert bed.ready("LldapGroup", "staff", "auth") == ("True", "Verified")
 
 
 def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
@@ -146,15 +128,11 @@ def test_every_filter_of_the_manual_keeps_disabled_and_expired_people_out(site):
         }
 
     assert found() == dict.fromkeys(FILTERS, people)
-    assert application.members("wiki") == people
-    disabled = guide_block("disabled: true")
-    apply_text(bed, disabled)
-    apply_text(
-        bed, disabled.replace("sam", "eve").replace("disabled: true", "expiresAt: '2001-01-01'")
-    )
+    bed.user("sam", "people", passwordPolicy="Ignore", disabled=True)
+    bed.user("eve", "people", passwordPolicy="Ignore", expiresAt="2001-01-01")
     bed.run(5)
-    assert bed.ready("LldapUser", "sam", "auth") == ("True", "Disabled")
-    assert bed.ready("LldapUser", "eve", "auth") == ("True", "Expired")
+    assert bed.ready("LldapUser", "sam", "people") == ("True", "Disabled")
+    assert bed.ready("LldapUser", "eve", "people") == ("True", "Expired")
     assert found() == {each: {"ann"} for each in FILTERS}
     assert application.finds("(objectClass=person)", "sam"), "which is why a filter is needed"
 

@@ -12,6 +12,7 @@ from tests.support.docpages import ROOT, blocks, inline_commands, pages
 FILLED = {"NAME": "alice-password", "POD": "lldap-operator-0", "DIR": "people"}
 # Run as a block of another page, for it ends the operator.
 ELSEWHERE = "kubectl -n lldap-operator scale deploy lldap-operator --replicas=0"
+PLUGIN = "kubectl lldap"
 FLAGS = re.compile(r" -[no] \S+| --?\S+")
 # What a command cannot do without, where a sentence only names it.
 NEEDED = {"import-bootstrap": ["bootstrap"], "release": ["--all"]}
@@ -28,7 +29,11 @@ def commands(program):
 
 def kubectl_commands():
     """Those that are whole, filled in. One without a noun only names a kind of command."""
-    whole = {each for each in commands("kubectl") if len(FLAGS.sub("", each).split()) > 2}
+    whole = {
+        each
+        for each in commands("kubectl") - commands(PLUGIN)
+        if len(FLAGS.sub("", each).split()) > 2
+    }
     return {
         re.sub(r"\b[A-Z]{3,}\b", lambda found: FILLED[found[0]], each)
         for each in whole - {ELSEWHERE}
@@ -62,9 +67,9 @@ def test_the_code_that_contributors_read_works():
         exec(text, {"Bed": Bed})  # it asserts by itself
 
 
-@pytest.mark.parametrize("command", sorted(commands("lldap-operator")))
+@pytest.mark.parametrize("command", sorted(commands("lldap-operator") | commands(PLUGIN)))
 def test_our_own_commands_are_understood(command):
-    arguments = [FILLED.get(word, word) for word in command.split()[1:]]
+    arguments = [FILLED.get(word, word) for word in command.removeprefix("kubectl ").split()[1:]]
     if len(arguments) == 1:
         arguments += NEEDED.get(arguments[0], [])
     assert _parser().parse_args(arguments).command == arguments[0]

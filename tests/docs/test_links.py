@@ -35,13 +35,15 @@ def in_navigation(entries):
                 yield from in_navigation(value)
 
 
-def test_every_page_is_in_the_navigation_once():
-    listed = list(in_navigation(yaml.safe_load(CONFIG.read_text())["nav"]))
+def test_every_page_for_users_is_in_the_navigation_once():
+    config = yaml.safe_load(CONFIG.read_text())
+    listed = list(in_navigation(config["nav"]))
     assert sorted(listed) == sorted(set(listed))
-    below = [str(page.relative_to(DOCS)) for page in pages()]
-    runbooks = {name for name in below if name.startswith("run/runbooks/Lldap")}
-    on_site = {*below, "changelog.md"} - runbooks
+    apart = {page for pattern in config["not_in_nav"].split() for page in DOCS.glob(pattern[1:])}
+    on_site = {str(page.relative_to(DOCS)) for page in set(pages()) - apart} | {"changelog.md"}
     assert on_site == set(listed), "put the page into nav of mkdocs.yml"
+    linked = {(page.parent / link).resolve() for page in pages() for link in links(page)}
+    assert not apart - linked, "a page outside the navigation needs a link"
 
 
 @pytest.mark.slow

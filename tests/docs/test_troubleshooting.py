@@ -28,7 +28,9 @@ def test_the_page_lists_the_fields_of_the_json_log():
     error = (ValueError, ValueError(), None)
     record = logging.makeLogRecord({**about(resource, "Verified"), "name": "x", "exc_info": error})
     record.levelname = "ERROR"
-    table = prose(PAGE).partition("| field | content |")[2].partition("\n\n")[0]
+    table = (
+        prose(DOCS / "reference/logs.md").partition("| field | content |")[2].partition("\n\n")[0]
+    )
     cells = re.findall(r"^\| (`.*?) \|", table, flags=re.MULTILINE)
     listed = [word.strip("`") for cell in cells for word in cell.split(", ")]
     assert listed == list(json.loads(JsonFormatter().format(record)))

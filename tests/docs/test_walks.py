@@ -1,5 +1,6 @@
 """Every command and every manifest of every page is run and applied, in the page's order."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -15,6 +16,7 @@ ON_A_CLUSTER = {
     DOCS / name
     for name in (
         "quickstart.md",
+        "start.md",
         "run/install.md",
         "run/helm.md",
         "run/troubleshooting.md",
@@ -63,7 +65,7 @@ class Reader(Walk):
     def _command(self, block):
         super()._command(block)
         for name, saved in self._saved.items():
-            if f"apply --server-side -f {name}\n" in block.text:
+            if re.search(rf"apply --server-side.* -f {name}\s", block.text):
                 for document in our_objects(saved):
                     self._check_saved(saved, document)
 

@@ -9,7 +9,8 @@ from controller.process.clock import SystemClock
 from sandbox.controlplane import free_ports
 from sandbox.lldap.server import Lldap
 from tests.support.cluster import namespace_controller
-from tests.support.docshell import Shell
+from tests.support.docsetups import ONE_ADMIN
+from tests.support.docshell import POD_SETTINGS, Shell
 from tests.support.docwalk import Walk
 from tests.support.envtest import wait_until
 from tests.support.live import LiveLldap, Replica
@@ -72,7 +73,9 @@ class Nodes:
         config = self._cluster.write_kubeconfig(account)
         shutil.copy(config, self._folder / POD_CONFIG)
         (self._folder / PASSWORD_FILE).write_bytes(own["password"])
-        environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url}
+        settings = _settings(api)
+        (self._folder / POD_SETTINGS).write_text(" ".join(map("=".join, settings.items())))
+        environ = {"KUBECONFIG": str(config), "LLDAP_URL": self.url, **settings}
         environ |= {"LOG_FORMAT": "json", "LOG_LEVEL": "info"}
         replica = Replica(POD, self._folder / POD, environ)
         replica.log.unlink(missing_ok=True)  # that of an earlier Pod
@@ -93,6 +96,14 @@ class Nodes:
         body = {"metadata": {**template["metadata"], "name": POD}, "spec": template["spec"]}
         answer = api.call("POST", PODS, body)
         assert answer.status == 201, answer.body
+
+
+def _settings(api):
+    """Those of the Deployment's ConfigMap that name no server."""
+    (container,) = api.call("GET", DEPLOYMENT).body["spec"]["template"]["spec"]["containers"]
+    name = container["envFrom"][0]["configMapRef"]["name"]
+    data = api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{name}").body["data"]
+    return {variable: data[variable] for variable in data.keys() & ONE_ADMIN}
 
 
 def _has_replicas(answer):

@@ -14,6 +14,7 @@ _LINK = re.compile(r"!?\[(?:[^\]\[]|\[[^\]]*\])*\]\(([^)\s]+)(?: \"[^\"]*\")?\)"
 _CODE = re.compile(r"`[^`]*`")
 _COMMAND = re.compile(r"`((?:kubectl|lldap-operator|make|docker) [^`]+)`")
 _FILE = re.compile(r"# ([\w./-]+\.ya?ml)")
+_EDITED_FILE = re.compile(r"# in ([\w./-]+\.ya?ml)")
 
 
 @dataclass(frozen=True)
@@ -54,6 +55,12 @@ class Block:
     def file(self):
         """The file that readers save it in, by its first line; "" if it names none."""
         found = _FILE.fullmatch(self.text.partition("\n")[0])
+        return found[1] if found else ""
+
+    @property
+    def edited_file(self):
+        """The saved file of which it shows the fields that change; "" if it names none."""
+        found = _EDITED_FILE.fullmatch(self.text.partition("\n")[0])
         return found[1] if found else ""
 
 

@@ -10,9 +10,10 @@ from controller.configuration.rules import Rules
 from tests.support.bed import CLUSTER
 from tests.support.docpages import ROOT
 from tests.support.lldap_session import log_in
-from tests.support.migration import apply_object, client_of
+from tests.support.migration import apply_object
 
 PEOPLE = "people"
+FAMILY = {"alice": ["family", "lldap_admin"], "bob": ["family"]}
 VALUES = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_text())
 ONE_ADMIN = {**VALUES["settings"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": VALUES["virtualGroupNamespace"]}
 """The operator's settings, as the shipped values make them."""
@@ -37,26 +38,28 @@ def install(bed, **settings):
     bed.settle()
 
 
-def make_family(bed):
+def make_family(lldap, stretch):
     """alice and bob were made in lldap's web UI. Both are in `family`, and alice is an admin."""
-    client, admin = client_of(bed), log_in(bed.lldap)
-    family = client.create_group_with_details("family")
-    for user in ("alice", "bob"):
-        client.create_user(user, f"{user}@example.org")
-        client.add_user_to_group(user, family.id)
-        assert admin.register(user, own_password(user), stretch=bed.stretch) == (200, 200)
-    client.add_user_to_group("alice", client.find_group_by_name("lldap_admin"))
+    admin = log_in(lldap)
+    admin.data('mutation {createGroup(name: "family") {id}}')
+    ids = {g["displayName"]: g["id"] for g in admin.data("{groups {id displayName}}")["groups"]}
+    add = "mutation($u: String!, $g: Int!) {addUserToGroup(userId: $u, groupId: $g) {ok}}"
+    for user, groups in FAMILY.items():
+        admin.create_user(user, email=f"{user}@example.org")
+        assert admin.register(user, own_password(user), stretch=stretch) == (200, 200)
+        for group in groups:
+            admin.data(add, u=user, g=ids[group])
 
 
 def one_admin(bed):
-    make_family(bed)
+    make_family(bed.lldap, bed.stretch)
     install(bed)
 
 
 def moved_in(bed):
     one_admin(bed)
     _declare(bed, "LldapGroup", "family", displayName="family")
-    for user, groups in (("alice", ["family", "lldap_admin"]), ("bob", ["family"])):
+    for user, groups in FAMILY.items():
         spec = {"username": user, "email": f"{user}@example.org", "passwordPolicy": "Ignore"}
         _declare(bed, "LldapUser", user, groups=groups, **spec)
     bed.run(3)

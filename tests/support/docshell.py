@@ -13,6 +13,7 @@ from tests.support.kustomize import KUBECTL
 
 SECONDS = 90.0
 FORWARDED = "http://localhost:17170"
+POD_SETTINGS = "pod-settings"  # a file with what the Pod has from its ConfigMap
 
 # What readers have and this machine has not. `kubectl exec` into the operator's Pod, and a
 # container of its image, run the program here; what the nodes of a cluster do is done by the test.
@@ -23,7 +24,7 @@ for word in "$@"; do
     exec)
       while [ "$1" != -- ]; do shift; done
       shift
-      exec env $POD_ENVIRONMENT "$@" ;;
+      exec env $POD_ENVIRONMENT $(cat ~/pod-settings) "$@" ;;
     logs)  # kubectl chooses the Pods, and the test has a file with the log of each
       chosen=()
       for each in "$@"; do
@@ -46,7 +47,7 @@ exec KUBECTL "$@"
 exec PYTHON -m controller "$@"
 """,
     "kubectl-lldap": """#!/bin/bash
-[ -n "${LLDAP_URL:-}" ] || export $POD_ENVIRONMENT
+[ -n "${LLDAP_URL:-}" ] || export $POD_ENVIRONMENT $(cat ~/pod-settings)
 exec PYTHON -c 'from controller.__main__ import plugin; raise SystemExit(plugin())' "$@"
 """,
     "docker": """#!/bin/bash
@@ -63,6 +64,9 @@ exec HELM "$@"
 """,
     "kind": """#!/bin/bash
 [ "$1" != load ] || grep -qxF "$3" ~/images
+""",
+    "pipx": """#!/bin/bash
+[ "$*" = "install ." ]
 """,
     "openssl": """#!/bin/bash
 exec PYTHON -c 'import secrets, sys; print(secrets.token_hex(int(sys.argv[1])))' "${@: -1}"
@@ -85,6 +89,7 @@ class Shell:
         (self.folder / "deploy").symlink_to(ROOT / "deploy")
         (self.folder / "Dockerfile").symlink_to(ROOT / "Dockerfile")
         (self.folder / "docs").symlink_to(ROOT / "docs")
+        (folder / POD_SETTINGS).touch()
         self._state = folder / "state"
         self._output = folder / "output"
         self._environment = {

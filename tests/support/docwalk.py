@@ -3,6 +3,7 @@
 import re
 import time
 from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import replace
 
 import yaml
 
@@ -20,7 +21,7 @@ from tests.support.migration import apply_object, client_of
 HOME = "lldap-operator"
 NAMESPACES = ("default", HOME, "kube-system")
 PATIENCE_SECONDS = 20.0
-_CAN_BE_REPEATED = re.compile(r"kubectl (-n \S+ )?(apply|wait|get|describe|logs) ")
+_CAN_BE_REPEATED = re.compile(r"kubectl (-n \S+ )?(apply|wait|get|describe|logs|lldap access) ")
 
 
 class Walk:
@@ -43,9 +44,15 @@ class Walk:
             if block.language == "sh":
                 self._command(block)
             elif block.language == "yaml":
-                self._manifest(block)
+                self._manifest(self._whole_file(block) if block.edited_file else block)
             elif block.language == "text" and self._output and not block.is_of_another_machine:
                 self._compare_output(block)
+
+    def _whole_file(self, block):
+        """The block as if it showed the file after the edit."""
+        document = yaml.safe_load((self.shell.folder / block.edited_file).read_text())
+        document["spec"] |= yaml.safe_load(block.text)["spec"]
+        return replace(block, text=f"# {block.edited_file}\n{yaml.safe_dump(document)}")
 
     def _compare_output(self, block):
         """Events follow the status a moment later, so a reader who misses them looks again."""
