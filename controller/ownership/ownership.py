@@ -3,6 +3,7 @@
 from typing import Final
 
 from controller.api import LLDAP_USER, DeletionPolicy, Kind
+from controller.api.commands import command_line
 from controller.configuration.rules import Rules
 from controller.harness import Resource, Service
 from controller.kubernetes.cache import Cache
@@ -239,9 +240,10 @@ class Ownership:
 
 
 def moved_command(instance: str, resource: Resource) -> str:
-    """Return the command that frees objects whose former instance no longer has an operator."""
-    where = f"--lldap-instance {instance} --namespace {resource.namespace}"
-    return f"lldap-operator release {where} --moved"
+    """Return the command that frees an object whose former instance no longer has an operator."""
+    where = ("--lldap-instance", instance, "--namespace", resource.namespace)
+    which = f"{resource.kind.lower()}/{resource.name}"
+    return command_line("release", *where, "--moved", "--object", which)
 
 
 def origin_in_status(resource: Resource) -> Origin | None:

@@ -10,10 +10,18 @@ from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights, has_no_object
-from controller.access.specs import allows, group_name_of, has_expired, is_exact, spares
+from controller.access.specs import (
+    allows,
+    group_name_of,
+    has_disabled_address,
+    has_expired,
+    is_exact,
+    spares,
+)
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, is_suspended
+from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from lldap import Group, User
@@ -22,6 +30,7 @@ from lldap.names import group_key
 BY_HAND = "added in lldap"
 DISABLED = "disabled"
 IN_RECYCLE_BIN = "in the recycle bin"
+OBJECT_DELETED = "its object was deleted, and it can still log in"
 
 _SOURCES = {
     Source.GROUPS: "spec.groups",
@@ -92,7 +101,7 @@ def find_undeclared(declared: Declarations) -> list[Undeclared]:
             Undeclared(
                 kind=kind,
                 name=name,
-                state="the operator's account" if is_own else _state(declared, each),
+                state="the operator's account" if is_own else _undeclared_state(declared, each),
                 is_privileged=is_privileged,
                 related=tuple(sorted(related)),
             )
@@ -236,6 +245,13 @@ def _describe(plan: AccessPlan, answer: Answer) -> str:
     if source is not None and is_suspended(source):
         text += " (paused or in dry-run)"
     return text + (" (kept since the upgrade)" if answer.is_outdated else "")
+
+
+def _undeclared_state(declared: Declarations, entry: Entry) -> str:
+    state = _state(declared, entry)
+    if state or not isinstance(entry, User) or last_owner(entry) is None:
+        return state
+    return DISABLED if has_disabled_address(entry) else OBJECT_DELETED
 
 
 def _state(declared: Declarations, entry: Entry) -> str:

@@ -47,7 +47,7 @@ class Owners:
         mark = self.ownership.new_mark(resource, origin or Origin.ADOPTED)
         if state is None:
             self._write(entry, str(mark), former_owner_values(None, taken_from))
-            self._report_adoption(resource, entry, standing)
+            self._report_adoption(resource, entry, standing, taken_from)
             adopted = self.directory.reread(entry)
         else:
             with self.restoring.restore(resource, entry, state, dropped or Update()) as also:
@@ -96,7 +96,9 @@ class Owners:
         else:
             self.directory.update(entry, update)
 
-    def _report_adoption(self, resource: Resource, entry: Entry, standing: Standing) -> None:
+    def _report_adoption(
+        self, resource: Resource, entry: Entry, standing: Standing, taken_from: str | None
+    ) -> None:
         events, words = self.events, describe_entry(entry)
         if standing is Standing.UNMARKED:
             note = (
@@ -106,5 +108,12 @@ class Owners:
             events.warning(resource, EventReason.MARK_RESTORED, note)
         elif standing is Standing.TAKE_BACK:
             events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
+        elif taken_from is not None:
+            note = (
+                f"{words} was adopted in lldap. It comes from another namespace or cluster, so it "
+                "joins no built-in group until this object is invited. If spec.groups names one, "
+                "the condition GroupsReady gives the command"
+            )
+            events.warning(resource, EventReason.ADOPTED, note)
         else:
             events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")

@@ -14,7 +14,7 @@ from tests.support.directory import Directory
 PAIRS = sorted(SITUATIONS, key=lambda pair: (pair[1], pair[0].kind))
 WHAT_TO_DO = re.compile(
     r"\b(add|change|check|choose|correct|create|delete|let|look|make|must|put|remove|removed|see|"
-    r"set|stop|use|wait)\b|(lldap-operator|kubectl lldap) release|comes back|tried again|once more",
+    r"set|stop|use|wait)\b|kubectl lldap release|comes back|tried again|once more",
     re.IGNORECASE,
 )
 

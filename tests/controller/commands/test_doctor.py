@@ -4,6 +4,7 @@ import random
 import socketserver
 import ssl
 import threading
+from argparse import Namespace
 from contextlib import ExitStack
 
 import pytest
@@ -11,7 +12,12 @@ import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE
+from controller.commands.access.report import find_undeclared
+from controller.commands.access.snapshot import read_snapshot
 from controller.commands.cli import main
+from controller.commands.doctor import command as doctor_command
+from controller.commands.doctor import run_doctor
+from controller.configuration.config import detect
 from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
@@ -25,9 +31,13 @@ from sandbox.lldap.tables import Attribute
 from sandbox.lldap.transport import InProcessTransport
 from tests.informers.rawserver import RawServer
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.support.bed import Bed
 from tests.support.certificates import Authority
+from tests.support.directory import Directory
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
+from tests.support.migration import on_servers_of
+from tests.support.planning import sources_of
 from tests.support.sandboxed import DEFINITIONS, Sandbox
 
 pytestmark = pytest.mark.slow
@@ -370,3 +380,55 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_pat
         url = server.url.replace("https", "ldaps")
         _, said = ward.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url, LLDAP_CA_FILE=str(ca))
     assert "does not answer as lldap's LDAP port does" in said, "the handshake must succeed"
+
+
+# --- trouble with objects ----------------------------------------------------------------------
+
+
+def examined(bed):
+    """The findings about objects and owners, and the last line."""
+    said = []
+    with on_servers_of(bed, doctor_command) as settings:
+        run_doctor(Namespace(), settings, detect({}, terminal=False), said.append)
+    return [" ".join(line.split()) for line in said]
+
+
+def test_objects_that_are_not_ready_or_lack_a_group_are_listed():
+    bed = Bed()
+    bed.group("family")
+    bed.user("alice", groups=["famly"])
+    bed.user("bob", passwordPolicy="Manage", passwordSecretRef={"name": "missing"})
+    bed.user("carol", groups=["family"], disabled=True)
+    bed.user("theirs", labels={INSTANCE_LABEL: "other"})
+    bed.run(3)
+    said = examined(bed)
+    alice, bob = (line for line in said if line.startswith("note Lldap"))
+    assert alice.startswith("note LldapUser team-a/alice: GroupsReady is False (GroupsMissing)")
+    assert 'Write "family"' in alice
+    assert bob.startswith("note LldapUser team-a/bob: Ready is False (SecretNotFound)")
+    assert said[-1].endswith(", 2 objects need attention")
+
+
+def test_an_object_in_trouble_changes_the_last_line_and_not_the_exit_code(ward):
+    ward.user("alice")
+    code, said = ward.doctor()
+    assert (code, said.splitlines()[-1]) == (0, "the setup is right, but 1 object needs attention")
+
+
+def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
+    bed = Bed(recycle_bin_seconds=3600)
+    for name in ("adopted", "by-hand", "disabled", "back"):
+        Directory(bed).make_user(name)
+    bed.start()
+    for name in ("adopted", "disabled", "back", "binned"):
+        bed.user(name, disabled=name == "disabled")
+    bed.run(3)
+    bed.delete("LldapUser", "")
+    bed.run(3)
+    bed.user("back")
+    bed.run(3)
+    assert (
+        "note accounts whose object was deleted: they can still log in: adopted (team-a/adopted)"
+    ) in examined(bed)
+    undeclared = find_undeclared(read_snapshot(sources_of(bed)[0]))
+    assert [each.name for each in undeclared if "object was deleted" in each.state] == ["adopted"]

@@ -319,8 +319,8 @@ def test_what_is_released_can_be_taken_up_again(bed, release):
 
 # --- what moved to another instance ----------------------------------------------------------
 
-COMMAND = "lldap-operator release --lldap-instance default --namespace team-a --moved"
-MOVED = COMMAND.split()[2:]
+COMMAND = "kubectl lldap release --lldap-instance default --namespace team-a --moved"
+MOVED = COMMAND.split()[3:]
 
 
 @pytest.fixture
@@ -354,7 +354,7 @@ def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved
     assert "is still owned by instance default for team-a/alice" in message
     assert "LLDAP_URL" in message
     assert "Delete one of the two" not in message
-    assert message.endswith(COMMAND)
+    assert message.endswith(f"`{COMMAND} --object lldapuser/alice`")
 
     release(*MOVED, marks=True)
     moved.user("alice", labels={INSTANCE_LABEL: "other"})  # the schema of badge did not move
@@ -366,4 +366,4 @@ def test_an_object_that_is_held_says_the_very_command(moved):
     moved.start(rules={"instance": "other"})
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "HeldByOtherInstance")
-    assert moved.message("LldapUser", "alice").endswith(COMMAND)
+    assert moved.message("LldapUser", "alice").endswith(f"`{COMMAND} --object lldapuser/alice`")

@@ -205,7 +205,7 @@ def test_a_label_change_leaves_lldap_as_it_is_but_for_the_mark(running):
         for kind, name in OBJECTS:
             assert bed.ready(kind, name) == ("False", "HeldByOtherInstance")
         assert "HeldByOtherInstance" in other.events.reasons()
-        assert "lldap-operator release" in bed.message("LldapUser", "alice")
+        assert "kubectl lldap release" in bed.message("LldapUser", "alice")
         assert not Directory(other).has_user("alice")
         bed.start()
     run(60, bed, other)

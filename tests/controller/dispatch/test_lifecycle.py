@@ -156,7 +156,8 @@ def test_an_object_that_another_instance_holds_waits_and_says_for_whom(bed, dire
     assert "HeldByOtherInstance" not in bed.events.reasons()
     bed.run(60, step=10)
     told = [note for _, _, reason, note in bed.events.seen if reason == "HeldByOtherInstance"]
-    command = "lldap-operator release --lldap-instance other --namespace team-a --moved"
+    where = "--lldap-instance other --namespace team-a"
+    command = f"`kubectl lldap release {where} --moved --object lldapuser/alice`"
     assert told[0].endswith(command)
     assert bed.message("LldapUser", "alice").endswith(command)
     assert not directory.has_user("alice")
