@@ -166,6 +166,8 @@ class _Builder:
             raise UnreadableError(line, why) from None
         if len(values) > 1:
             why = "kubectl applies only the first object here: write --- and a newline between them"
+            if "\r---" in self._text:
+                why = "kubectl applies only the first object: the lines end in CR, so save with LF"
             raise UnreadableError(self._document.line, why)
         return values[0] if values else None
 

@@ -51,6 +51,7 @@ UNREADABLE = {
     ":2: a letter is not UTF-8": b"a: 1\nb: S3cr3t\xff",
     ":2: a control character": "a: ö\nb: S3cr3t\0",
     "write --- between objects": TEXT.replace("---\n", ""),
+    "the lines end in CR": TEXT.replace("\n", "\r"),
     "this is no object": json.dumps(OBJECTS),
     "has no anchor": "a: &S3cr3t [*S3cr3t]",
     "nested more than 100": "[" * 100_000,
