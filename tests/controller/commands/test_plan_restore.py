@@ -1,0 +1,50 @@
+"""`plan` names every membership that comes back out of the recycle bin."""
+
+import pytest
+
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+from tests.support.manifestfiles import group, membership, user
+from tests.support.planning import apply, foreseen, happened, observe, report
+
+GROUPS = [group("family"), group("media", includeGroups=["family"]), group("wiki"), group("vpn")]
+PEOPLE = [user("alice", groups=["family"]), user("bob"), membership("alice", "vpn")]
+RESTORES = {
+    "an account": (
+        [("LldapMembership", "alice-vpn"), ("LldapUser", "alice")],
+        {("alice", each) for each in ("family", "media", "wiki", "vpn", "unmanaged")},
+    ),
+    "a group": (
+        [("LldapGroup", "family")],
+        {(name, each) for name in ("alice", "bob", "carol") for each in ("family", "media")},
+    ),
+    "both": (
+        [("LldapUser", "bob"), ("LldapGroup", "wiki")],
+        {("alice", "wiki"), ("bob", "wiki"), ("bob", "family"), ("bob", "media")},
+    ),
+}
+
+
+def joins(events):
+    return {(name, *rest) for name, verb, *rest in events if verb == "joins"}
+
+
+@pytest.mark.parametrize("case", RESTORES)
+def test_the_plan_names_what_the_restore_then_gives_back(case):
+    deleted, expected = RESTORES[case]
+    bed = Bed(recycle_bin_seconds=3600, deletion_delay_seconds=60)
+    apply(bed, [*GROUPS, *PEOPLE])
+    by_hand = Directory(bed)
+    by_hand.make_user("carol", "family")
+    by_hand.make_group("unmanaged", "alice")
+    for name, its_group in (("bob", "family"), ("alice", "wiki"), ("bob", "wiki")):
+        by_hand.add(name, its_group)
+    bed.run(700, step=100)
+    for kind, name in deleted:
+        bed.delete(kind, name)
+    bed.run(700, step=50)
+
+    before, said = observe(bed), report(bed, [*GROUPS, *PEOPLE])
+    apply(bed, [*GROUPS, *PEOPLE])
+    bed.run(700, step=100)
+    assert joins(foreseen(said)) == joins(happened(before, observe(bed))) == expected
