@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import Final
 
 from controller.commands.plan.result import Action, Entry, GroupChange, Plan
-from controller.commands.words import counted, printable, quoted
+from controller.commands.words import counted, padded, printable, quoted, width
 
 MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
 MAX_LINE_CHARACTERS: Final = 1_000  # of a comment that is too long
@@ -84,12 +84,15 @@ FORMATS: Final[dict[str, Callable[[Plan], str]]] = {
 
 
 def _lines(plan: Plan) -> Iterator[str]:
-    names = [f"{each.type} " * (each.type != "user") + _shown(each.name) for each in plan.changes]
+    names = [
+        f"{each.type} " * (each.type != "user") + printable(_shown(each.name))
+        for each in plan.changes
+    ]
     least, most = _NAME_WIDTHS
-    width = min(most, max([least, *map(len, names)]))
+    columns = min(most, max([least, *map(width, names)]))
     for entry, name in zip(plan.changes, names, strict=True):
         sign = "!" if entry.privileged else _SIGNS[entry.action]
-        yield f"{sign} {name:{width}}  {'; '.join(_phrases(entry))}"
+        yield f"{sign} {padded(name, columns)}  {'; '.join(_phrases(entry))}"
     yield from (f"may be deleted: {each.object}: {each.why}" for each in plan.may_be_deleted)
     for each in plan.blocked:
         yield f"{'' if each.new else 'still '}blocked: {each.object}: {each.reason}: {each.message}"

@@ -1,8 +1,15 @@
 """A namespace that no manifest names is assumed aloud, and no advice rests on it."""
 
+import subprocess
+import sys
+
 import pytest
 import yaml
 
+from sandbox.apiserver.http import ApiServerHttp
+from sandbox.lldap.http import LldapServer
+from tests.support.bed import ADMIN_PASSWORD, CLUSTER
+from tests.support.docpages import ROOT
 from tests.support.manifestfiles import group, membership, secret, user, validate
 from tests.support.planning import apply, lines, plan
 
@@ -78,6 +85,33 @@ def test_plan_takes_the_namespace_of_the_context_and_says_so(bed):
         f"unknown: the namespace of LldapUser alice: team-a {ASSUMED}",
         "0 to create, 1 to change, 0 to delete",
     ]
+
+
+def test_the_command_reads_that_namespace_from_the_kubeconfig(bed, tmp_path):
+    apply(bed, [user("alice")])
+    file = tmp_path / "kubeconfig"
+    with ApiServerHttp(bed.api) as api, LldapServer(bed.lldap) as lldap:
+        api.kubeconfig(file)
+        config = yaml.safe_load(file.read_text())
+        config["contexts"][0]["context"]["namespace"] = "team-a"
+        file.write_text(yaml.safe_dump(config))
+        settings = {
+            "KUBECONFIG": str(file),
+            "LLDAP_URL": lldap.url,
+            "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
+            "LLDAP_CLUSTER_ID": CLUSTER,
+            "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system",
+        }
+        ran = subprocess.run(
+            [sys.executable, "-m", "controller", "plan", "-f", "-"],
+            input=yaml.safe_dump(user("alice", disabled=True)),
+            env=settings,
+            cwd=ROOT,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+    assert (ran.returncode, ran.stdout.split()[:3]) == (1, ["~", "alice", "disable"])
 
 
 def test_the_context_does_not_let_an_empty_input_prune_its_namespace(bed):

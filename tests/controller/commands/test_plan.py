@@ -197,6 +197,11 @@ def test_names_stay_text(bed):
     assert line == r'+ group "```\n@all <b>\u001b[2J\u202e"  create'
 
 
+def test_the_column_of_changes_lines_up_with_wide_letters(bed):
+    text = plan(bed, [group("a", displayName="家族"), group("b", displayName="home")])[1]
+    assert text.splitlines()[:2] == ["+ group home  create", "+ group 家族  create"]
+
+
 def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event(bed):
     files = [group("sales", displayName="Sales, EMEA"), group("fine", displayName="Sales EMEA")]
     assert "warning: group Sales, EMEA: its name has a comma" in plan(bed, files)[1]
