@@ -71,10 +71,11 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
         entry.steps = ["restore", *_attribute_steps(old, new, Target.USER)]
     else:
         entry.steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.USER)]
-        for name, python in USER_FIELDS.items():
-            was, now = getattr(old, python), getattr(new, python)
-            if was != now and not (name == "email" and (disabled or was_disabled)):
-                entry.fields.append(FieldChange(name, was or None, now or None))
+    hides_email = disabled or was_disabled or entry.action is Action.CREATE
+    for name, python in USER_FIELDS.items() if old else ():
+        was, now = getattr(old, python), getattr(new, python)
+        if was != now and not (name == "email" and hides_email):
+            entry.fields.append(FieldChange(name, was or None, now or None))
     if entry.action is Action.CREATE and not disabled:
         entry.fields.append(FieldChange("email", None, new.email))
     if disabled != was_disabled:

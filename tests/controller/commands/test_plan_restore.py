@@ -5,7 +5,7 @@ import pytest
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.manifestfiles import group, membership, user
-from tests.support.planning import apply, foreseen, happened, observe, report
+from tests.support.planning import apply, foreseen, happened, lines, observe, report
 
 GROUPS = [group("family"), group("media", includeGroups=["family"]), group("wiki"), group("vpn")]
 PEOPLE = [user("alice", groups=["family"]), user("bob"), membership("alice", "vpn")]
@@ -48,3 +48,13 @@ def test_the_plan_names_what_the_restore_then_gives_back(case):
     apply(bed, [*GROUPS, *PEOPLE])
     bed.run(700, step=100)
     assert joins(foreseen(said)) == joins(happened(before, observe(bed))) == expected
+
+
+def test_it_names_the_fields_that_the_new_manifest_changes_or_lacks():
+    bed = Bed(recycle_bin_seconds=3600)
+    apply(bed, [user("alice", firstName="Alice", lastName="Old")])
+    bed.delete("LldapUser", "alice")
+    bed.run(120, step=30)
+    assert lines(bed, [user("alice", lastName="New")])[0] == (
+        "+ alice restore; firstName: (none); lastName: New; email: alice@example.org"
+    )
