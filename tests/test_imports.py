@@ -18,6 +18,8 @@ FORBIDDEN = [
     ("controller.api", "controller.commands"),
     ("controller.harness", "lldap"),
     ("controller.harness", "controller.api"),
+    ("controller.access", "controller.kubernetes.updates"),
+    ("controller.reconcilers.entry", "controller.reconcilers.user"),
 ]
 
 
@@ -25,12 +27,11 @@ FORBIDDEN = [
 def test_a_forbidden_import_is_found(tmp_path):
     rules = configparser.ConfigParser()
     rules.read(CONFIG)
-    packages = rules["importlinter"]["root_packages"].split()
-    packages += rules["importlinter:contract:rooms"]["layers"].split()
-    for package in packages:
-        folder = tmp_path / package.replace(".", "/")
-        folder.mkdir()
-        (folder / "__init__.py").touch()
+    for package in rules["importlinter"]["root_packages"].split():
+        for module in (CONFIG.parent / package).rglob("*.py"):
+            empty = tmp_path / module.relative_to(CONFIG.parent)
+            empty.parent.mkdir(parents=True, exist_ok=True)
+            empty.touch()
     for importer, imported in FORBIDDEN:
         with (tmp_path / importer.replace(".", "/") / "wrong.py").open("a") as file:
             file.write(f"import {imported}\n")
