@@ -8,9 +8,13 @@ import pytest
 from tests.docs.household import START, authelia_values, household
 from tests.docs.test_consumers import GUIDE, guide_block
 from tests.docs.test_walks import Reader
+from tests.support.bed import Bed
+from tests.support.directory import Directory
 from tests.support.docpages import DOCS, blocks
+from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.docwalk import walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
+from tests.support.migration import VIRTUAL, apply_text
 
 EXPORT, ADD, BACK_OUT = "## 2. Export", "## 5. Add a person", "## Back out"
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
@@ -65,7 +69,8 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
         assert reader.searchers == ["authelia", "svc-authelia"]
         assert "carol" in reader.passwords
         assert "bob" not in reader.passwords
-        assert "nothing is wrong" in reader.type("kubectl lldap doctor")
+        said = reader.type("kubectl lldap doctor | grep objects: || true")
+        assert "each is Ready, and no user lacks a group" in said
 
 
 @pytest.mark.slow
@@ -107,3 +112,22 @@ def test_backing_out_leaves_lldap_as_it_was(tmp_path):
                 if name.startswith("kubernetes-"):
                     admin.ask(f'mutation {{delete{kind}Attribute(name: "{name}") {{ok}}}}')
         assert admin.directory() == reader.at_first
+
+
+def test_an_installation_changes_to_the_setup_for_one_admin_as_the_settings_page_says():
+    bed, group = Bed(), "default--lldap-password-manager"
+    for name in ("people", "auth"):
+        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
+    manifests = guide_block("# accounts/authelia.yaml")
+    apply_text(bed, manifests.replace("namespace: people", f"namespace: {VIRTUAL}"))
+    apply_text(bed, manifests)
+    bed.run(5)
+    assert bed.ready("LldapGroup", group, "people") == ("False", "BuiltInConflict")
+    bed.clear_logs()
+    bed.start(rules=rules_of(ONE_ADMIN))
+    bed.run(120, step=10)
+    bed.delete("LldapGroup", group, VIRTUAL)
+    bed.run(120, step=10)
+    assert not bed.exists("LldapGroup", group, VIRTUAL)
+    assert "removeUserFromGroup" not in bed.mutations()
+    assert Directory(bed).members("lldap_password_manager") == {"svc-authelia"}
