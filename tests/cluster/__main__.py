@@ -2,7 +2,8 @@
 
 CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
 to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
-three releases, and ldap-utils for any image with ldapsearch.
+four releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
+also docker-registry and skopeo.
 """
 
 import os
@@ -20,10 +21,22 @@ from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION
 from tests.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
-from tests.cluster.population import APPS, PEOPLE, Population, group, manifest, person, program
+from tests.cluster.population import (
+    APPS,
+    PEOPLE,
+    Population,
+    group,
+    manifest,
+    person,
+    program,
+    user,
+)
+from tests.cluster.publishing import publish_and_install
+from tests.cluster.start import Reader
 from tests.support.docpages import DOCS, blocks
 
-FIRST_RELEASE, SECOND_RELEASE, LAST_RELEASE = "8d090c2", "1edcd8c", "84e69db"
+FIRST_RELEASE, SECOND_RELEASE = "8d090c2", "1edcd8c"
+THIRD_RELEASE, LAST_RELEASE = "84e69db", "44dfce0"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
 ACCOUNT, APPLY, AUTHELIA, DEPLOYMENT, *_ = (
@@ -34,6 +47,8 @@ SEARCH = (
     'ldapsearch -x -LLL -H "$@ADDRESS" -D "$@USER" -y "$@PASSWORD_FILE" -b "ou=people,$@BASE_DN"'
 ).replace("@", "AUTHELIA_AUTHENTICATION_BACKEND_LDAP_")
 GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
+BIN = ("LLDAP_RECYCLE_BIN_SECONDS=7d",)
+BINNED = person("binned", groups=["binned"])
 
 
 class Walk:
@@ -48,6 +63,7 @@ class Walk:
         self.operator = Installation(place)
         self.shared = Installation(place, SHARED)
         self.was_empty = False
+        self.uuid_in_the_bin = ""
 
     @contextmanager
     def checkout(self, commit):
@@ -63,22 +79,33 @@ class Walk:
         found = [*found.split(), *self.operator.cluster_objects()]
         assert not found, f"use an empty cluster: the test would delete {found}"
         self.was_empty = True
-        for name in (PEOPLE, APPS):
-            self.place.kubectl("create", "namespace", name)
         return said
+
+    def create_lldap_secret(self):
+        server = Installation(self.place, "lldap", "lldap")
+        keys = ("jwt-secret", "key-seed", "postgres-password")
+        server.create_secret("admin-password", self.password, *keys)
+        server.wait_rolled_out()
+
+    def start_page(self):
+        self.place.apply("-k", "deploy/lldap")
+        self.create_lldap_secret()
+        seen = Reader(self.place, self.lldap, self.password).follow_page()
+        self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
+        self.place.free_volume()
+        return seen
 
     def first_release(self):
         """Installed by a plain `kubectl apply`."""
+        for name in (PEOPLE, APPS):
+            self.place.kubectl("create", "namespace", name)
         with self.checkout(FIRST_RELEASE) as source:
             for part in ("crds", "all-in-one"):
                 text = self.place.kubectl("kustomize", str(source / "deploy" / part))
                 text = text.replace(f"{NAME}:0.1.0", f"{NAME}:{FIRST_RELEASE}")
                 self.place.kubectl("apply", "-f", "-", text=text)
-        server = Installation(self.place, "lldap", "lldap")
-        keys = ("jwt-secret", "key-seed", "postgres-password")
-        server.create_secret("admin-password", self.password, *keys)
         self.operator.create_secret("password", self.password, "hash-key")
-        server.wait_rolled_out()
+        self.create_lldap_secret()
         self.operator.wait_rolled_out()
         self.people.declare(
             *(each for number in range(20) for each in person(f"first{number}")),
@@ -116,7 +143,11 @@ class Walk:
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{LDAP_UTILS}\n")
             self.place.build(folder, "ldap-utils")
-            Path(folder, "authelia-account.yaml").write_text(ACCOUNT)
+            Path(folder, "accounts").mkdir()
+            # This operator has the built-in groups in its own namespace, as the guide allows.
+            account = ACCOUNT.replace(f"namespace: {PEOPLE}", f"namespace: {NAME}")
+            Path(folder, "accounts/authelia.yaml").write_text(account)
+            self.place.kubectl("create", "namespace", "auth")
             self.place.shell(f"cd '{folder}'\n{APPLY}")
         spec = yaml.safe_load(DEPLOYMENT)["spec"]["template"]["spec"]
         spec["containers"][0] |= {"image": f"{NAME}:ldap-utils", "command": ["sleep", "infinity"]}
@@ -197,9 +228,9 @@ class Walk:
             self.operator.uninstall()
         return kept
 
-    def last_release(self):
-        with self.checkout(LAST_RELEASE) as source:
-            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}")
+    def third_release(self):
+        with self.checkout(THIRD_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{THIRD_RELEASE}")
         self.people.add_team("recent")
         self.people.declare(
             group("recent-outer", includeGroups=["recent"]),
@@ -209,10 +240,32 @@ class Walk:
         self.people.wait_for_groups({"recent": ["recent", "recent-outer"]})
         return "a shared and an included group, three password policies, a disabled user"
 
+    def last_release(self):
+        """Upgraded from the release before, and then a person and a group go to the recycle bin."""
+        with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
+        self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))
+        self.lldap.add_member("first2", "binned")
+        self.uuid_in_the_bin = self.lldap.content()["binned"].uuid
+        self.place.kubectl("delete", "-n", PEOPLE, "lldapuser/binned", "lldapgroup/binned")
+        wait(lambda: not self.lldap.login("binned", "password of binned"), "a lock-out")
+        wait(lambda: "binned" not in self.lldap.content()["first2"].groups, "a renamed group")
+        return "a first password; an account and a group in the recycle bin"
+
     def upgrade_last(self):
-        with self.people.access_stays() as kept:
-            self.operator.kustomize()
-            seen = self.people.exercise("newest")
+        with self.people.access_stays(but="first2") as kept:
+            self.operator.kustomize(settings=BIN)
+            self.people.wait_for_groups({"first2": []})
+        with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
+            self.people.declare(*person("rolled-back", groups=["recent"]))
+        self.operator.kustomize(settings=BIN)
+        self.people.declare(group("binned"), *BINNED)
+        self.people.wait_for_groups({"first2": ["binned"]})
+        assert self.lldap.content()["binned"].uuid == self.uuid_in_the_bin
+        assert self.lldap.login("binned", "password of binned")
+        self.operator.kustomize()
+        seen = f"rolled back and upgraded again, the bin restores; {self.people.exercise('newest')}"
         logins = [
             bool(self.lldap.login(name, f"password of {name}"))
             for name in ("recent", "recent-own", "recent-gone")
@@ -327,8 +380,16 @@ class Walk:
         left = {name.partition("/")[2] for name in self.shared.cluster_objects()}
         assert left == {kind.crd_name for kind in KINDS}, left
         assert self.neighbours() == before
-        assert self.lldap.content()["authelia"].groups == ["lldap_password_manager"]
+        assert self.lldap.content()["svc-authelia"].groups == ["lldap_password_manager"]
         return f"CRDs, objects, namespace, {kept}"
+
+    def publish(self):
+        def exercise():
+            self.people.declare(*person("published", groups=["chart"]))
+            assert self.lldap.login("published", "password of published")
+            return "a new person logs in"
+
+        return publish_and_install(self.shared, self.place, exercise)
 
     def close(self):
         """Take away all that the test brought, wherever it ended."""
@@ -362,6 +423,7 @@ def main():
     rows = []
     for name, step in [
         ("make release", test.start),
+        ("start with your lldap", test.start_page),
         (f"install {FIRST_RELEASE}", test.first_release),
         (f"upgrade from {FIRST_RELEASE}", test.upgrade_first),
         ("what the image holds", test.image),
@@ -372,7 +434,8 @@ def main():
         ("many people", test.many),
         ("API server restarts", test.api_server),
         ("uninstall", test.uninstall),
-        (f"install {LAST_RELEASE}", test.last_release),
+        (f"install {THIRD_RELEASE}", test.third_release),
+        (f"upgrade to {LAST_RELEASE}", test.last_release),
         (f"upgrade from {LAST_RELEASE}", test.upgrade_last),
         (f"install {SECOND_RELEASE}", test.second_release),
         (f"upgrade from {SECOND_RELEASE}", test.upgrade_second),
@@ -384,6 +447,7 @@ def main():
         ("helm upgrade", test.helm_upgrade),
         ("helm, second instance", test.helm_second_instance),
         ("helm uninstall", test.helm_uninstall),
+        ("publish and install", test.publish),
     ]:
         rows.append(row(name, step))
         if rows[-1][1].startswith("FAILED"):

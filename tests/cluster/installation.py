@@ -39,16 +39,16 @@ class Installation:
         body = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": self._name}}
         self.kubectl("create", "-f", "-", text=json.dumps({**body, "stringData": data}))
 
-    def kustomize(self, folder="operator", source=ROOT, image=IMAGE):
+    def kustomize(self, folder="operator", source=ROOT, image=IMAGE, settings=()):
         """Apply an overlay with generated passwords, and wait for its Pods."""
         components = ["generated-passwords"]
         if self.namespace != NAME:
             components.append("existing-namespace")
-        settings = {
+        generator = {
             "name": f"{NAME}-config",
             "namespace": NAME,
             "behavior": "merge",
-            "literals": [f"LLDAP_LDAP_URL={LDAP_URL}", f"LLDAP_BASE_DN={BASE_DN}"],
+            "literals": [f"LLDAP_LDAP_URL={LDAP_URL}", f"LLDAP_BASE_DN={BASE_DN}", *settings],
         }
         with tempfile.TemporaryDirectory() as overlay:
             deploy = os.path.relpath(source / "deploy", overlay)
@@ -57,7 +57,7 @@ class Installation:
                 "resources": [f"{deploy}/{each}" for each in ("policies", "user-roles", folder)],
                 "components": [f"{deploy}/components/{each}" for each in components],
                 "images": [{"name": NAME, "newTag": image.partition(":")[2]}],
-                "configMapGenerator": [settings],
+                "configMapGenerator": [generator],
             }
             Path(overlay, "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
             self._place.apply("-k", str(source / "deploy" / "crds"))

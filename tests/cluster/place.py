@@ -139,6 +139,10 @@ class OwnCluster(Place):
         run(str(self._folder / "images.sh"), str(source), tag)
         self._settings(f"client images import {self.archive(tag)}")
 
+    def on_the_node(self):
+        """What to put before a command, so that it runs in the node's network."""
+        return "nsenter", f"--net=/run/netns/{self._settings('echo $NETWORK').strip()}", "--"
+
     def kill(self, pod):
         """Kill the operator in a Pod, as a lack of memory does."""
         labels = f'labels."io.kubernetes.pod.name"=={pod}'

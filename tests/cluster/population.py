@@ -108,9 +108,10 @@ class Population:
         return f"granted in {taken:.0f} s, revoked, deleted"
 
     @contextmanager
-    def access_stays(self):
+    def access_stays(self, but=""):
         """No account, group or generated password is lost or changed during the block."""
         content, passwords = self._lldap.content(), self.generated_passwords()
+        content.pop(but, None)
         yield f"{len(content)} accounts and {len(passwords)} generated Secrets as they were"
         after = self._lldap.content()
         changed = {name: after.get(name) for name in content if after.get(name) != content[name]}
