@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# linux/amd64 and linux/arm64; how to build, and what is in it: docs/run/install.md#the-image
+# linux/amd64 and linux/arm64; how to build, and what is in it: docs/run/image.md
 
 # The index of Python 3.13 on Debian trixie, both architectures.
 ARG PYTHON=python:3.13-slim@sha256:7c61056e61ac89e852de05f3dc6fa51a6dd2181797bceed46aa725dd7cb2cd3b
