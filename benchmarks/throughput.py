@@ -164,4 +164,6 @@ def _calls(bed: Bed, size: int) -> dict[str, float]:
         / size,
         "lldap writes per object": count_lldap_writes(found) / size,
         "API calls per object": contestants.total(found, "rest_client_requests_total") / size,
+        "of these, events": contestants.total(found, "lldap_operator_events_total", "dropped")
+        / size,
     }

@@ -121,7 +121,9 @@ class Operator:
         self.rules = parts.rules
         self.cache = Cache(listers, self.secrets.lister)
         self.kube = Kube(parts.rest)
-        self._guard = UninstallGuard(self.kube, parts.own_namespace)
+        self._guard = UninstallGuard(
+            self.kube, parts.own_namespace, self.cache.deleting, parts.clock
+        )
         client = parts.client or Client(parts.session, ids_first=True)
         server_key = ServerKey(parts.session)
         self.mirror = Mirror(parts.rules.own_user, index_key, clock=parts.clock)
@@ -317,16 +319,18 @@ class Operator:
                 cache=cache,
                 queues=self.queues,
                 wrote=self.kube.wrote,
-                gone=self._forget,
+                gone=partial(self._forget, kind.kind),
             )
             self.informers[kind.kind].add_handler(handler)
         self.secrets.add_handler(SecretHandler(cache, self.queues))
 
-    def _forget(self, gone: Object) -> None:
-        """The object is gone."""
-        uid = gone["metadata"]["uid"]
-        self.rate_limiter.forget(gone["metadata"]["namespace"], uid)
-        self.reconcilers.forget(uid)
+    def _forget(self, kind: str, obj: Object) -> None:
+        """Drop what is kept in memory for an object that is gone."""
+        gone = Resource(obj)
+        self.rate_limiter.forget(gone.namespace, gone.uid)
+        self.reconcilers.forget(gone.uid)
+        self.gate.forget((kind, gone.key))
+        self.queues[kind].forget(gone.key)
 
     def _harness(self) -> Harness[object]:
         instances = LabelledInstances(

@@ -2,10 +2,11 @@
 
 from collections.abc import Callable
 from functools import partial
+from typing import NamedTuple
 
 from controller.api import KINDS, Kind
 from controller.api.reasons import Reason
-from controller.harness import Object, ReasonedError, fail
+from controller.harness import Object, ReasonedError, Resource, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import is_paused
@@ -14,12 +15,26 @@ from controller.process.sharedcall import SharedCall
 from informers import ApiFailure, StatusError, StatusKind
 
 POLL_SECONDS = 5.0
+ANSWER_SECONDS = 1.0  # So long one answer serves the deletions that were waiting for a worker.
+
+
+class _Answer(NamedTuple):
+    """Says that there was no uninstall after these objects had been deleted."""
+
+    uids: set[str]
+    valid_until: float
 
 
 class UninstallGuard:
     """Asks the API server whether the operator is being uninstalled. It is thread-safe."""
 
-    def __init__(self, kube: Kube, namespace: str) -> None:
+    def __init__(
+        self, kube: Kube, namespace: str, deleting: Callable[[Kind], list[Resource]], clock: Clock
+    ) -> None:
+        """`deleting` returns the cached objects that wait for the operator's finalizer."""
+        self._deleting = deleting
+        self._clock = clock
+        self._answers: dict[str, _Answer] = {}  # by kind
         self._kube = kube
         self._namespace = namespace
         self._ask = {kind.kind: SharedCall(partial(self._read, kind)) for kind in KINDS}
@@ -30,6 +45,29 @@ class UninstallGuard:
         Raises ReasonedError if the API server gives no clear answer, so that a deletion waits.
         """
         return self._ask[kind.kind]()
+
+    def is_deleted_by_uninstall(self, kind: Kind, resource: Resource) -> bool:
+        """Ask `uninstalling` for one deleted object, or use an answer of the last second.
+
+        An uninstall begins before the deletions that it causes. So an answer counts for the
+        objects that were deleted before it was asked for, and for each of them once.
+        """
+        if self._take_answer(kind, resource):
+            return False
+        found = self.uninstalling(kind)
+        self._take_answer(kind, resource)
+        return found
+
+    def _take_answer(self, kind: Kind, resource: Resource) -> bool:
+        answer = self._valid_answer(kind)
+        if answer is None or resource.uid not in answer.uids:
+            return False
+        answer.uids.discard(resource.uid)
+        return True
+
+    def _valid_answer(self, kind: Kind) -> _Answer | None:
+        answer = self._answers.get(kind.kind)
+        return answer if answer and self._clock.monotonic() < answer.valid_until else None
 
     def seems_uninstalling(self, kind: Kind) -> bool:
         """Ask `uninstalling`, and take an unclear answer for False. Delete nothing on this."""
@@ -46,7 +84,19 @@ class UninstallGuard:
             return False
 
     def _read(self, kind: Kind) -> bool:
-        return self._definition_goes(kind, if_gone=True) or self._namespace_goes()
+        answer = self._valid_answer(kind) or _Answer(
+            {each.uid for each in self._deleting(kind)}, self._clock.monotonic() + ANSWER_SECONDS
+        )
+        try:
+            found = self._definition_goes(kind, if_gone=True) or self._namespace_goes()
+        except ReasonedError:
+            self._answers.pop(kind.kind, None)
+            raise
+        if found:
+            self._answers.clear()
+        else:
+            self._answers[kind.kind] = answer
+        return found
 
     def _definition_goes(self, kind: Kind, *, if_gone: bool) -> bool:
         what = f"the CustomResourceDefinition {kind.crd_name}"

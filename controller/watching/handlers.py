@@ -107,14 +107,15 @@ class KindHandler:
             self._tell_about_edit(old, new, overtake=asks)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Queue the object and those that depend on it. This deletes nothing in lldap."""
+        """Queue the objects that depend on it. This deletes nothing in lldap."""
         del final_state_unknown
         self._gone(obj)
         if self._is_foreign(obj):
             return
-        self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
         self._tell_others(obj)
         if self._kind is LLDAP_GROUP:
+            # The object of a built-in group is created again.
+            self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
             self._tell_users_naming(obj)
 
     def _tell_users_naming(self, group: Object) -> None:

@@ -98,7 +98,7 @@ class FinalizingHandler:
         effect = self.deletion.deletion_effect(resource)
         if effect is Effect.NONE:
             return
-        if self._is_uninstall(effect):
+        if self._is_uninstall(resource, effect):
             self.retain(resource)
             return
         try:
@@ -115,7 +115,7 @@ class FinalizingHandler:
     def plan_deletion(self, resource: Resource, _client: object) -> list[str]:
         """Describe what `delete` would change. An object in dry-run waits if there is anything."""
         effect = self.deletion.deletion_effect(resource)
-        if effect is Effect.NONE or self._is_uninstall(effect):
+        if effect is Effect.NONE or self._is_uninstall(resource, effect):
             return []
         if effect is Effect.BOOKKEEPING and not self.directory.mirror.loaded:
             return []
@@ -129,10 +129,10 @@ class FinalizingHandler:
         except (LldapError, CredentialsError, ReasonedError) as error:
             self._skip_bookkeeping(resource, error)
 
-    def _is_uninstall(self, effect: Effect) -> bool:
+    def _is_uninstall(self, resource: Resource, effect: Effect) -> bool:
         """Ask the API server. Without a clear answer, only bookkeeping may go ahead."""
         try:
-            return self.guard.uninstalling(self.reconciler.kind)
+            return self.guard.is_deleted_by_uninstall(self.reconciler.kind, resource)
         except ReasonedError:
             if effect is Effect.ACCESS:
                 raise

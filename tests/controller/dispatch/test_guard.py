@@ -3,7 +3,8 @@
 import pytest
 
 from controller.api import LLDAP_USER
-from controller.dispatch.uninstall import UninstallGuard
+from controller.dispatch.uninstall import ANSWER_SECONDS, UninstallGuard
+from controller.harness import Resource
 from controller.harness.handler import ReasonedError
 from informers import ConnectionFailed
 from tests.support.kubebed import KubeBed, raw_answer, status_answer
@@ -28,8 +29,12 @@ def answering(bed, path, answer):
     bed.transport.before = before
 
 
-def guard_of(bed, namespace="team-a"):
-    return UninstallGuard(bed.kube, namespace)
+def guard_of(bed, namespace="team-a", deleting=()):
+    return UninstallGuard(bed.kube, namespace, lambda _kind: deleting, bed.clock)
+
+
+def deleted(*uids):
+    return [Resource({"metadata": {"uid": uid}}) for uid in uids]
 
 
 def uninstalling(bed, namespace="team-a"):
@@ -42,6 +47,29 @@ def test_nothing_is_being_uninstalled(bed):
     assert len(paths) == 2
     assert paths[0].endswith(CRD)
     assert paths[1] == NAMESPACE
+
+
+def test_one_answer_serves_the_deletions_that_were_waiting(bed):
+    waiting = deleted(*"abcde")
+    guard = guard_of(bed, deleting=waiting)
+    assert not any(guard.is_deleted_by_uninstall(LLDAP_USER, each) for each in waiting)
+    assert len(bed.transport.calls) == 2
+
+
+@pytest.mark.parametrize(
+    ("uid", "seconds"),
+    [("later", 0), ("first", 0), ("waiting", ANSWER_SECONDS)],
+    ids=["deleted since", "a second attempt", "a second later"],
+)
+def test_an_earlier_answer_hides_no_uninstall(bed, uid, seconds):
+    waiting = deleted("first", "waiting")
+    guard = guard_of(bed, deleting=waiting)
+    assert not guard.is_deleted_by_uninstall(LLDAP_USER, waiting[0])
+    bed.create(finalizers=["example.org/holds"])
+    bed.admin.delete(NAMESPACE)
+    waiting += deleted("later")
+    bed.clock.advance(seconds)
+    assert guard.is_deleted_by_uninstall(LLDAP_USER, *deleted(uid))
 
 
 def test_a_crd_that_is_being_deleted_or_gone_is_an_uninstall(bed):

@@ -98,7 +98,7 @@ def test_an_object_that_goes_is_forgotten(watched):
     alice = watched.user("alice")
     watched.told()
     watched.delete(LLDAP_USER, alice)
-    assert watched.told() == {("User", "a/alice"): PRIORITY_LISTED}
+    assert watched.told() == {}
     assert [gone["metadata"]["uid"] for gone in watched.gone] == [alice["metadata"]["uid"]]
 
 
@@ -136,7 +136,7 @@ def test_a_label_that_comes_goes_and_comes_back(watched):
     watched.change(LLDAP_USER, alice, metadata=labels)
     assert watched.woken() == {"User a/alice", "User b/alice", "Membership a/alice-team"}
     watched.delete(LLDAP_USER, rival)
-    assert watched.woken() == {"User b/alice", "User a/alice", "Membership a/alice-team"}
+    assert watched.woken() == {"User a/alice", "Membership a/alice-team"}
 
 
 # --- rivals --------------------------------------------------------------------------------------
@@ -150,7 +150,7 @@ def test_a_holder_whose_deletion_begins_wakes_the_loser_too(watched):
     holder = watched.change(LLDAP_USER, holder, metadata={"deletionTimestamp": NOW})
     assert watched.woken() == {"User a/alice", "User b/alice"}
     watched.delete(LLDAP_USER, holder)
-    assert watched.woken() == {"User a/alice", "User b/alice"}
+    assert watched.woken() == {"User b/alice"}
 
 
 def test_a_renamed_group_wakes_who_wants_its_old_name_and_members_of_both(watched):
@@ -192,7 +192,7 @@ def test_memberships_of_one_pair_are_rivals(watched):
     watched.membership("alice", "Crew")
     watched.told()
     watched.delete(LLDAP_MEMBERSHIP, first)
-    assert watched.woken() == {"Membership a/alice-team", "Membership a/second"}
+    assert watched.woken() == {"Membership a/second"}
 
 
 # --- memberships of users and groups -------------------------------------------------------------
@@ -232,7 +232,7 @@ def test_memberships_are_woken_when_an_end_comes_goes_or_becomes_another(watched
     end = watched.change(kind, end, metadata={"annotations": {}})
     assert watched.woken() == {waits, own}
     watched.delete(kind, end)
-    assert watched.woken() == {waits, own}
+    assert watched.woken() == ({waits} if kind is LLDAP_USER else {waits, own})
 
 
 # --- attribute schemas ---------------------------------------------------------------------------
@@ -256,7 +256,7 @@ def test_a_schema_that_becomes_ready_or_goes_wakes_who_names_it(watched):
     schema = watched.change(LLDAP_ATTRIBUTE_SCHEMA, schema, echo=True, status={"server": "s"})
     assert watched.woken() == set()
     watched.delete(LLDAP_ATTRIBUTE_SCHEMA, schema)
-    assert watched.woken() == {"AttributeSchema a/user-phone", "User a/alice"}
+    assert watched.woken() == {"User a/alice"}
 
 
 def test_an_attribute_that_is_named_anew_wakes_no_schema(watched):
@@ -275,11 +275,7 @@ def test_a_schema_that_goes_wakes_its_rivals_and_its_twin_of_another_type(watche
     watched.schema("fax")
     watched.told()
     watched.delete(LLDAP_ATTRIBUTE_SCHEMA, first)
-    assert watched.woken() == {
-        "AttributeSchema a/user-phone",
-        "AttributeSchema b/user-phone",
-        "AttributeSchema a/group-phone",
-    }
+    assert watched.woken() == {"AttributeSchema b/user-phone", "AttributeSchema a/group-phone"}
 
 
 # --- Secrets -------------------------------------------------------------------------------------
