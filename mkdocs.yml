@@ -64,6 +64,7 @@ nav:
       - Build the image: run/image.md
       - With Helm: run/helm.md
       - With Kustomize: run/install.md
+      - The kubectl plugin: run/plugin.md
       - Settings: run/settings.md
   - Move in:
       - From a running lldap: move/from-lldap.md

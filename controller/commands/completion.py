@@ -26,6 +26,9 @@ def complete_for_shell(parser: argparse.ArgumentParser) -> None:
 def complete_for_kubectl(parser: argparse.ArgumentParser, words: Sequence[str]) -> None:
     """Print what may replace the last word, one to a line, as kubectl's completion reads it."""
     *before, last = words or [""]
+    if last.startswith("--") and "=" in last:  # kubectl puts the option in front again.
+        option, _, last = last.partition("=")
+        before.append(option)
     # A quote that is still open keeps the word unfinished, and the answers unescaped.
     line = f"{shlex.join(['lldap', *before])} '{last}"
     os.environ.update(

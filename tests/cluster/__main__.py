@@ -21,6 +21,7 @@ from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION
 from tests.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
+from tests.cluster.plugin import TEAM, PluginCases
 from tests.cluster.population import (
     APPS,
     PEOPLE,
@@ -38,7 +39,7 @@ from tests.support.docpages import DOCS, blocks
 FIRST_RELEASE, SECOND_RELEASE = "8d090c2", "1edcd8c"
 THIRD_RELEASE, LAST_RELEASE = "84e69db", "44dfce0"
 SHARED = "security"
-NAMESPACES = (NAME, SHARED, PEOPLE, APPS, "auth", "lldap")
+NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap")
 ACCOUNT, APPLY, AUTHELIA, DEPLOYMENT, *_ = (
     block.text for block in blocks(DOCS / "guides/applications.md")
 )
@@ -62,6 +63,7 @@ class Walk:
         self.people = Population(place, self.lldap)
         self.operator = Installation(place)
         self.shared = Installation(place, SHARED)
+        self.plugin = PluginCases(place, self.lldap, self.people, self.operator)
         self.was_empty = False
         self.uuid_in_the_bin = ""
 
@@ -369,6 +371,7 @@ class Walk:
         with self.people.access_stays():
             second.helm_upgrade(**GENERATED, **off, instance="team", replicaCount=1)
             seen = f"{self.people.exercise('team', instance='team')}; {second.doctor()}"
+            seen += f"; {self.plugin.several_operators('team')}"
             second.helm("uninstall")
         return seen
 
@@ -400,6 +403,7 @@ class Walk:
                 self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
                 self.place.free_volume()
         finally:
+            self.plugin.laptop.close()
             self.place.close()
         return "the cluster is as it was"
 
@@ -429,6 +433,9 @@ def main():
         ("what the image holds", test.image),
         ("connect an application", test.application),
         ("exact and shared group", test.groups),
+        ("kubectl lldap", test.plugin.every_command),
+        ("plugin's permissions", test.plugin.permissions),
+        ("look-alike operator", test.plugin.look_alike),
         ("any user id", test.any_user),
         ("hand-over", test.hand_over),
         ("many people", test.many),

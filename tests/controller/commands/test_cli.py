@@ -183,6 +183,7 @@ def test_settings_that_the_help_hides_are_still_accepted():
         (["purge", "--gr"], ["--group"]),
         (["purge", "--w"], []),
         (["access", "-o", ""], ["text", "json", "csv"]),
+        (["access", "--output=c"], ["csv"]),
         (["plan", ""], []),
     ],
 )

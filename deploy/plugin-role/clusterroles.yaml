@@ -1,0 +1,64 @@
+# What `kubectl lldap` needs to read. docs/run/plugin.md says how to bind these roles.
+# Bind this one with a ClusterRoleBinding.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-plugin
+rules:
+  # The operator's binding names its namespace.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [clusterrolebindings]
+    verbs: [list]
+  # Whether the host in LLDAP_URL is a Service.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get]
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapusers, lldapgroups, lldapmemberships, lldapattributeschemas]
+    verbs: [list]
+  # The uid of kube-system identifies the cluster that owns an account in lldap.
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: [kube-system]
+    verbs: [get]
+  # The rest is for `doctor`, which checks the install and the operator's permissions.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [get]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+    verbs: [get]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+---
+# Bind this one with a RoleBinding in the operator's namespace. The Secret holds the password of an
+# admin of lldap.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-plugin-settings
+rules:
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [lldap-operator]
+    verbs: [get]
+---
+# Bind this one with a RoleBinding in lldap's namespace, if LLDAP_URL names a Service.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-plugin-forward
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [pods/portforward]
+    verbs: [get, create]
