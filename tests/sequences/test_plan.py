@@ -19,6 +19,7 @@ from tests.support.samples import ALL_CASES
 
 COUNT = int(os.environ.get("SEQUENCES") or (12 if ALL_CASES else 4))
 IN_FILES = {"create", "edit", "rest", "delete", "rename_object"}
+NOT_PLANNED = {"recycle_bin", "dates", "attribute"}
 BESIDE = {"make_by_hand", "add_by_hand", "delete_secret", "new_year"}
 
 
@@ -98,7 +99,7 @@ def is_possible_by_hand(directory, step):
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(COUNT))
 def test_applying_does_what_the_plan_said(seed):
-    history = random_history(seed, without={*WEIGHTS, *PLOTS, "recycle_bin"} - IN_FILES - BESIDE)
+    history = random_history(seed, without={*WEIGHTS, *PLOTS, *NOT_PLANNED} - IN_FILES - BESIDE)
     player, repository = Player(history.settings), Repository(history.settings)
     applied, changes = set(), 0
     for step in map(with_defaults, history.steps):

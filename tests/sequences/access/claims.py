@@ -13,6 +13,7 @@ from tests.sequences.access.state import (
     RETAINED,
     SPEC,
     USERS,
+    VALUES,
     WRITTEN,
     pair_of,
 )
@@ -170,6 +171,8 @@ def _effects(name, change):
     yield f"{name} exists", {"create", "delete", "recycle", "restore"}
     if f"{name} exists" in change.before - change.after:
         return
+    for value in (*VALUES, "by hand"):
+        yield f"{name} has the attribute {value}", {"phone", "room", "create"}
     if name in USERS:
         for password in ("her own password", f"Secret {name}-1", f"Secret {name}-2"):
             yield f"{name} logs in with {password}", {"password", "Secret", "recycle"}

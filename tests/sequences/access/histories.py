@@ -12,9 +12,10 @@ import yaml
 
 from tests.sequences.access.model import Model
 from tests.sequences.access.possible import INTERRUPTIONS, OUTAGES, is_possible
-from tests.sequences.access.state import BUILT_IN, GROUPS, OWN_NAMESPACE, USERS
+from tests.sequences.access.state import BUILT_IN, GROUPS, OWN_NAMESPACE, USERS, VALUES
 
 CASCADES = ("background", "foreground", "orphan")
+RENAMINGS = ("", "name reused", "onto a name that was deleted", "onto a name that is being freed")
 POLICIES = ("Generate", "Generate", "Manage", "Ignore", "InitialOnly", "GenerateOnce")
 DEFAULTS = {
     "seed": 1,
@@ -41,6 +42,7 @@ WEIGHTS = {
     "new_year": 4,
     "make_by_hand": 3,
     "add_by_hand": 6,
+    "set_by_hand": 1,
     "erase_grants": 3,
     "write_secret": 5,
     "change_password": 3,
@@ -156,6 +158,7 @@ class _Author:
             fields += [policy, policy, ("exactMembers", one(True, None))]
         else:
             fields = [policy, expiry]
+        fields += [("attribute", one(None, *VALUES))] * (name in USERS + GROUPS)
         return [each for each in fields if each[0] not in self._without] or [policy]
 
     def _create(self, name):
@@ -186,6 +189,7 @@ class _Author:
             "new_year": [],
             "make_by_hand": [one(user, group)],
             "add_by_hand": [user, target],
+            "set_by_hand": [one(user, group)],
             "erase_grants": [user],
             "write_secret": [f"{user}-{one(1, 1, 2)}"],
             "change_password": [user],
@@ -248,8 +252,13 @@ class _Author:
                 play(["adopt_elsewhere", *self._create(name)[1:]]),
             ],
             "hand_over": [play(["hand_over", name])],
-            "rename_group": [play(["rename_group", group, one("", "name reused")]), play()],
-            "restore_lldap": [[["back_up_lldap"]], play(), play(["restore_lldap"])],
+            "rename_group": [play(["rename_group", group, one(*RENAMINGS)]), play()],
+            "restore_lldap": [
+                *one([], [], [[delete]]),
+                [["back_up_lldap"]],
+                one(play(), play(), [delete], [["new_year"]]),
+                play(["restore_lldap"]),
+            ],
             "twin": [
                 play(["create", written, {}], self._create(f"{written}-2")),
                 play(["delete", one(written, f"{written}-2"), "background"]),

@@ -77,7 +77,7 @@ class MembershipRules(State):
             if was_direct or not going or self.either(f"{user} is in {group}", seen):
                 why |= asking
                 self.inherited.discard((user, group))
-        elif is_own or (why == {INCLUDED} and self._is_left_behind(group)):
+        elif is_own or (why == {INCLUDED} and not self.owner(group)):
             why |= asking  # one takes over from the other
         if WRITTEN in why and self._is_replaced(user, group) and not self.objects[user].deleted:
             why.discard(SPEC)
@@ -101,9 +101,6 @@ class MembershipRules(State):
                 continue
             if not races or self.either(f"{UNSEEN}: {group} went before {user}", seen):
                 self.follow_names(user, group, seen)
-
-    def _is_left_behind(self, group):
-        return not (self.owner(group) or self.entries[group].binned)
 
     def _take_namespace_off(self, user, group, was_named):
         why = self.reasons[user, group]
@@ -179,8 +176,6 @@ class MembershipRules(State):
         for _, (group, obj) in product(GROUPS, acting.items()):
             for other in obj.spec.get("includeGroups") or ():
                 if not why[other] or (self.owner(other) and not self.allows(group, other)):
-                    continue
-                if self.entries[other].binned:
                     continue
                 consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
                 if not consents and self.acting(other):

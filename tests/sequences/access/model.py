@@ -3,7 +3,8 @@
 from copy import deepcopy
 
 from tests.sequences.access.memberships import MembershipRules
-from tests.sequences.access.passwords import OWN, PasswordPromises
+from tests.sequences.access.passwords import OWN
+from tests.sequences.access.recyclebin import RecycleBinRules
 from tests.sequences.access.state import (
     BUILT_IN,
     GROUPS,
@@ -21,13 +22,14 @@ from tests.sequences.access.state import (
 )
 
 
-class Model(MembershipRules, PasswordPromises):
+class Model(MembershipRules, RecycleBinRules):
     """It has a method for each step of a history. Only `settle` does the operator's work."""
 
     def __init__(self, settings):
         super().__init__(settings)
         self.backup = None
-        self._outage = False
+        self._outage = self._restarts = False
+        self._were_binned = {}  # entries that an older database shows outside the recycle bin
         self._outsiders_groups = []
         self._former = {}  # the uuids at the last comparison
 
@@ -61,6 +63,7 @@ class Model(MembershipRules, PasswordPromises):
 
     def force_delete(self, name):
         del self.objects[name]
+        self._lose_status(name)
         reasons = self.reasons.get(pair_of(name), set())
         if WRITTEN in reasons:
             reasons.remove(WRITTEN)
@@ -68,6 +71,8 @@ class Model(MembershipRules, PasswordPromises):
 
     def rename_object(self, name, *_how):
         self.objects[name].is_new, self.objects[name].uid = True, self.new_number()
+        if name in self.entries:
+            self.entries[name].owned_by = self.objects[name].uid
 
     def rename_group(self, group, *_how):
         for name, each in self.objects.items():
@@ -89,9 +94,15 @@ class Model(MembershipRules, PasswordPromises):
             self.delete_secret(secret)
 
     def restore(self, keeps):
+        self.stop_operator()
         for name, each in self.objects.items():
             each.is_new, each.owns, each.uid = True, name in BUILT_IN, self.new_number()
             each.has_finalizer &= "finalizers" in keeps
+            self._lose_status(name)
+
+    def _lose_status(self, name):
+        if (entry := self.entries.get(name)) and entry.is_declared and not entry.binned:
+            entry.is_declared = None
 
     def write_secret(self, name):
         self.written |= {name} - self.secrets.keys()
@@ -114,21 +125,26 @@ class Model(MembershipRules, PasswordPromises):
     # --- what happens in lldap -----------------------------------------------------------------
 
     def new_year(self):
-        """A year is longer than the recycle bin keeps anything."""
         self.year += 1
         if not self._outage:
-            self._empty_bin()
+            self.empty_bin()
 
     def stop_lldap(self):
         self._outage = True
 
-    stop_operator = stop_lldap
+    def stop_operator(self, *_writes):
+        self._outage = self._restarts = True
+
+    crash_at_write = stop_operator
 
     def make_by_hand(self, name):
         self.entries[name] = Entry(self.new_number(), password=OWN)
 
     def add_by_hand(self, user, group):
         self.reasons[user, group].add(HAND)
+
+    def set_by_hand(self, name):
+        self.entries[name].attribute = "by hand"
 
     def change_password(self, user):
         account = self.entries[user]
@@ -143,14 +159,21 @@ class Model(MembershipRules, PasswordPromises):
         self.backup, self.dates = None, "exact"
 
     def back_up_lldap(self):
-        self.backup = deepcopy((self.entries, self.reasons))
+        self.backup = deepcopy((self.entries, self.reasons, self.remembered))
 
     def restore_lldap(self):
         """What the operator had granted by then, and nothing asks for now, is revoked."""
-        outsider = self.entries.get(OUTSIDER)
-        (self.entries, self.reasons), self.backup = self.backup, None
-        if outsider and OUTSIDER not in self.entries:
-            self.entries[OUTSIDER] = Entry(self.new_number())
+        newer, remembered = self.entries, self.remembered
+        (self.entries, self.reasons, self.remembered), self.backup = self.backup, None
+        if OUTSIDER in newer:
+            self.entries.setdefault(OUTSIDER, Entry(self.new_number()))
+        self.find_overdue(self.entries.keys() - {name for name in newer if newer[name].binned})
+        for name, entry in self.entries.items():
+            now = newer.get(name)
+            if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
+                self._were_binned[name] = now, remembered
+            elif not entry.binned:
+                entry.is_declared = None if now and now.is_declared is not False else False
         for name in self.objects.keys() & {*USERS, *GROUPS}:
             self.objects[name].owns = False
         for user in set(USERS) - self.objects.keys() - self.entries.keys():
@@ -172,6 +195,8 @@ class Model(MembershipRules, PasswordPromises):
                 found.add(f"{name} has another uuid")
             if entry.disabled and name in USERS:
                 found.add(f"{name} is disabled")
+            if entry.attribute:
+                found.add(f"{name} has the attribute {entry.attribute}")
         return found
 
     def remember(self, logins):
@@ -184,10 +209,12 @@ class Model(MembershipRules, PasswordPromises):
         self.open, self._refused = set(), set()
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
+        self._look_at_bin()
         for name in GROUPS + USERS:
             self._claim(name)
-        self._outage = False
-        self._empty_bin()
+            self._follow_attribute(name, seen)
+        self.end_remembered_reasons()
+        self.empty_bin()
         users = list(filter(self.entries.get, USERS))
         named = {pair for pair, why in self.reasons.items() if why & NAMED}
         for user in filter(self.acting, users):
@@ -209,16 +236,41 @@ class Model(MembershipRules, PasswordPromises):
         if not all(map(self.protectors, protected)):
             self.settle(seen)
 
+    def _look_at_bin(self):
+        """Only the process that has seen an entry there knows its time, and puts it back."""
+        if self._restarts:
+            self.find_overdue(self.entries)
+        for name, (newer, remembered) in () if self._restarts else self._were_binned.items():
+            self.move_to_bin(name)
+            entry = self.entries[name]
+            entry.binned, entry.origin, entry.left_by = newer.binned, "", newer.left_by
+            entry.is_declared = newer.is_declared
+            for pair in (pair for pair in remembered if name in pair):
+                self.remembered[pair] = remembered[pair] & {HAND, *self.remembered[pair]}
+        self._outage, self._restarts, self._were_binned = False, False, {}
+
+    def _follow_attribute(self, name, seen):
+        """A value is set while it is declared, and cleared once it no longer is."""
+        obj, entry = self.acting(name), self.entries.get(name)
+        if not obj or obj.deleted or self.protectors(name):
+            return
+        value, fact = obj.spec.get("attribute"), f"{name} has the attribute {entry.attribute}"
+        may_stay = entry.is_declared is None and entry.attribute and not value
+        if value or (not self.either(fact, seen) if may_stay else entry.is_declared):
+            entry.attribute = value
+        entry.is_declared = bool(value)
+
     def _claim(self, name):
         obj = self.objects.get(name)
         if obj and not (obj.owns or obj.resting):
+            obj.owns = True
             if name not in self.entries:
                 self.entries[name] = Entry(
                     self.new_number(), "created", lacks_password="never set", trusted_by=obj.uid
                 )
             elif not self.entries[name].origin:
                 self._adopt(name)
-            obj.owns = True
+            self.entries[name].owned_by = obj.uid
         if (obj := self.acting(name)) and not self.protectors(name):
             entry = self.entries[name]
             if entry.disabled and entry.lacks_password == "never set":
@@ -233,10 +285,8 @@ class Model(MembershipRules, PasswordPromises):
             entry.origin = origin
         else:
             entry.foreign = bool(namespace)
-        exact = {g for g in GROUPS if self.owner(g) and self.owner(g).spec.get("exactMembers")}
-        for group in entry.remembered - exact:
-            self.reasons[name, group].add(HAND)
-        entry.binned, entry.remembered = 0, set()
+        if entry.binned:
+            self.restore_from_bin(name)
 
     def _deletes(self, name):
         policy = self.objects[name].spec.get("deletionPolicy")
@@ -295,36 +345,13 @@ class Model(MembershipRules, PasswordPromises):
         entry, policy = self.entries[name], self.objects[name].spec.get("deletionPolicy")
         goes = self._deletes(name) and not self.protectors(name)
         entry.left_by = (self.home(name), entry.origin)
-        entry.origin = ""
+        entry.origin, entry.is_declared = "", goes and entry.is_declared
         if goes and self.settings["recycle_bin"]:
-            self._move_to_bin(name)
+            self.move_to_bin(name)
         elif goes:
-            self._delete_entry(name)
+            self.delete_entry(name)
         elif name in USERS and policy != "Retain":
             for group in GROUPS + BUILT_IN:
                 if HAND not in self.reasons[name, group]:  # It keeps what it had before.
                     self.reasons[name, group].discard(SPEC)
         del self.objects[name]
-
-    def _move_to_bin(self, name):
-        entry = self.entries[name]
-        entry.binned = self.year
-        if name in USERS:
-            entry.remembered = {group for group in GROUPS if self.reasons[name, group] == {HAND}}
-            entry.disabled = True
-            self.lock_out(name)
-            for group in GROUPS + BUILT_IN:
-                self.reasons[name, group].clear()
-
-    def _empty_bin(self):
-        for name, entry in list(self.entries.items()):
-            is_claimed = name in self.objects and self.objects[name].resting == "paused"
-            if 0 < entry.binned < self.year and not is_claimed:
-                self._delete_entry(name)
-
-    def _delete_entry(self, name):
-        del self.entries[name]
-        for why in (why for pair, why in self.reasons.items() if name in pair):
-            why.clear()
-        for other in self.entries.values():
-            other.remembered.discard(name)

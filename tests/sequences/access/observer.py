@@ -9,6 +9,7 @@ from controller.api import API_VERSION, KINDS
 from controller.commands.access.command import add_access, run_access
 from tests.sequences.access.claims import Status
 from tests.sequences.access.passwords import OWN, Logins
+from tests.sequences.access.player import attribute_of
 from tests.sequences.access.state import BUILT_IN, GROUPS, OUTSIDER, USERS
 from tests.support.planning import sources_of
 
@@ -34,17 +35,18 @@ class Observer:
             for name, row in store.state.users.rows.items():
                 if name in PEOPLE:
                     uuids[name] = row.columns["uuid"]
-                    found.add(f"{name} exists")
+                    found |= {f"{name} exists", *_attribute(name, row)}
                     if row.columns["mail"].endswith("@disabled.invalid"):
                         found.add(f"{name} is disabled")
             for row in store.state.groups.rows.values():
                 uuid, shown = row.columns["uuid"], row.columns["display_name"]
-                if shown in called:
+                if shown in called and uuid not in self._player.other_groups:
                     self._groups[uuid] = called[shown]
                 if name := self._groups.get(uuid):
                     uuids[name] = uuid
                     is_visible = shown.rstrip("x") in GROUPS + BUILT_IN
                     found.add(f"{name} exists" if is_visible else f"{name} has another name")
+                    found |= _attribute(name, row)
                     # The model does not follow the second cluster's user into including groups.
                     known = row.links.intersection(PEOPLE if name in BUILT_IN else USERS)
                     found |= {f"{user} is in {name}" for user in known}
@@ -122,6 +124,11 @@ class Observer:
         with self._bed.lldap.database() as store:
             row = store.state.groups.rows.get(status.get("groupId"))
             return status["memberCount"] - len(row.links) if row and "memberCount" in status else 0
+
+
+def _attribute(name, row):
+    values = row.attributes.get(attribute_of(name), ())
+    return {f"{name} has the attribute {value}" for value in values}
 
 
 def _status_of(obj):

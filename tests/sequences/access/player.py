@@ -52,6 +52,10 @@ def kind_of(name):
     return "LldapGroup" if name in GROUPS + BUILT_IN else "LldapMembership"
 
 
+def attribute_of(name):
+    return "phone" if name in USERS else "room"
+
+
 def _group_in(membership):
     return orjson.loads(membership)["spec"]["groupName"].rstrip("x")
 
@@ -64,8 +68,12 @@ class Player:
         rules = {"deletion_delay_seconds": self._delay} if self._delay else {}
         rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
+        rules |= {"require_attribute_schema": False}  # test_schemas.py plays those objects.
         self.bed = _Bed(seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules)
         self.directory = Directory(self.bed)
+        self.directory.make_attribute("phone")
+        self.directory.make_attribute("room", group=True)
+        self.other_groups = set()  # the uuids of groups that the model does not know
         self.on_write = lambda: None
         self.called = {name: name for name in GROUPS + BUILT_IN}  # the names in lldap
         self._places = State(settings)
@@ -102,10 +110,14 @@ class Player:
     def address(self, name):
         return kind_of(name), self.names[name], self._home(name)
 
-    def _spelled(self, spec):
+    def _spelled(self, name, spec):
         """People name each group as it is called at that time."""
         lists = [key for key in ("groups", "includeGroups") if spec.get(key)]
-        return spec | {key: [self.called[group] for group in spec[key]] for key in lists}
+        spec = spec | {key: [self.called[group] for group in spec[key]] for key in lists}
+        if "attribute" in spec:
+            value = spec.pop("attribute")
+            spec["attributes"] = value and [{"name": attribute_of(name), "value": [value]}]
+        return spec
 
     def create(self, name, spec):
         if name in USERS:
@@ -117,7 +129,7 @@ class Player:
             identity = {"userName": user, "groupName": self.called[group]}
         self.names.setdefault(name, name.replace("_", "-"))
         kind, called, namespace = self.address(name)
-        self.bed.apply(kind, called, identity | self._spelled(spec), namespace)
+        self.bed.apply(kind, called, identity | self._spelled(name, spec), namespace)
 
     def _manifest(self, name):
         """Return what applies the object's manifest as it is now, under its name at that time."""
@@ -132,7 +144,7 @@ class Player:
 
     def edit(self, name, change):
         kind, called, namespace = self.address(name)
-        self.bed.merge(kind, called, {"spec": self._spelled(change)}, namespace)
+        self.bed.merge(kind, called, {"spec": self._spelled(name, change)}, namespace)
 
     def reset_password(self, user):
         kind, called, namespace = self.address(user)
@@ -186,6 +198,8 @@ class Player:
     def rename_group(self, group, how):
         """If the name is reused, a third namespace has a group of the old name for a while."""
         bed, old = self.bed, self.called[group]
+        if how.startswith("onto"):
+            self._delete_namesake(f"{old}x", self._home(group), is_gone=how.endswith("deleted"))
         self.called[group] += "x"
         self.edit(group, {"displayName": self.called[group]})
         if how == "name reused":
@@ -196,6 +210,15 @@ class Player:
             bed.settle()
             bed.delete("LldapGroup", "newcomer", other)
             bed.run(self._delay + 5, step=self._delay + 5)
+
+    def _delete_namesake(self, called, namespace, *, is_gone):
+        """Another group has had the name. Its deletion may come in the same commit."""
+        self.bed.apply("LldapGroup", called, {"displayName": called}, namespace)
+        self.bed.settle()
+        self.other_groups.add(self.directory.group_uuid(called))
+        self.bed.delete("LldapGroup", called, namespace)
+        if is_gone:
+            self.bed.run(self._delay + 5, step=self._delay + 5)
 
     def hand_over(self, name):
         """Move an object to the other namespace, as docs/guides/ownership.md says."""
@@ -311,21 +334,27 @@ class Player:
             self.bed.lldap.set_password(name, OWN)
         else:
             self.directory.make_group(self.called[name])
-        self._needs_resync = True
 
     def add_by_hand(self, user, group):
         if user not in self.directory.members(self.called[group]):
             self.directory.add(user, self.called[group])
-        self._needs_resync = True
+
+    def set_by_hand(self, name):
+        with self.bed.lldap.database() as store:
+            table = store.state.users if name in USERS else store.state.groups
+            key = name if name in USERS else int(table.keys[self.called[name]])
+            store.update(
+                table, key, columns={}, remove=[], insert={attribute_of(name): ["by hand"]}
+            )
 
     def change_password(self, user):
         self.bed.lldap.set_password(user, OWN)
-        self._needs_resync = True
+        self._needs_resync |= accounts.without_dates in self.bed.lldap.hooks
 
     def change_key(self):
         self.bed.lldap.change_key()
         self.keys += 1
-        self._needs_resync = True
+        self._needs_resync = True  # A poll does not show it.
 
     def upgrade_lldap(self):
         """lldap 0.6.3 gives every account the time of the upgrade as its dates."""
@@ -334,21 +363,18 @@ class Player:
             dates = dict.fromkeys(("modified_date", "password_modified_date"), store.now())
             for row in store.state.users.rows.values():
                 row.columns |= dates
-        self._needs_resync = True
 
     def back_up_lldap(self):
         self._backup = self.bed.lldap.snapshot()
 
     def restore_lldap(self):
         self.bed.lldap.restore(self._backup)
-        self._needs_resync = True
 
     def erase_grants(self, user):
         with self.bed.lldap.database() as store:
             users = store.state.users
             there = {"kubernetes-grants"} & users.row(user).attributes.keys()
             store.update(users, user, columns={}, remove=list(there), insert={})
-        self._needs_resync = True
 
     # --- time and trouble ----------------------------------------------------------------------
 

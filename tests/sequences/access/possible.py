@@ -118,6 +118,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             is_new = not (model.reasons[user, group] or model.protectors(user))
             is_going = user in objects and objects[user].deleted and "stop_lldap" in verbs
             return is_visible(user) and is_visible(group) and is_new and not is_going
+        case ["set_by_hand", name]:
+            return is_visible(name) and not verbs & set(INTERRUPTIONS)
         case ["change_password", user]:
             is_reset = user in objects and objects[user].wants_reset
             return is_visible(user) and not entries[user].disabled and not is_reset
@@ -171,11 +173,9 @@ def _can_move(model, name):
 
 def _can_take_back(model):
     """Whether every object works, and may have what the backup of lldap holds under its name."""
-    entries, reasons = model.backup
+    entries, reasons, _ = model.backup
     if any(each.resting or each.deleted for each in model.objects.values()):
         return False
-    if any(each.binned for each in model.entries.values()):
-        return False  # Only a process that remembers it puts the entry into the bin again.
     written = [pair for pair, why in reasons.items() if why & {WRITTEN, LOST}]
     if any(user not in model.objects for user, _ in written):
         return False

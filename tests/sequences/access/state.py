@@ -10,6 +10,7 @@ from itertools import product
 USERS = ("ann", "bob", "cyd")
 GROUPS = ("red", "green", "blue")
 BUILT_IN = ("lldap_admin", "lldap_strict_readonly")
+VALUES = ("1", "2")  # of the attribute, which is phone for a user and room for a group
 OUTSIDER = "dan"  # The user of the second cluster.
 OWN_NAMESPACE = "lldap-system"
 ENFORCING = ("Manage", "Generate")
@@ -49,7 +50,10 @@ class Entry:
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over
     binned: int = 0  # the year in which it went into the recycle bin
-    remembered: set = field(default_factory=set)  # its groups by hand, while in the recycle bin
+    is_found_late: bool = False  # the operator first saw it there when its time was over
+    owned_by: int = 0  # the uid of its last object
+    attribute: str | None = None
+    is_declared: bool | None = False  # the attribute; None if the status that said so is lost
 
 
 def pair_of(membership):
@@ -64,6 +68,7 @@ class State:
         self.objects = {name: Object({}, owns=True) for name in BUILT_IN}
         self.entries = {name: Entry(0, "adopted") for name in BUILT_IN}
         self.reasons = {pair: set() for pair in product(USERS, GROUPS + BUILT_IN)}
+        self.remembered = {pair: set() for pair in self.reasons}  # by the recycle bin
         self.moved = set()  # users and groups that are not in their first namespace
         self.inherited = set()  # (user, group), granted in the namespace that the user has left
         self.dates = settings["dates"]  # of lldap: "exact", whole "seconds" or "none"
