@@ -25,7 +25,6 @@ ON_A_CLUSTER = {
         "guides/tenants.md",
     )
 }
-OF_A_LIVE_LLDAP = {DOCS / name for name in ("move/from-lldap.md", "move/from-terraform.md")}
 RUN = {"sh", "yaml"}
 INSTANCE_LABEL = "lldap-operator.lukidoescode.com/lldap-instance"
 
@@ -81,7 +80,7 @@ class Reader(Walk):
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 @pytest.mark.parametrize("page", HERE, ids=lambda page: str(page.relative_to(ROOT)))
 def test_a_reader_gets_through_the_page(page, tmp_path):
-    with walk(tmp_path, peopled=page in OF_A_LIVE_LLDAP, setup=setup_of(page)) as started:
+    with walk(tmp_path, setup=setup_of(page)) as started:
         reader = Reader(started.bed, started.shell)
         reader.go(page)
         assert reader.ran

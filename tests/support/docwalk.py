@@ -9,14 +9,13 @@ import yaml
 
 from controller.api import API_VERSION
 from informers import StatusError
-from lldap import AttributeSchema, AttributeType, Target
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
 from tests.support.docpages import blocks
 from tests.support.docsetups import ONE_ADMIN, SETUPS
 from tests.support.docshell import Shell, shows
-from tests.support.migration import apply_object, client_of
+from tests.support.migration import apply_object
 
 HOME = "lldap-operator"
 NAMESPACES = ("default", HOME, "kube-system")
@@ -110,14 +109,12 @@ class Walk:
 
 
 @contextmanager
-def walk(folder, *, peopled=False, setup="", bed=None):
+def walk(folder, *, setup="", bed=None):
     """A reader with an operator in the namespace lldap-operator, for as long as the block.
 
-    `peopled`: there are people in lldap that were made by hand. `setup` is one of docsetups.SETUPS.
+    `setup` is one of docsetups.SETUPS.
     """
     bed = bed or Bed(virtual_group_namespace=HOME)
-    if peopled:
-        _people(bed)
     if setup:
         SETUPS[setup](bed)
     for name in NAMESPACES:
@@ -139,13 +136,3 @@ def walk(folder, *, peopled=False, setup="", bed=None):
             **(ONE_ADMIN if setup else {}),
         }
         yield Walk(bed, Shell(folder, {"KUBECONFIG": str(config)}, pod, lldap.url))
-
-
-def _people(bed):
-    client = client_of(bed)
-    client.add_attribute(Target.USER, AttributeSchema("phone", AttributeType.STRING))
-    client.create_user("zoe", "zoe@example.org", attributes={"phone": ["+41 44 000 00 00"]})
-    client.create_user("svc-backup", "backup@example.org")
-    family = client.create_group_with_details("family")
-    client.add_user_to_group("zoe", family.id)
-    client.add_user_to_group("zoe", client.find_group_by_name("lldap_admin"))

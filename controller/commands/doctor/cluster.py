@@ -85,7 +85,11 @@ class ClusterChecks:
 
     def _definition(self, kind: Kind, subject: str) -> None:
         live = self._get(f"{_DEFINITIONS}/{kind.crd_name}")
-        fix = "kubectl apply --server-side -k deploy/crds, of this release; or helm upgrade"
+        fix = (
+            "in a checkout of this release, run "
+            "`kubectl apply --server-side --force-conflicts -k deploy/crds`; "
+            "or upgrade the chart"
+        )
         if live is None:
             self._findings.wrong(subject, "the CRD is not installed", fix)
         elif "deletionTimestamp" in live["metadata"]:
@@ -103,7 +107,10 @@ class ClusterChecks:
     def _policy(self, subject: str) -> None:
         policy = self._get(f"{_ADMISSION}/validatingadmissionpolicies/{subject}")
         binding = self._get(f"{_ADMISSION}/validatingadmissionpolicybindings/{subject}")
-        fix = "kubectl apply -k deploy/policies, or set policies.enabled in Helm"
+        fix = (
+            "in a checkout of this release, run `kubectl apply --server-side -k deploy/policies`; "
+            "or set policies.enabled in the chart"
+        )
         if policy is None or binding is None:
             self._findings.wrong(subject, "the policy, or its binding, is not installed", fix)
         elif "Deny" not in (binding["spec"].get("validationActions") or ()):

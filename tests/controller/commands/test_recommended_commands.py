@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from controller.api import INSTANCE_LABEL
+from controller.api import INSTANCE_LABEL, LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.overview import SUMMARIES
 from tests.docs.test_kubectl_advice import messages
@@ -175,6 +175,15 @@ def test_release_frees_the_one_object_that_another_instance_holds(admin):
     bed.start(rules={"instance": "other"})
     bed.run(3)
     assert bed.ready("LldapUser", "tom") == VERIFIED
+
+
+def test_doctor_installs_what_is_missing(admin):
+    crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+    admin.bed.admin.delete(f"{crds}/{LLDAP_ATTRIBUTE_SCHEMA.crd_name}")
+    admin.bed.run(3)
+    for about in ("the CRD is not installed", "its binding, is not installed"):
+        assert admin.follow(admin.doctor(about)) == set()
+    assert "not installed" not in admin.type("kubectl lldap doctor")[1]
 
 
 def test_the_first_password_is_shown(admin):
