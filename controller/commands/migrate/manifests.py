@@ -34,6 +34,14 @@ from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem
 
 PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
+_KEEPS_SOME: Final = (
+    "the manifest of a built-in group keeps the namespaces that have members in it. With "
+    "--undeclared it keeps all that its object in the cluster says"
+)
+_KEEPS_NOTHING: Final = (
+    "if the object of a built-in group in the cluster allows other namespaces, add them to its "
+    "manifest before you apply, or their users leave the group"
+)
 
 
 # --- what is to become objects, and where -------------------------------------------------------
@@ -188,10 +196,7 @@ class _Making:
                 "put accounts into it"
             )
         if live is None and key in BUILT_IN_GROUPS:
-            self._report.note(
-                "the manifest of a built-in group keeps the namespaces that have members in it. "
-                "With --undeclared it keeps all that its object in the cluster says"
-            )
+            self._report.note(_KEEPS_SOME if self._content.as_read else _KEEPS_NOTHING)
         if live is not None and is_exact(live):
             spec[EXACT_MEMBERS] = True
 

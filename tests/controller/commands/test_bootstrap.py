@@ -12,6 +12,7 @@ from tests.controller.commands.test_export_invite import invite, peopled
 from tests.support.bed import Bed
 from tests.support.bootstrapfolder import Bootstrap
 from tests.support.directory import Directory
+from tests.support.manifestfiles import validate
 from tests.support.migration import VIRTUAL, Outcome, apply_text, jpeg
 
 CANARY = "S3cr3t-CANARY"
@@ -356,6 +357,19 @@ def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, p
     assert (ran.code, "LldapUser" in ran.kinds) == (1, False)
     assert "USER_CONFIGS_DIR names another one" in ran.said
     assert "none of" not in ran.said
+
+
+@pytest.mark.parametrize("home", [VIRTUAL, "people"])
+@pytest.mark.parametrize("flags", ["", "--passwords --groups-in-users --deletion-policy=Delete"])
+def test_an_import_passes_validate_without_a_warning(folder, flags, home):
+    folder.group("crew")
+    folder.schema("phone")
+    folder.user("tom", groups=["crew", "lldap_admin"], password="a long password", phone="1")
+    folder.user("uma")
+    ran = command(folder, "-n", "people", *flags.split(), LLDAP_VIRTUAL_GROUP_NAMESPACE=home)
+    code, said = validate(ran.out.getvalue())
+    assert code == 0, said
+    assert "0 mistakes, 0 warnings" in said[-1]
 
 
 def test_one_kind_of_entry_is_never_taken_for_another(folder):

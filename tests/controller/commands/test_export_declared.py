@@ -218,3 +218,16 @@ def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch, cap
     assert f"write ./{word} for a folder" in capsys.readouterr().err
     assert not any(tmp_path.iterdir())
     assert [export(bed, "--output", each).code for each in (f"./{word}", word)] == [0, 0]
+
+
+@pytest.mark.parametrize("home", [VIRTUAL, "people"])
+@pytest.mark.parametrize(
+    "flags", ["", "--groups-in-users --secrets", "--undeclared --deletion-policy=Delete"]
+)
+def test_an_export_passes_validate_without_a_warning(flags, home):
+    bed = Bed(virtual_group_namespace=home)
+    Directory(bed).make_user("alice", "lldap_admin")
+    Directory(bed).make_group("family", "alice")
+    code, said = validate(export(bed, "-n", "people", *flags.split()).out.getvalue())
+    assert code == 0, said
+    assert "0 mistakes, 0 warnings" in said[-1]

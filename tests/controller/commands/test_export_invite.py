@@ -11,7 +11,7 @@ from tests.controller.commands.test_export_command import exported
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
-from tests.support.bed import Bed
+from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory, mark
 from tests.support.migration import VIRTUAL, apply_text, client_of
 
@@ -72,6 +72,16 @@ def test_an_admin_moves_in_on_real_servers(version, crds):
         bed.until(lambda: bed.ready("LldapUser", "boss") == ("True", "Verified"))
         bed.run(5)
         assert admin.directory()["users"][1]["groups"] == ["family", "lldap_admin"]
+
+        admin.make_group("club", "boss")
+        kubeconfig = str(crds.write_kubeconfig(crds.admin))
+        settings = {"POD_NAMESPACE": VIRTUAL, "KUBECONFIG": kubeconfig, "LLDAP_CLUSTER_ID": CLUSTER}
+        again = exported(url, "--undeclared", "--invite", "--namespace=team-b", **settings)
+        assert (again.kinds, "cannot be read" in again.said) == (["LldapGroup"], False)
+        bed.group("club")
+        bed.until(lambda: bed.ready("LldapGroup", "club") == ("False", "Conflict"))
+        assert exported(url, "--invite", "--group=club", "--for=team-a/club", **settings).code == 0
+        bed.until(lambda: bed.ready("LldapGroup", "club") == ("True", "Verified"))
 
 
 def test_a_dry_run_counts_and_a_second_run_changes_nothing():

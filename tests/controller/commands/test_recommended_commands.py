@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from controller.api import INSTANCE_LABEL, LLDAP_ATTRIBUTE_SCHEMA
+from controller.api import INSTANCE_LABEL, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_USER
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.overview import SUMMARIES
 from tests.docs.test_kubectl_advice import messages
@@ -12,6 +12,7 @@ from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import ROOT
 from tests.support.docwalk import HOME, walk
+from tests.support.kubebed import status_answer
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)]
@@ -184,6 +185,27 @@ def test_doctor_installs_what_is_missing(admin):
     for about in ("the CRD is not installed", "its binding, is not installed"):
         assert admin.follow(admin.doctor(about)) == set()
     assert "not installed" not in admin.type("kubectl lldap doctor")[1]
+
+
+def test_doctor_lets_the_deletion_of_a_crd_end(admin):
+    crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+    admin.bed.admin.delete(f"{crds}/{LLDAP_USER.crd_name}")
+    assert admin.follow(admin.doctor("the CRD is being deleted")) == {"colleague"}
+    admin.bed.until_collected(lambda: not admin.bed.exists("LldapUser", "colleague"))
+    assert admin.lldap.has_user("colleague")
+
+
+def test_the_probe_for_a_refused_secret_makes_none(admin):
+    def refuse(call):
+        is_write = call.method != "GET" and "/secrets" in call.path
+        return status_answer(403, "Forbidden") if is_write else None
+
+    admin.bed.api_transport.before = refuse
+    admin.bed.user("carol", passwordPolicy="Generate")
+    admin.bed.run(3)
+    command = re.search(r"kubectl -n .*", admin.bed.message("LldapUser", "carol"))[0]
+    assert admin.type(command)[0] == 0
+    assert admin.bed.names("Secret", "team-a") == []
 
 
 def test_the_first_password_is_shown(admin):
