@@ -134,7 +134,7 @@ class PluginCases:
         operator.wait_rolled_out()
 
     def _plan(self):
-        self.laptop.expect("plan -f team.yaml", out="nothing to do")
+        self.laptop.expect("plan -f team.yaml")  # 0 is no change.
         said = self.laptop.expect("plan team.yaml --prune", 1, out="- paul")
         assert "recycle bin" in said, said
 

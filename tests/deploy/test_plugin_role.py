@@ -1,0 +1,61 @@
+"""The roles of the plugin, bound as its page says, on a real API server."""
+
+import json
+import shlex
+from pathlib import Path
+
+import pytest
+import yaml
+
+from controller.commands.cli import main
+from controller.commands.overview import PLUGIN
+from controller.process.clock import SystemClock
+from sandbox.lldap.http import LldapServer
+from sandbox.lldap.server import Lldap
+from tests.cluster.plugin import BIND_ROLES, person
+from tests.controller.commands.plugin.installs import forwarding, secret, write_kubectl
+from tests.support.bed import ADMIN_PASSWORD
+from tests.support.cluster import new_cluster
+from tests.support.kustomize import KUBECTL
+
+pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
+
+
+def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypatch, capsys):
+    def as_ann(*words):
+        return main(words, PLUGIN), *capsys.readouterr()
+
+    with (
+        new_cluster() as cluster,
+        LldapServer(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD)) as lldap,
+    ):
+        cluster.apply("crds", "all-in-one", "plugin-role")
+        cluster.kubectl("create", "-f", "-", text=json.dumps({"apiVersion": "v1", **secret()}))
+        config = yaml.safe_load(Path(cluster.write_kubeconfig(cluster.admin)).read_text())
+        config["users"][0]["user"]["as"] = "ann"
+        (tmp_path / "ann").write_text(yaml.safe_dump(config))
+        monkeypatch.setenv("KUBECONFIG", str(tmp_path / "ann"))
+        monkeypatch.setenv("HOME", str(tmp_path))
+        monkeypatch.setenv("PATH", str(tmp_path))
+        write_kubectl(tmp_path, f'exec {KUBECTL} "$@"')
+        lacking = ("list clusterrolebindings", "list deployments", "create pods/portforward")
+        bindings = BIND_ROLES.replace("\\\n", "").splitlines()[1:]
+        for binding, right in zip(bindings, lacking, strict=True):
+            code, out, err = as_ann("access")
+            assert (code, out, right in err) == (2, "", True), err
+            cluster.kubectl(*shlex.split(binding)[1:])
+        code, _, err = as_ann("access")  # Nobody runs Pods here.
+        assert (code, "kubectl port-forward failed" in err) == (2, True), err
+
+        write_kubectl(tmp_path, forwarding(lldap.url.rpartition(":")[2]))
+        assert "lldap_admin" in as_ann("access")[1]
+        assert as_ann("export")[0] == 0
+        (tmp_path / "new.yaml").write_text(yaml.safe_dump(person("new")))
+        code, out, err = as_ann("plan", str(tmp_path / "new.yaml"))
+        assert (code, out.startswith("+ new")) == (1, True), out + err
+        out = as_ann("doctor")[1]
+        assert "ok      rights in Kubernetes" in out
+        assert out.endswith("\n1 wrong\n"), "only that no Pod of the operator is ready"
+
+        cluster.kubectl("delete", "clusterrolebinding", "lldap-operator")
+        assert "WRONG   rights in Kubernetes: may not list lldapusers" in as_ann("doctor")[1]
