@@ -154,7 +154,8 @@ class Reason(enum.StrEnum):
         TERMINAL,
         (
             "Another object, cluster or instance owns the account, group, membership or "
-            "attribute, or it is in another namespace's recycle bin. Nothing was changed."
+            "attribute, or it is in another namespace's recycle bin, or it was deleted or retained "
+            "with another e-mail address. Nothing was changed."
         ),
         (
             "The message names the owner. Delete one of the two objects, or choose another name. "

@@ -196,8 +196,8 @@ class Config:
     lldap_recycle_bin_seconds: float = setting(
         values.seconds,
         "How long a deleted account or group stays in the recycle bin, such as `7d`. After the "
-        "deletion delay an account there is disabled, and a group is renamed. Applying its object "
-        "again restores it. 0 is no recycle bin.",
+        "deletion delay an account there is disabled, and a group loses its name and members. "
+        "Applying its object again restores it. 0 is no recycle bin.",
         default="0",
         refuses_near_names=False,
     )

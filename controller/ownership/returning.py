@@ -1,9 +1,12 @@
-"""Decides whether an object names the person whose account was deleted or retained.
+"""Tells objects how to get an entry that a deleted object has left, or why they cannot.
 
 A username outlives its person, and so do the account's uuid, keys and groups. The e-mail address
 tells a person who returns from a new one with the same username.
 """
 
+from collections.abc import Sequence
+
+from controller.api import LLDAP_USER, Kind
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
@@ -12,13 +15,14 @@ from controller.harness import ReasonedError, Resource, fail
 from controller.ownership.binned import (
     Binned,
     binned,
+    binned_groups,
     describe_delay,
     describe_stay,
     purge_command,
 )
 from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
 from controller.ownership.formerowner import former_emails, former_owner, is_retained
-from lldap import User
+from lldap import Mirror, User
 from lldap.names import email_key
 
 _EMAIL_BYTES = 320  # This is the most that SMTP allows.
@@ -98,6 +102,23 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
         other += purge_command(entry, state)
     words = f"{where}: {resource.key} changes nothing. {keep}. {other}"
     return fail(Reason.CONFLICT, words, after=after)
+
+
+def restore_advice(mirror: Mirror, kind: Kind, name: str, namespace: str) -> str:
+    """Say how to get back what a name meant, if that is in the recycle bin. Else return "".
+
+    A group that has given up its name concerns only its own namespace.
+    """
+    named = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
+    found: Sequence[Entry] = [named] if named else []
+    if named is None and kind is not LLDAP_USER:
+        found = binned_groups(mirror, name)
+    for entry in found:
+        state = binned(entry)
+        if state is not None and (entry is named or state.mark.namespace == namespace):
+            again = f"apply {kind.kind} {state.mark.key} again"
+            return f"{describe_stay(entry, state)}. To restore it, {again}"
+    return ""
 
 
 def _known_addresses(user: User) -> frozenset[str]:

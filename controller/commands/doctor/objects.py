@@ -22,8 +22,14 @@ from controller.harness.conditions import find
 from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import instance_of, service
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned, binned_entries, describe_binned, format_time
-from controller.ownership.entries import kind_of
+from controller.ownership.binned import (
+    binned,
+    binned_entries,
+    describe_binned,
+    describe_stay,
+    format_time,
+)
+from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of
 from informers import ApiFailure, RestClient, StatusError, StatusKind
 from lldap import (
@@ -188,7 +194,8 @@ class ObjectChecks:
         """Name each entry in the recycle bin, with its times."""
         if self._directory is None:
             return
-        found = binned_entries([*self._directory.users, *self._directory.groups], rules)
+        entries: list[Entry] = [*self._directory.users, *self._directory.groups]
+        found = binned_entries(entries, rules)
         for entry, state in sorted(found, key=lambda each: each[1].delete_at):
             locked = "disabled" if isinstance(entry, User) else "renamed"
             when = (
@@ -201,9 +208,16 @@ class ObjectChecks:
                 f"{describe_binned(entry, state)} of {state.mark.key}: {words}",
                 f"apply its object to restore it, or delete it at once with {purge}",
             )
+        states = ((entry, binned(entry)) for entry in entries)
+        others = [(entry, state) for entry, state in states if state and not state.is_of(rules)]
+        for entry, state in others:
+            advice = "the operator there restores or deletes it"
+            if state.mark.instance == rules.instance:
+                advice += "; if that cluster is gone, add it to LLDAP_DEAD_CLUSTERS"
+            self._findings.note("recycle bin", describe_stay(entry, state), advice)
         if found:
             self._findings.note("recycle bin", f"entries: {len(found)}")
-        elif rules.recycle_bin_seconds:
+        elif rules.recycle_bin_seconds and not others:
             self._findings.ok("recycle bin", "it is empty")
 
     def _privileged_accounts(self, uids: set[str], rules: Rules) -> None:

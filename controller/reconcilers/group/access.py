@@ -14,12 +14,13 @@ from controller.access.specs import (
     included_groups,
     is_exact,
 )
-from controller.api import LLDAP_USER
+from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, StaleObject, fail, ready_of
 from controller.kubernetes.resource import is_suspended
 from controller.ownership.entries import describe_entry, is_built_in, name_of
+from controller.ownership.returning import restore_advice
 from controller.reconcilers.common.changes import Change, report_of
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
@@ -216,7 +217,9 @@ def _refuse_broken_includes(declared: Declarations, resource: Resource, top: Gro
                 continue  # An upgrade makes no group unready. The message names the kept members.
             problem = f"it is a built-in group; {allow_namespace_advice(owner, resource.namespace)}"
         elif owner is None and not (group and declared.is_open_to_all(group)):
-            problem = "no LldapGroup has it in lldap yet; create one, correct the name, or wait"
+            problem = restore_advice(declared.mirror, LLDAP_GROUP, name, resource.namespace) or (
+                "no LldapGroup has it in lldap yet; create one, correct the name, or wait"
+            )
         else:
             continue
         raise fail(Reason.DEPENDENCY_NOT_READY, f'{words} cannot include "{name}": {problem}')

@@ -9,8 +9,8 @@ from controller.api import DEFAULT_INSTANCE, LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import names_in
-from controller.ownership.binned import binned
 from controller.ownership.entries import is_built_in, name_of
+from controller.ownership.returning import restore_advice
 from controller.reconcilers.matcher import (
     GroupCandidate,
     GroupNotFound,
@@ -117,6 +117,8 @@ def _describe_absence(declared: Declarations, namespace: str, kind: Kind, name: 
     entry = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     instance = "" if rules.instance == DEFAULT_INSTANCE else f" for the instance {rules.instance}"
     create = f"an {kind.kind} in the namespace {namespace}{instance}"
+    if advice := restore_advice(mirror, kind, name, namespace):
+        return advice
     if entry is None:
         nearest = _nearest_group(declared, namespace, name) if kind is LLDAP_GROUP else None
         if nearest is not None:
@@ -124,8 +126,6 @@ def _describe_absence(declared: Declarations, namespace: str, kind: Kind, name: 
                 f'lldap has no such group. Write "{nearest}" if you mean that, or create {create}'
             )
         return f"lldap has no such {thing}. Correct the name, or create {create}"
-    if binned(entry):
-        return f"that {thing} is in the recycle bin. To restore it, apply its {kind.kind} again"
     if not declared.ownership.is_unowned(entry) or declared.cache.claimants(kind, name_of(entry)):
         return (
             f"lldap has that {thing}, but an object elsewhere has it or is invited to. Declare the "

@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.report import find_undeclared
 from controller.commands.access.snapshot import read_snapshot
 from controller.commands.cli import main
@@ -432,3 +432,20 @@ def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
     ) in examined(bed)
     undeclared = find_undeclared(read_snapshot(sources_of(bed)[0]))
     assert [each.name for each in undeclared if "object was deleted" in each.state] == ["adopted"]
+
+
+def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(ward):
+    times = [f"{word} 2030-01-01T00:00:00Z" for word in ("deleted-at", "lock-out-at", "delete-at")]
+    values = {
+        MARK_ATTRIBUTE: ["created old default people/dana 1"],
+        RECYCLE_BIN_ATTRIBUTE: ["uid 1", "name dana", *times],
+    }
+    with ward.lldap.lldap.database() as store:
+        for name, each in values.items():
+            shape = Attribute(name, is_list=len(each) > 1, is_visible=False, is_editable=False)
+            store.state.users.stored[name] = shape
+        store.create_user("dana", "dana@example.org", "Dana", values)
+    said = ward.doctor(LLDAP_RECYCLE_BIN_SECONDS="7d")[1]
+    assert "user dana is in the recycle bin of namespace people (cluster old) until 2030-" in said
+    assert "add it to LLDAP_DEAD_CLUSTERS" in said
+    assert "it is empty" not in said

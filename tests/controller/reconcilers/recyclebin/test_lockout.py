@@ -183,3 +183,27 @@ def test_a_schema_goes_during_the_delay_and_its_attribute_when_the_delay_ends(ve
     assert is_disabled(vera, "vera") == (back != "the account")
     assert ("room" in Directory(vera).user("vera").attributes) == has_room(vera)
     assert has_room(vera) == (back != "nothing")
+
+
+STAY = "is in the recycle bin of namespace team-a (cluster cluster-1) until 2030-01-01T01:23:2"
+
+
+@pytest.mark.parametrize("seconds", [10, 100], ids=["in the delay", "after it"])
+def test_objects_that_name_an_entry_say_where_it_is_and_how_it_comes_back(bed, seconds):
+    bed.user("ida")
+    bed.settle()
+    bed.delete(GROUP, "staff")
+    bed.delete(USER, "dana")
+    bed.run(seconds, step=10)
+    bed.group("wiki", includeGroups=["staff"])
+    bed.membership("ida", "staff")
+    bed.membership("dana", "wiki")
+    bed.settle()
+    staff = "To restore it, apply LldapGroup team-a/staff again"
+    for kind, name, advice in (
+        (GROUP, "wiki", staff),
+        ("LldapMembership", "ida-staff", staff),
+        ("LldapMembership", "dana-wiki", "To restore it, apply LldapUser team-a/dana again"),
+    ):
+        assert STAY in bed.message(kind, name)
+        assert bed.message(kind, name).endswith(advice)
