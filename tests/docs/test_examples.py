@@ -54,9 +54,10 @@ def test_the_attributes_are_declared_and_set(bed):
 
 def test_an_account_has_what_linux_asks_for(bed):
     bed.start(rules={"group_object_classes": ("posixGroup",)})
+    bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
     for each in applied(bed, FOLDER / "posix" / "posix.yaml"):
         name = each["metadata"]["name"]
-        assert bed.ready(each["kind"], name, "default") == ("True", "Verified"), name
+        assert bed.ready(each["kind"], name, "people") == ("True", "Verified"), name
     mia, family = Directory(bed).user("mia"), Directory(bed).group("family")
     assert mia
     assert family

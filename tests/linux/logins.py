@@ -12,11 +12,14 @@ from tests.linux.machine import GUIDE, HOST, PACKAGES, Machine, block_starting
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, running_lldap
+from tests.support import accounts
 from tests.support.certificates import Authority
 from tests.support.docpages import DOCS, blocks
-from tests.support.migration import VIRTUAL, apply_text
+from tests.support.envtest import wait_until
+from tests.support.migration import apply_text
 
 PASSWORD = "mia's own password"
+RULES = {"group_object_classes": ("posixGroup",), "virtual_group_namespace": "people"}
 pytestmark = pytest.mark.timeout(300)
 
 
@@ -37,24 +40,25 @@ def site(request, service, tmp_path):
         server = stack.enter_context(ExitStack())
         url, _ = server.enter_context(running_lldap(request.param, **settings))
         bed = stack.enter_context(real_bed(url, None))
-        bed.start(rules={"group_object_classes": ("posixGroup",)})
+        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
+        bed.start(rules=RULES)
         people = (DOCS / "examples/posix/posix.yaml").read_text()
         apply_text(bed, people.replace("ssh-ed25519 HER-PUBLIC-KEY mia@laptop", machine.public_key))
         (nas,) = (each.text for each in blocks(GUIDE) if each.file == "nas.yaml")
-        apply_text(bed, nas.replace("namespace: lldap-operator", f"namespace: {VIRTUAL}"))
+        apply_text(bed, nas)
         bed.run(40)
         speaks = Version.V4_0 if request.param == "opaque4" else Version.V0_7
         LldapAdmin(bed).session.register("mia", PASSWORD, speaks, Argon2(permits=1))
         secret = bed.get(
-            "Secret", yaml.safe_load(nas)["spec"]["passwordSecretRef"]["name"], VIRTUAL
+            "Secret", yaml.safe_load(nas)["spec"]["passwordSecretRef"]["name"], "people"
         )
         login = base64.b64decode(secret["data"]["password"]).decode(), authority
         yield SimpleNamespace(bed=bed, machine=machine, login=login, stop_lldap=server.close)
 
 
 def edit_mia(bed, reason, **spec):
-    bed.merge("LldapUser", "mia", {"spec": spec}, "default")
-    bed.until(lambda: bed.current("LldapUser", "mia", "default") == ("True", reason))
+    bed.merge("LldapUser", "mia", {"spec": spec}, "people")
+    bed.until(lambda: bed.current("LldapUser", "mia", "people") == ("True", reason))
     bed.run(2)
 
 
@@ -78,9 +82,27 @@ def test_only_an_enabled_member_logs_in(site):
     edit_mia(bed, "Verified", expiresAt=None)
     assert machine.logs_in()
 
-    bed.delete("LldapMembership", "mia-family", "default")
+    bed.delete("LldapMembership", "mia-family", "people")
     bed.run(2)
     assert not machine.logs_in()
+
+
+def test_a_group_in_the_recycle_bin_gives_nobody_its_number(site):
+    bed, machine = site.bed, site.machine
+    bed.start(rules={**RULES, "recycle_bin_seconds": 86_400})
+    number = accounts.attributes(gidnumber=["6000"])
+    bed.group("payroll", "people", attributes=number)
+    bed.membership("mia", "payroll", "people")
+    bed.run(2)
+    machine.configure(*site.login)
+    assert machine.groups_at_login() == {"5000", "6000"}
+
+    bed.delete("LldapGroup", "payroll", "people")
+    bed.run(2)
+    assert any(name.startswith("group recycle-bin-") for name in LldapAdmin(bed).identities())
+    # SSSD asks lldap again at a login, but not more often than every few seconds.
+    wait_until(lambda: machine.groups_at_login() == {"5000"}, "mia loses the number", 60)
+    assert machine.run("id", "-G", "mia") == "5000\n"
 
 
 def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(site):

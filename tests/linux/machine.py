@@ -103,6 +103,10 @@ class Machine:
         assert not (check and done.returncode), done.stdout + done.stderr
         return done.stdout
 
+    def groups_at_login(self):
+        """Return the numbers of the groups that a new shell of mia has."""
+        return set(self.run(*SSH, "-oBatchMode=yes", "-i", KEY, "id -G").split())
+
     def logs_in(self, password=None):
         """Tell whether mia gets a shell over SSH, with the password or else with her key."""
         if password is None:

@@ -3,7 +3,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: user-uidnumber
-  namespace: default
+  namespace: people
 spec:
   attributeName: uidnumber
   attributeType: Integer
@@ -13,7 +13,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: user-gidnumber
-  namespace: default
+  namespace: people
 spec:
   attributeName: gidnumber
   attributeType: Integer
@@ -23,7 +23,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: user-homedirectory
-  namespace: default
+  namespace: people
 spec:
   attributeName: homedirectory
   attributeType: String
@@ -33,7 +33,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: user-loginshell
-  namespace: default
+  namespace: people
 spec:
   attributeName: loginshell
   attributeType: String
@@ -43,7 +43,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: user-sshpublickey
-  namespace: default
+  namespace: people
 spec:
   attributeName: sshpublickey
   attributeType: String
@@ -54,7 +54,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
   name: group-gidnumber
-  namespace: default
+  namespace: people
 spec:
   attributeName: gidnumber
   attributeType: Integer
@@ -64,7 +64,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapGroup
 metadata:
   name: family
-  namespace: default
+  namespace: people
 spec:
   displayName: family
   attributes:
@@ -75,7 +75,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
   name: mia
-  namespace: default
+  namespace: people
 spec:
   username: mia
   email: mia@example.org
@@ -97,7 +97,7 @@ apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapMembership
 metadata:
   name: mia-family
-  namespace: default
+  namespace: people
 spec:
   userName: mia
   groupName: family
