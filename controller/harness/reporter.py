@@ -30,7 +30,9 @@ _LOG = logging.getLogger("controller.harness.harness")
 
 
 class Reporter:
-    """Sets Ready, which nothing else may do. One thread at a time works on an object.
+    """Sets Ready at the end of a pass. One thread at a time works on an object.
+
+    A handler that stores the status earlier may set Ready too, but never to True.
 
     If the API server does not take a status, an event says so and the Result asks for a retry.
     """

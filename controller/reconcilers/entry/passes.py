@@ -11,9 +11,10 @@ from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.api.reasons import Reason
 from controller.harness import Resource, StatusWriter, fail
-from controller.harness.conditions import READY, ready_of, set_condition
+from controller.harness.conditions import ready_of
 from controller.ownership.entries import Entry
 from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.common.publisher import Drift
 from controller.reconcilers.entry.attributes import Wanted
 from lldap import Group, Target, User
@@ -77,9 +78,8 @@ class EntryPass(Generic[S]):
         The first status replaces the CRD's default, and Flux calls an object without Ready healthy.
         """
         if not ready_of(self.resource.status):
-            words, now = f"{self.words} is being set up", self.declarations.now
-            reason = Reason.PROGRESSING
-            set_condition(self.resource, READY, "Unknown", reason, words, now=lambda: now)
+            words = f"{self.words} is being set up"
+            mark_progressing(self.resource, "Unknown", words, self.declarations.now)
         writer.persist(self.resource)
 
     @property

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
-from controller.harness import Outcome, Resource, StatusWriter, progressing, ready_false
+from controller.harness import Outcome, Resource, StatusWriter, progressing
 from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, after_enabling, revoking_record
 from controller.login.record import (
@@ -21,6 +21,7 @@ from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
+from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.observer import LoginObserver
@@ -175,7 +176,7 @@ class LockOuts:
             status.date = password_date(task.user)
         if stored.hash or (stored.revoked_date and not is_precaution):
             words = f"{task.words} is being disabled"
-            ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
+            mark_progressing(resource, "False", words, task.declarations.now)
             self.status.persist(resource)
 
     def _replace_address(self, user: User) -> None:

@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 
 from controller.access.plan import lost_groups
 from controller.access.privileges import may_write
-from controller.api.reasons import Reason
-from controller.harness import StatusWriter, ready_false
+from controller.harness import StatusWriter
 from controller.login.status import LOST_GROUPS
 from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.entry.passes import UserPass
@@ -41,7 +41,7 @@ class LostGroups:
             resource.status.pop(LOST_GROUPS, None)
         if task.disabled:
             words = f"{task.words} is being disabled"
-            ready_false(resource, Reason.PROGRESSING, words, now=lambda: task.declarations.now)
+            mark_progressing(resource, "False", words, task.declarations.now)
             self.status.persist(resource)
 
     def forget(self, uid: str) -> None:
