@@ -21,6 +21,7 @@ from controller.access.specs import (
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, is_suspended
+from controller.login.record import is_locked_out, read_record
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
@@ -257,4 +258,8 @@ def _undeclared_state(declared: Declarations, entry: Entry) -> str:
 def _state(declared: Declarations, entry: Entry) -> str:
     if binned(entry) is not None:
         return IN_RECYCLE_BIN
-    return DISABLED if isinstance(entry, User) and declared.account(entry).disabled else ""
+    if not isinstance(entry, User) or not has_disabled_address(entry):
+        return ""
+    # A release before 0.3.0 disables an account without a record.
+    is_older = read_record(entry) is None and declared.account(entry).disabled
+    return DISABLED if is_older or is_locked_out(entry) else ""

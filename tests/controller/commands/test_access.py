@@ -200,3 +200,15 @@ def test_tables_line_up_with_wide_letters_and_quote_names_that_could_mislead():
     ]
     (line,) = (each for each in access(bed, "--undeclared")[1] if '"admin "  ' in each)
     assert line.endswith('no          "a, b", c, 設計部')
+
+
+def test_an_admin_who_cannot_be_locked_out_is_not_called_disabled():
+    bed = Bed()
+    bed.user("carol")
+    bed.settle()
+    Directory(bed).add("carol", "lldap_admin")
+    bed.user("carol", disabled=True)
+    bed.run(2)
+    assert bed.ready("LldapUser", "carol") == ("False", "ProtectedAccount")
+    (row,) = json.loads("".join(access(bed, "--user", "carol", "-o", "json")[1]))
+    assert (row["group"], row["userState"]) == ("lldap_admin", "")
