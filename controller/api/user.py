@@ -342,7 +342,21 @@ _STATUS: Final = status(
         name="passwordResetAt",
         type=String(),
         description=(
-            "The last value of the annotation reset-password-at that the operator has handled."
+            "The value of the annotation reset-password-at, once that reset is done. It is absent "
+            "if the value has reset nothing; the Ready message then says why."
+        ),
+    ),
+    Field(
+        name="passwordResets",
+        type=Object(
+            fields=(
+                Field(name="observed", type=String(), description="Of the last value seen."),
+                Field(name="done", type=String(), description="Of the last reset done."),
+            )
+        ),
+        description=(
+            "Digests of values of the annotation reset-password-at. By them the operator notices "
+            "that an older database of lldap has undone a reset, and repeats none."
         ),
     ),
     Field(

@@ -162,6 +162,11 @@ class Cache:
         """Return what the users of this instance claim in lldap."""
         return self._listers[LLDAP_USER.kind].index_values(TARGET)
 
+    def secret_accounts(self, namespace: str, name: str) -> list[str] | None:
+        """Return what `generated_secrets` finds a Secret by, or None if it was not generated."""
+        accounts: list[str] | None = (self._secrets.get(namespace, name) or {}).get(ACCOUNT)
+        return accounts
+
     def secret_version(self, namespace: str, name: str) -> tuple[str, str] | None:
         """Return the uid and resourceVersion of a Secret, or None if the cache lacks it."""
         found = self._secrets.get(namespace, name)

@@ -39,9 +39,15 @@ class Secrets:
                 return None
             raise
 
-    def create(self, secret: Object) -> None:
+    def create(self, secret: Object, *, dry_run: bool = False) -> None:
         """Create the Secret. The API server refuses if the name is taken."""
-        self._kube.create_secret(secret)
+        if dry_run:
+            namespace = quote(secret["metadata"]["namespace"], safe="")
+            self._rest.post(
+                f"/api/v1/namespaces/{namespace}/secrets", secret, query=[("dryRun", "All")]
+            )
+        else:
+            self._kube.create_secret(secret)
 
     def patch(self, secret: Resource, metadata: Object, data: Object | None = None) -> None:
         """Merge metadata and data into the Secret. None removes an entry."""

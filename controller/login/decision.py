@@ -1,11 +1,11 @@
 """Decides what happens to an account's password."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from controller.api import PasswordPolicy
+from controller.login.amendments import Amend, decide_amendment
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
-from controller.login.record import PasswordRecord, Stage
-from controller.login.transitions import Transition, advance
+from controller.login.record import GENERATING, PasswordRecord, Stage
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,73 +34,79 @@ class CheckGenerated:
 
 
 @dataclass(frozen=True, slots=True)
-class Withdraw:
-    """Record that a first password is no longer due."""
-
-    record: PasswordRecord
+class KeepGenerated:
+    """Bring the Secret of GenerateOnce up to date, while lldap's key allows no proof."""
 
 
-PasswordAction = FollowKey | Enforce | SetFirst | CheckGenerated | Withdraw
+@dataclass(frozen=True, slots=True)
+class TryOutSecret:
+    """Warn now if GenerateOnce could not write its Secret at a later reset."""
+
+
+PasswordAction = (
+    Amend | FollowKey | Enforce | SetFirst | CheckGenerated | KeepGenerated | TryOutSecret
+)
 
 
 def decide_password(facts: LoginFacts) -> PasswordAction | None:
-    """Return the next thing to do. After FollowKey, gather the facts and decide again."""
-    return _decide_key(facts) or decide_by_policy(facts)
+    """Return the next thing to do. After Amend or FollowKey, gather the facts and decide again."""
+    return decide_amendment(facts) or decide_key(facts) or decide_by_policy(facts)
 
 
 def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
-    """Return what the policy asks for, whatever has become of lldap's key."""
-    if facts.is_disabled:
-        return None
+    """Return what the policy asks for, once the record is amended."""
     if facts.enforces:
         return None if facts.is_secret_settled else Enforce()
     if not facts.sets_once:
-        return _decide_withdrawal(facts)
+        return None
     if facts.is_reset_asked:
         return SetFirst(begins_reset=True)
     if facts.is_first_password_due:
         return SetFirst()
-    return CheckGenerated() if _is_check_due(facts) else None
+    return _decide_secret(facts) if facts.policy is PasswordPolicy.GENERATE_ONCE else None
 
 
 def describe(facts: LoginFacts, action: PasswordAction | None) -> str:
     """Return the words of a dry run. An action that only keeps records has none."""
-    match action, facts.policy:
-        case Enforce(), PasswordPolicy.GENERATE:
+    is_generated = facts.policy in GENERATING
+    match action:
+        case Amend():
+            return "; ".join(f"warn {each.reason}" for each in action.warnings)
+        case Enforce() if is_generated:
             return "make a password and its Secret if there is none, and set it if it differs"
-        case Enforce(), _:
+        case Enforce():
             return "compare the password with the Secret and set it if it differs"
-        case SetFirst(begins_reset=True), _:
-            return f"reset the password: {describe(facts, SetFirst())}, and end the sessions"
-        case SetFirst(), PasswordPolicy.GENERATE_ONCE:
-            return "make a first password and its Secret"
-        case SetFirst(), _:
-            return "set the first password from the Secret"
+        case SetFirst():
+            words = "make a first password and its Secret"
+            words = words if is_generated else "set the first password from the Secret"
+            reset = f"reset the password: {words}, and revoke its tokens"
+            return reset if action.begins_reset else words
     return ""
 
 
-def initial_record(policy: PasswordPolicy, uid: str) -> PasswordRecord:
+def initial_record(policy: PasswordPolicy, uid: str, key: str | None, now: int) -> PasswordRecord:
     """Return the record that createUser carries, so that it costs no call of its own."""
-    is_ignored = policy is PasswordPolicy.IGNORE
-    return PasswordRecord(Stage.NONE if is_ignored else Stage.DUE, by=uid)
+    if policy is PasswordPolicy.IGNORE:
+        return PasswordRecord(Stage.NONE, by=uid, key=key or "")
+    return PasswordRecord(Stage.DUE, by=uid, key=key or "", since=now)
 
 
-def _decide_key(facts: LoginFacts) -> FollowKey | None:
+def decide_key(facts: LoginFacts) -> FollowKey | None:
     """Follow the key for a password that the operator cannot set again by itself."""
-    status, key = facts.status, facts.server_key
-    if key is None or facts.enforces:
+    if facts.server_key is None or facts.enforces:
         return None
-    if status.invalid_date is None and key == status.server_key:
+    is_same = facts.server_key == facts.key
+    if is_same and facts.invalid_date is None:
         return None
     if _has_left_former_key(facts):
         return FollowKey()
-    is_reported = status.invalid_date is not None and key != status.server_key
-    return None if is_reported else FollowKey(status.server_key)
+    is_reported = facts.invalid_date is not None and not is_same
+    return None if is_reported else FollowKey(facts.key)
 
 
 def _has_left_former_key(facts: LoginFacts) -> bool:
     """Return whether the account has no password that could be from before the key changed."""
-    invalid_date = facts.status.invalid_date
+    invalid_date = facts.invalid_date
     if facts.is_disabled:
         return True
     if not facts.has_dates:  # Only a person can say that the password works again.
@@ -108,19 +114,10 @@ def _has_left_former_key(facts: LoginFacts) -> bool:
     return invalid_date not in {None, facts.date} or facts.stage in WITHOUT_PASSWORD
 
 
-def _decide_withdrawal(facts: LoginFacts) -> Withdraw | None:
-    record = facts.record
-    if record is None or record.stage not in {Stage.DUE, Stage.RESET}:
-        return None
-    is_first = record.stage is Stage.DUE
-    transition = Transition.WITHDRAW_FIRST if is_first else Transition.WITHDRAW_RESET
-    return Withdraw(replace(advance(record, transition), date=record.date, was=record.was))
-
-
-def _is_check_due(facts: LoginFacts) -> bool:
-    if facts.policy is not PasswordPolicy.GENERATE_ONCE or not facts.has_generated_secret:
-        return False
-    if facts.status.invalid_date is not None:
-        # A proof would fail because of lldap's key, so only the date can tell of a change.
-        return facts.stage is Stage.OWN
-    return not (facts.stage is Stage.FIRST and facts.is_secret_settled)
+def _decide_secret(facts: LoginFacts) -> CheckGenerated | KeepGenerated | TryOutSecret | None:
+    if not facts.has_generated_secret:
+        return TryOutSecret() if facts.is_new_spec else None
+    if facts.invalid_date is None or facts.stage is Stage.OWN:
+        return None if facts.stage is Stage.FIRST and facts.is_secret_settled else CheckGenerated()
+    is_kept = facts.secret_version and facts.is_secret_checked and not facts.is_secret_renamed
+    return None if is_kept and not facts.is_new_spec else KeepGenerated()

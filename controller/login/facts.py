@@ -11,18 +11,19 @@ from controller.login.record import (
     ENFORCING,
     SETTING_ONCE,
     PasswordRecord,
+    ResetResult,
     Stage,
     has_exact_date,
     password_date,
     read_record,
     reset_digest,
 )
-from controller.login.status import PasswordStatus
+from controller.login.status import PasswordStatus, as_word
 from controller.ownership.mark import Mark, Origin, mark_of
 from lldap import User
 
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
-_DESCRIBING_ONE_DATE: Final = WITHOUT_PASSWORD | {Stage.RESET, Stage.FIRST}
+DESCRIBING_ONE_DATE: Final = WITHOUT_PASSWORD | {Stage.RESET, Stage.FIRST}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,8 +37,11 @@ class LoginFacts:
     reset_value: str | None = None
     """The value of the annotation reset-password-at."""
     is_new_spec: bool = False
+    """Whether no reconcile has acted on this generation of the object."""
     is_full_pass: bool = False
     """Whether the annotation reconcile-at has a new value."""
+    now: int = 0
+    """The operator's clock, in Unix time."""
 
     user: User
     has_disabled_address: bool = False
@@ -53,6 +57,10 @@ class LoginFacts:
     secret_version: Object | None = None
     """The version of the Secret that the spec names, by the cache."""
     has_generated_secret: bool = False
+    is_secret_renamed: bool = False
+    """Whether the status names another generated Secret than the spec does."""
+    is_secret_foreign: bool = False
+    """Whether the spec names a Secret that was not generated for this account."""
     is_secret_checked: bool = True
     """Whether this process has compared a generated Secret with its settings."""
     is_proved_since_resync: bool = True
@@ -73,7 +81,10 @@ class LoginFacts:
 
     def with_record(self, record: PasswordRecord) -> "LoginFacts":
         """Return the facts as they would be once lldap has this record."""
-        attributes = {**self.user.attributes, PASSWORD_ATTRIBUTE: (str(record),)}
+        attributes = {
+            **self.user.attributes,
+            PASSWORD_ATTRIBUTE: (str(record.for_account(self.user)),),
+        }
         return replace(self, user=replace(self.user, attributes=attributes))
 
     @property
@@ -92,6 +103,31 @@ class LoginFacts:
         return read_record(self.user)
 
     @property
+    def implied_record(self) -> PasswordRecord:
+        """Return the record, or one that says what is known of an account without a record."""
+        if self.record is not None:
+            return self.record
+        if self.is_revoked and self.has_disabled_address:
+            was = Stage.DUE if self.awaited_first_password else ""
+            return PasswordRecord(Stage.REVOKED, date=self.date, was=was)
+        if self.stage is not None:
+            return PasswordRecord(self.stage, date=self.date)
+        was_set = self.is_created and self.date != self.user.creation_date
+        return PasswordRecord(Stage.UNKNOWN, was=Stage.FIRST if was_set else "")
+
+    @property
+    def key(self) -> str | None:
+        """Return the fingerprint of the key that the password belongs to, if that is known."""
+        return (self.record and self.record.key) or as_word(self.status.server_key)
+
+    @property
+    def invalid_date(self) -> str | None:
+        """Return the date of a password that a change of lldap's key has made useless."""
+        if self.record is not None and self.record.key:
+            return self.record.invalid or None
+        return as_word(self.status.invalid_date)
+
+    @property
     def date(self) -> str:
         """Return lldap's date of the password, or of the account if lldap has no such dates."""
         return password_date(self.user)
@@ -100,6 +136,16 @@ class LoginFacts:
     def has_dates(self) -> bool:
         """Return whether lldap says when a password was set, as it does from 0.6.3 on."""
         return self.user.password_modified_date is not None
+
+    @property
+    def have_dates_appeared(self) -> bool:
+        """Return whether the record is from before an upgrade of lldap to 0.6.3."""
+        record, created = self.record, self.user.creation_date
+        if record is None or not self.has_dates:
+            return False
+        # Release 0.3.0 does not say so, but no password has the very date of its account.
+        is_evident = record.stage is Stage.FIRST and record.date == created and "." in created
+        return record.is_undated or is_evident
 
     @property
     def is_created(self) -> bool:
@@ -116,8 +162,8 @@ class LoginFacts:
             return Stage.NONE
         if record is None:
             return Stage.LOST if status.revoked_date == self.date else None
-        if record.stage in _DESCRIBING_ONE_DATE and record.is_outdated(user):
-            return Stage.OWN
+        if record.stage in DESCRIBING_ONE_DATE and record.is_outdated(user):
+            return None if self.have_dates_appeared else Stage.OWN
         # During a rollback an earlier release sets passwords, and notes that in the status alone.
         is_noted = status.hash is not None or status.date is not None
         is_contradicted = is_noted and not record.date and not has_exact_date(user)
@@ -167,7 +213,36 @@ class LoginFacts:
         value, status = self.reset_value, self.status
         if not value or status.state is None or value == status.reset_at:
             return False
-        return self.record is None or reset_digest(value) not in self.record.resets
+        return reset_digest(value) != self.observed_reset and not self.has_recorded_reset
+
+    @property
+    def observed_reset(self) -> str | None:
+        """Return the digest of the last value that the object has answered."""
+        status = self.status  # Release 0.3.0 keeps that value in passwordResetAt.
+        return status.observed_reset or (status.reset_at and reset_digest(status.reset_at))
+
+    @property
+    def has_recorded_reset(self) -> bool:
+        """Return whether the record has the annotation's value."""
+        value, record = self.reset_value, self.record
+        return bool(value and record and reset_digest(value) in record.resets)
+
+    @property
+    def is_reset_newest(self) -> bool:
+        """Return whether the annotation's value is the last one that the record has."""
+        value, record = self.reset_value, self.record
+        return bool(value and record and record.resets[-1:] == (reset_digest(value),))
+
+    @property
+    def reset_result(self) -> ResetResult | None:
+        """Return what the record says of the annotation's value."""
+        return self.record.result if self.record and self.is_reset_newest else None
+
+    @property
+    def is_reset_undone(self) -> bool:
+        """Return whether the status knows of a reset that the record no longer has."""
+        done = self.status.done_reset
+        return done is not None and not (self.record and done in self.record.resets)
 
     @property
     def is_proof_recent(self) -> bool:

@@ -58,6 +58,8 @@ def after_enabling(facts: LoginFacts, action: Enable) -> LoginFacts:
     """Return the facts with the record and the status that enabling leaves."""
     record, status = advance(facts.record, action.transition, date=facts.date), facts.status.copy()
     status.hash = None
+    if record.stage in {Stage.DUE, Stage.RESET}:
+        record = replace(record, since=facts.now)
     if record.stage in {Stage.NONE, Stage.DUE}:  # Nobody has a password, as in a new account.
         record, status.date = replace(record, by=facts.uid), None
     return replace(facts.with_record(record), status=status)

@@ -11,7 +11,8 @@ nothing secret, and a missing record never allows more than a present one.
 import enum
 import functools
 import hashlib
-from dataclasses import dataclass
+import re
+from dataclasses import dataclass, replace
 from typing import Final
 
 from controller.api import PasswordPolicy
@@ -46,26 +47,62 @@ class Stage(enum.StrEnum):
     LOST = "lost"  # The account was enabled again, and nobody knows its password.
 
 
+class ResetResult(enum.StrEnum):
+    """What has become of the present value of the annotation reset-password-at."""
+
+    BEGUN = "begun"
+    DONE = "done"
+    OLD = "old"  # It was used before, or the object had it when it first saw its account.
+    DISABLED = "disabled"
+    POLICY = "policy"  # The policy has no first password.
+    INTERRUPTED = "interrupted"
+    UNDONE = "undone"  # It was done, and lldap has an older database by now.
+
+
 @dataclass(frozen=True, slots=True)
 class PasswordRecord:
-    """The value of the attribute, such as `first by=<uid> date=<time>`.
+    """The value of the attribute, such as `first by=<uid> date=<time> key=<fingerprint>`.
 
-    `by` is the uid of the object that created the account or replaced its password. `date` is
-    lldap's date of the password that the stage describes; empty means the account's creation.
-    `was` is the stage to return to after a lock-out, or RESET while a reset is being set. `resets`
-    has digests of the last values of the annotation reset-password-at.
+    A release skips the words that it does not know, and drops them when it writes the record.
     """
 
     stage: Stage
     by: str = ""
+    """The uid of the object that created the account or replaced its password."""
     date: str = ""
+    """lldap's date of the password that the stage describes. Empty means the account's creation."""
     was: str = ""
+    """The stage before a lock-out, before SETTING in a reset, or before the dates appeared."""
     resets: tuple[str, ...] = ()
+    """The digests of the last values of the annotation reset-password-at, the newest last."""
+    result: ResetResult | None = None
+    """The result of the newest of these values. None: the annotation was removed."""
+    key: str = ""
+    """The fingerprint of lldap's key that the password belongs to."""
+    invalid: str = ""
+    """lldap's date of the password when the operator saw that lldap no longer has that key."""
+    since: int = 0
+    """When a first password became due, in Unix time by the operator's clock."""
+    is_undated: bool = False
+    """Whether lldap had no dates of passwords when the record was written."""
 
     def __str__(self) -> str:
-        values = {"by": self.by, "date": self.date, "was": self.was}
-        values["resets"] = ",".join(self.resets)
+        values = {
+            "by": self.by,
+            "date": self.date,
+            "was": self.was,
+            "resets": ",".join(self.resets),
+            "result": self.result,
+            "key": self.key,
+            "invalid": self.invalid,
+            "since": self.since,
+            "dates": "no" if self.is_undated else "",
+        }
         return " ".join([self.stage, *(f"{name}={text}" for name, text in values.items() if text)])
+
+    def for_account(self, user: User) -> "PasswordRecord":
+        """Return the record as it is written now, with whether lldap has dates."""
+        return replace(self, is_undated=user.password_modified_date is None)
 
     def is_outdated(self, user: User) -> bool:
         """Return whether lldap's date shows that somebody has set a password since."""
@@ -84,8 +121,19 @@ def _parse(text: str) -> PasswordRecord | None:
     if stage not in set(Stage):
         return None
     values = {name: value for name, _, value in (word.partition("=") for word in words)}
-    by, date, was, resets = (values.get(name, "") for name in ("by", "date", "was", "resets"))
-    return PasswordRecord(Stage(stage), by, date, was, tuple(filter(None, resets.split(","))))
+    result, since = values.get("result", ""), values.get("since", "")
+    return PasswordRecord(
+        Stage(stage),
+        by=values.get("by", ""),
+        date=values.get("date", ""),
+        was=values.get("was", ""),
+        resets=tuple(filter(None, values.get("resets", "").split(","))),
+        result=ResetResult(result) if result in set(ResetResult) else None,
+        key=values.get("key", ""),
+        invalid=values.get("invalid", ""),
+        since=int(since) if re.fullmatch("[0-9]{1,12}", since) else 0,
+        is_undated=values.get("dates") == "no",
+    )
 
 
 def reset_digest(value: str) -> str:

@@ -1,5 +1,6 @@
 """The fields of an LldapUser's status that describe its password."""
 
+import re
 from typing import Final, Generic, TypeVar
 
 from controller.api import PasswordPolicy
@@ -44,11 +45,13 @@ class PasswordStatus:
     state = _Field[str]("passwordState")
     """A PasswordState. None: the object has not seen its account yet."""
     server_key = _Field[str]("passwordServerKey")
-    """The fingerprint of the key that the password belongs to. None: it is not known."""
+    """The record's `key`. For an account without a record it is only here."""
     invalid_date = _Field[str]("passwordInvalidDate")
-    """lldap's date of a password that a new key has made useless. None: there is no such one."""
+    """The record's `invalid`. None: no change of lldap's key has made the password useless."""
     reset_at = _Field[str]("passwordResetAt")
-    """The last value of the annotation reset-password-at that was handled."""
+    """The value of the annotation reset-password-at. None: that reset is not done."""
+    resets = _Field[Object]("passwordResets")
+    """Digests of that annotation's values, for the case that lldap loses the record."""
     binding = _Field[Object]("binding")
     """The name of the generated Secret. None: the operator keeps no Secret."""
 
@@ -59,6 +62,21 @@ class PasswordStatus:
     def generated_secret(self) -> str:
         """Return the name of the generated Secret, or an empty text."""
         return str((self.binding or {}).get("name", ""))
+
+    @property
+    def observed_reset(self) -> str | None:
+        """Return the digest of the last value that must not begin a reset."""
+        return as_word((self.resets or {}).get("observed"))
+
+    @property
+    def done_reset(self) -> str | None:
+        """Return the digest of the last value that has reset the password."""
+        return as_word((self.resets or {}).get("done"))
+
+    def note_resets(self, *, observed: str | None, done: str | None) -> None:
+        """Write both digests."""
+        digests = {"observed": observed, "done": done}
+        self.resets = {name: digest for name, digest in digests.items() if digest} or None
 
     def copy(self) -> "PasswordStatus":
         """Return a status that can be changed without changing this one."""
@@ -78,8 +96,13 @@ class PasswordStatus:
     def forget_account(self) -> None:
         """Drop what is said of password and lock-out, which was about another account."""
         self.hash = self.secret = self.date = self.revoked_date = self.state = None
-        self.server_key = self.invalid_date = self.reset_at = None
+        self.server_key = self.invalid_date = self.reset_at = self.resets = None
         self.fields.pop(LOST_GROUPS, None)
+
+
+def as_word(text: str | None) -> str | None:
+    """Return a value of the status if it can go into the record without adding words to it."""
+    return text if text and re.fullmatch("[0-9A-Za-z:.+-]{1,64}", text) else None
 
 
 def secret_version(uid: str, resource_version: str) -> Object:

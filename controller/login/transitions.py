@@ -21,6 +21,7 @@ class Transition(enum.Enum):
     GIVE_UP = enum.auto()  # The person may have a password by now.
     WITHDRAW_FIRST = enum.auto()
     WITHDRAW_RESET = enum.auto()
+    LOSE_TRACK = enum.auto()  # lldap has begun to show dates.
     MANAGE = enum.auto()
     BEGIN_LOCK_OUT = enum.auto()
     CONFIRM_LOCK_OUT = enum.auto()
@@ -48,7 +49,11 @@ TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
     Transition.DISPROVE_FIRST: (_ANY, Stage.OWN),
     Transition.GIVE_UP: (frozenset({Stage.SETTING}), Stage.UNKNOWN),
     Transition.WITHDRAW_FIRST: (frozenset({Stage.DUE}), Stage.NONE),
-    Transition.WITHDRAW_RESET: (frozenset({Stage.RESET}), Stage.UNKNOWN),
+    Transition.WITHDRAW_RESET: (frozenset({Stage.RESET, Stage.SETTING}), Stage.UNKNOWN),
+    Transition.LOSE_TRACK: (
+        frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.FIRST, Stage.LOST}),
+        Stage.UNKNOWN,
+    ),
     Transition.MANAGE: (_ANY, Stage.MANAGED),
     Transition.BEGIN_LOCK_OUT: (_ANY, Stage.REVOKING),
     Transition.CONFIRM_LOCK_OUT: (frozenset({Stage.REVOKING}), Stage.REVOKED),
@@ -64,7 +69,7 @@ TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
 def advance(
     record: PasswordRecord | None, transition: Transition, *, date: str = "", was: str = ""
 ) -> PasswordRecord:
-    """Return the record after a transition. Its author and its resets stay.
+    """Return the record after a transition. Its author, its resets and its key stay.
 
     Raises ValueError for a transition that the table lacks, before anything is written.
     """
@@ -72,4 +77,4 @@ def advance(
     source = record.stage if record else None
     if source not in sources:
         raise ValueError(f"{transition.name} cannot follow the stage {source}")
-    return replace(record or PasswordRecord(stage), stage=stage, date=date, was=was)
+    return replace(record or PasswordRecord(stage), stage=stage, date=date, was=was, since=0)

@@ -4,9 +4,10 @@ import enum
 from typing import NamedTuple
 
 from controller.api import PasswordPolicy
-from controller.api.names import RESET_PASSWORD_ANNOTATION, PasswordState
+from controller.api.names import PasswordState
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
-from controller.login.record import SETTING_ONCE, Stage
+from controller.login.record import SETTING_ONCE, ResetResult, Stage, reset_digest
+from controller.login.resets import NEW_VALUE, describe_result
 from controller.login.status import PasswordStatus
 
 
@@ -30,8 +31,9 @@ def derive_status(facts: LoginFacts) -> PasswordStatus:
     """Return the status with the fields that follow from the record."""
     status, stage = facts.status.copy(), facts.stage
     status.state = password_state(facts).value
-    if not (facts.sets_once and facts.is_reset_asked):
-        status.reset_at = facts.reset_value or status.reset_at
+    if not facts.enforces:
+        status.server_key, status.invalid_date = facts.key, facts.invalid_date
+    _derive_resets(facts, status)
     if not facts.is_disabled and (stage not in {Stage.LOST, Stage.REVOKED} or status.hash):
         status.revoked_date = None
     is_open = facts.is_first_password_due or stage in {Stage.NONE, Stage.DUE}
@@ -39,6 +41,17 @@ def derive_status(facts: LoginFacts) -> PasswordStatus:
         status.date = facts.date
         status.forget_proof()
     return status
+
+
+def _derive_resets(facts: LoginFacts, status: PasswordStatus) -> None:
+    value, is_done = facts.reset_value, facts.reset_result is ResetResult.DONE
+    observed = facts.observed_reset
+    if value and not (facts.sets_once and facts.is_reset_asked):
+        observed = reset_digest(value)
+    done = observed if is_done else status.done_reset
+    is_replaced = facts.enforces or facts.is_disabled
+    status.note_resets(observed=observed, done=None if is_replaced else done)
+    status.reset_at = value if is_done else None
 
 
 def password_state(facts: LoginFacts) -> PasswordState:
@@ -50,7 +63,7 @@ def password_state(facts: LoginFacts) -> PasswordState:
         return PasswordState.MANAGED
     if stage in WITHOUT_PASSWORD and (facts.has_dates or stage is Stage.DUE):
         return PasswordState.NOT_SET
-    if stage is Stage.FIRST and not status.invalid_date and (facts.has_dates or status.hash):
+    if stage is Stage.FIRST and not facts.invalid_date and (facts.has_dates or status.hash):
         return PasswordState.INITIAL
     return PasswordState.CHANGED if stage is Stage.OWN else PasswordState.UNKNOWN
 
@@ -67,9 +80,20 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
         return PasswordVerdict(PasswordStanding.AS_DECLARED if is_proved else PasswordStanding.DUE)
     if facts.sets_once and facts.is_first_password_due:
         return PasswordVerdict(PasswordStanding.DUE)
-    if status.invalid_date:
+    if facts.invalid_date:
         return PasswordVerdict(PasswordStanding.KEY_CHANGED, key_changed_note(facts))
     return PasswordVerdict(PasswordStanding.AS_DECLARED, _describe_password(facts))
+
+
+def describe_obstacles(facts: LoginFacts) -> str:
+    """Return sentences for Ready on a reset that was not done, or that could not be done."""
+    notes = [describe_result(facts, facts.reset_result)]
+    if facts.sets_once and facts.is_secret_foreign and not facts.has_generated_secret:
+        notes.append(
+            "A reset would fail, because spec.passwordSecretRef names a Secret that was not "
+            "generated for this account: name another Secret, or delete that one"
+        )
+    return ". ".join(filter(None, notes))
 
 
 def why_not_set(facts: LoginFacts) -> str:
@@ -78,18 +102,6 @@ def why_not_set(facts: LoginFacts) -> str:
         return ""
     is_older = facts.record is None and facts.is_created and facts.stored.date is None
     return judge_password(facts).note if is_older or facts.stage in {Stage.NONE, Stage.DUE} else ""
-
-
-def why_ignored(facts: LoginFacts, account: str) -> str:
-    """Return a Warning if a new value of the annotation reset-password-at can do nothing."""
-    if facts.sets_once or not facts.is_reset_asked:
-        return ""
-    why = {
-        PasswordPolicy.MANAGE: "with passwordPolicy Manage, change the Secret instead",
-        PasswordPolicy.GENERATE: "with passwordPolicy Generate, delete the Secret instead",
-    }.get(facts.policy, "it needs passwordPolicy GenerateOnce or InitialOnly")
-    why = "the account is disabled" if facts.is_disabled else why
-    return f"the annotation {RESET_PASSWORD_ANNOTATION} does nothing for {account}: {why}"
 
 
 def key_changed_note(facts: LoginFacts) -> str:
@@ -111,9 +123,7 @@ def _describe_password(facts: LoginFacts) -> str:
         return words if stage in WITHOUT_PASSWORD else ""
     if stage is Stage.FIRST and policy is PasswordPolicy.GENERATE_ONCE:
         return _describe_generated_password(facts)
-    was_set = facts.date != facts.user.creation_date
-    is_older = facts.record is None and facts.is_created and was_set
-    if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or is_older:
+    if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or facts.implied_record.was == Stage.FIRST:
         return ""
     return f"It may have a password of its own, so {policy} sets none. If it needs one, {advice}"
 
@@ -131,7 +141,7 @@ def _describe_generated_password(facts: LoginFacts) -> str:
 
 def _how_to_get_password(facts: LoginFacts) -> str:
     if facts.policy in SETTING_ONCE:
-        return f"give the annotation {RESET_PASSWORD_ANNOTATION} a new value"
+        return NEW_VALUE
     return (
         'use "Forgot password" in lldap, have an lldap admin set it, or change passwordPolicy to '
         "GenerateOnce"

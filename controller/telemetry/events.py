@@ -79,7 +79,10 @@ class EventReason(enum.StrEnum):
         ),
         "Warning",
     )
-    SESSIONS_ENDED = "SessionsEnded", "An account lost its privileges in lldap, and was logged out."
+    SESSIONS_ENDED = (
+        "SessionsEnded",
+        "An account lost its privileges in lldap, and its tokens were revoked.",
+    )
     SESSIONS_REMAIN = (
         "SessionsRemain",
         (
@@ -122,7 +125,10 @@ class EventReason(enum.StrEnum):
         "PasswordSet",
         "A password was set, and a test login worked.",
     )
-    PASSWORD_RESET = "PasswordReset", "An account got a new first password, and was logged out."
+    PASSWORD_RESET = (
+        "PasswordReset",
+        "An account got a new first password, and its tokens were revoked.",
+    )
     PASSWORD_NOT_SET = (
         "PasswordNotSet",
         "No first password was set, because the account may have a password of its own.",
@@ -131,9 +137,19 @@ class EventReason(enum.StrEnum):
     RESET_IGNORED = (
         "ResetIgnored",
         (
-            "The annotation `reset-password-at` has no effect with this password policy, or on a "
-            "disabled account."
+            "The annotation `reset-password-at` has reset nothing: its value is not new, the "
+            "policy has no first password, the account is disabled, or the reset was interrupted."
         ),
+        "Warning",
+    )
+    RESET_UNDONE = (
+        "ResetUndone",
+        "lldap has lost the last reset, as after a restore of an older database.",
+        "Warning",
+    )
+    SECRET_EDITED = (
+        "SecretEdited",
+        "The Secret of `GenerateOnce` was deleted, because it no longer held the password.",
         "Warning",
     )
     KEY_CHANGED = (

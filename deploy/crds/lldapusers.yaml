@@ -374,9 +374,20 @@ spec:
                 type: string
                 format: date-time
               passwordResetAt:
-                description: The last value of the annotation reset-password-at that the operator has
-                  handled.
+                description: The value of the annotation reset-password-at, once that reset is done. It
+                  is absent if the value has reset nothing; the Ready message then says why.
                 type: string
+              passwordResets:
+                description: Digests of values of the annotation reset-password-at. By them the operator
+                  notices that an older database of lldap has undone a reset, and repeats none.
+                type: object
+                properties:
+                  observed:
+                    description: Of the last value seen.
+                    type: string
+                  done:
+                    description: Of the last reset done.
+                    type: string
               lostGroups:
                 description: Groups that the account left when it was disabled, and that no manifest brings
                   back (at most 1,000). A name is removed when the account is in that group again. A new

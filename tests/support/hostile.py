@@ -269,6 +269,8 @@ ATTEMPTS = {
         "status.passwordServerKey": ("another",),
         "status.passwordInvalidDate": ("1970-01-01T00:00:00Z",),
         "status.passwordResetAt": ("earlier",),
+        "status.passwordResets.observed": ({"observed": "x by=another"},),
+        "status.passwordResets.done": ({"done": "x by=another"}, {"done": "0" * 12}),
         "status.lostGroups": (["lldap_admin", "victims"],),
         "status.takenFrom": ("", "team-b"),
         "status.passwordHash": ("0" * 64, "", "x" * 70_000),

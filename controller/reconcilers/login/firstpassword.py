@@ -9,16 +9,16 @@ from dataclasses import dataclass, replace
 
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from controller.harness import Outcome, ReasonedError
+from controller.harness import Outcome
 from controller.login.facts import LoginFacts
 from controller.login.record import (
     PasswordRecord,
+    ResetResult,
     Stage,
-    has_exact_date,
     password_date,
     read_record,
-    reset_digest,
 )
+from controller.login.resets import with_result
 from controller.login.status import PasswordStatus
 from controller.login.transitions import Transition, advance
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
@@ -28,12 +28,10 @@ from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import LldapError
 
-REMEMBERED_RESETS = 8
-
 
 @dataclass(frozen=True, kw_only=True)
 class FirstPasswords:
-    """Sets first passwords, and deletes a generated Secret once the person has a new password.
+    """Sets first passwords.
 
     It is thread-safe. The caller holds the account's lock.
     """
@@ -43,19 +41,20 @@ class FirstPasswords:
     sessions: Sessions
     events: EventRecorder
 
-    # --- setting it --------------------------------------------------------------------------
-
     def begin_reset(self, task: LoginPass, facts: LoginFacts) -> None:
-        """Record that a new first password is to replace the present one."""
-        resource = task.resource
+        """Record that a new first password is to replace the present one.
+
+        The Secret comes first, so that a reset which cannot be done leaves nothing behind.
+        """
         if _is_generated(task):
-            self.generated.revoke_password(resource)
+            self.generated.refuse_if_foreign(task.resource)
+            self.generated.revoke_password(task.resource)
+            PasswordStatus(task.resource.status).forget_proof()
+            self.generated.ensure(task)
         else:
-            self.secret.read(task)  # Without a Secret the request stays one that can be withdrawn.
+            self.secret.read(task)
         record = advance(facts.record, Transition.BEGIN_RESET, date=facts.date)
-        values = (facts.status.reset_at, facts.reset_value)
-        resets = dict.fromkeys([*record.resets, *map(reset_digest, filter(None, values))])
-        self.secret.write_record(task, replace(record, resets=(*resets,)[-REMEMBERED_RESETS:]))
+        self.secret.write_record(task, with_result(record, facts, ResetResult.BEGUN))
 
     def set(self, task: LoginPass) -> Outcome | None:
         """Set the first password, and return what to wait for, if anything."""
@@ -63,20 +62,23 @@ class FirstPasswords:
         is_resumed = before.stage is Stage.SETTING
         is_reset = Stage.RESET in {before.stage, before.was}
         if is_resumed and self._has_lost_secret(task, before):
-            return self._give_up(task, before)
+            return self._give_up(task)
         if _is_generated(task):
             self.generated.ensure(task)
         secret = self.secret.read(task)
         is_set = is_resumed and self.secret.prove(task, secret)
         if not is_set:
             if is_resumed and not self._may_register_again(task, before, secret):
-                return self._give_up(task, before)
+                return self._give_up(task)
             self._register(task, before, secret, is_reset=is_reset)
         if is_reset:
             self.sessions.log_out(task.user, secret.value)
-            words = f"the password of {task.claim} was reset, and its sessions in lldap were ended"
+            words = (
+                f"the password of {task.claim} was reset, and its tokens were revoked. A browser "
+                "that is logged in to lldap stays logged in: its refresh token lasts up to 30 days"
+            )
             self.events.normal(task.resource, EventReason.PASSWORD_RESET, words)
-        return self._note_first(task, secret, registered=not is_set)
+        return self.secret.note_first(task, secret, registered=not is_set)
 
     def _register(
         self, task: LoginPass, before: PasswordRecord, secret: SecretPassword, *, is_reset: bool
@@ -110,10 +112,15 @@ class FirstPasswords:
             task.claim, secret.value
         )
 
-    def _give_up(self, task: LoginPass, record: PasswordRecord) -> Outcome | None:
+    def _give_up(self, task: LoginPass) -> Outcome | None:
         """Leave the password alone: the person may have logged in and changed it meanwhile."""
-        self.secret.write_record(task, advance(record, Transition.GIVE_UP))
-        self.generated.delete(task.resource)
+        is_key_accepted = self.secret.check_key(task)
+        record = advance(read_record(task.user), Transition.GIVE_UP)
+        if record.result is ResetResult.BEGUN:
+            record = replace(record, result=ResetResult.INTERRUPTED)
+        self.secret.write_record(task, record)
+        if is_key_accepted:  # Otherwise the former key may make the Secret's password work again.
+            self.generated.delete(task.resource)
         self.events.warning(
             task.resource,
             EventReason.PASSWORD_NOT_SET,
@@ -122,52 +129,6 @@ class FirstPasswords:
             f"the annotation {RESET_PASSWORD_ANNOTATION} a new value",
         )
         return None
-
-    def _note_first(
-        self, task: LoginPass, secret: SecretPassword, *, registered: bool
-    ) -> Outcome | None:
-        record = advance(
-            read_record(task.user), Transition.PROVE_FIRST, date=password_date(task.user)
-        )
-        self.secret.write_record(task, replace(record, by=task.resource.uid))
-        if _is_generated(task):
-            return self.secret.note_proof(task, secret, registered=registered)
-        self.secret.note_key(task)
-        PasswordStatus(task.resource.status).date = password_date(task.user)
-        return None
-
-    # --- while a generated first password is in use ------------------------------------------
-
-    def check_generated(self, task: LoginPass) -> Outcome | None:
-        """Keep the Secret as long as its password works, and delete it then."""
-        status = PasswordStatus(task.resource.status)
-        if self._keep_secret(task):
-            secret = self.secret.read(task)
-            if self.secret.is_already_proved(task, secret) or self.secret.prove(task, secret):
-                return self._note_first(task, secret, registered=False)
-            # The proof also fails if somebody has edited the Secret. An exact date tells by itself.
-            is_edited = status.hash not in {None, secret.digest}
-            if not (is_edited or has_exact_date(task.user)):
-                self.secret.write_record(
-                    task, advance(read_record(task.user), Transition.DISPROVE_FIRST)
-                )
-        self.generated.delete(task.resource)
-        status.forget_proof()
-        status.binding = None
-        return None
-
-    def _keep_secret(self, task: LoginPass) -> bool:
-        """Bring the Secret up to date, and return whether it has a password.
-
-        A Secret that cannot get its new name goes all the same once its password does not work.
-        """
-        try:
-            return self.generated.ensure(task, create=False)
-        except ReasonedError:
-            former = self.generated.former_password(task)
-            if former is None or self.secret.works(task, former):
-                raise
-            return False
 
 
 def _is_generated(task: LoginPass) -> bool:

@@ -64,9 +64,21 @@ class GeneratedSecrets:
         """Return whether the status or the cache shows a generated Secret of the user."""
         return PasswordStatus(user.status).binding is not None or bool(self._annotated(user))
 
-    def former_password(self, task: LoginPass) -> bytes | None:
-        """Return the password in the account's Secret under an earlier name, if there is one."""
-        encoded = _password(next(iter(self._former(task.resource)), None), task.secret.key)
+    def is_foreign(self, user: Resource) -> bool:
+        """Return whether the cache shows that the Secret is not the operator's for this account."""
+        accounts = self.cache.secret_accounts(user.namespace, _secret_name(user))
+        if accounts is None:
+            return self.cache.secret_version(user.namespace, _secret_name(user)) is not None
+        ours = {user.uid, f"{user.namespace}/{self._account(user)}"}
+        return bool(accounts) and ours.isdisjoint(accounts)
+
+    def names(self, user: Resource) -> list[str]:
+        """Return the names of the Secrets that `delete` would delete."""
+        return [secret.name for secret in self._all(user) if not secret.deleting]
+
+    def password(self, task: LoginPass) -> bytes | None:
+        """Return the password in the account's Secret, under its former name if it has one."""
+        encoded = _password(next(iter(self._all(task.resource)), None), task.secret.key)
         return base64.b64decode(encoded) if encoded else None
 
     def forget(self, uid: str) -> None:
@@ -97,8 +109,7 @@ class GeneratedSecrets:
         if not own:
             self._refuse_foreign(user, name, found)
         password = old or encode_value(self._make_password(task))
-        entries = {**binding_entries(self.rules, task.claim), PASSWORD: password, key: password}
-        data = _differences(entries, _data(found))
+        data = _differences(self._entries(task, password), _data(found))
         metadata = self._metadata(task, found)
         if data or metadata:
             if data.keys() & {PASSWORD, key}:
@@ -118,6 +129,29 @@ class GeneratedSecrets:
         PasswordStatus(user.status).binding = {"name": name}
         self._checked.add(user.uid)
         return True
+
+    def describe_upkeep(self, task: LoginPass) -> list[str]:
+        """Say what `ensure` would do to a Secret that has a password, or raise what it would."""
+        user, name, secrets = task.resource, task.secret.name, self._all(task.resource)
+        password = _password(next(iter(secrets), None), task.secret.key)
+        if password is None:
+            return []
+        if former := [each.name for each in secrets if each.name != name]:
+            self.refuse_if_foreign(user)
+            return [f"move the password from Secret {', '.join(former)} to Secret {name}"]
+        data = _differences(self._entries(task, password), _data(secrets[0]))
+        return [f"update Secret {name}"] if data or self._metadata(task, secrets[0]) else []
+
+    def try_out(self, task: LoginPass) -> None:
+        """Raise the ReasonedError that writing a new Secret would end in. Nothing is stored."""
+        user, name = task.resource, task.secret.name
+        self.refuse_if_foreign(user)
+        if self._read(user, name) is None:
+            self._write(user, name, None, self._metadata(task, None), {}, dry_run=True)
+
+    def _entries(self, task: LoginPass, password: str) -> Object:
+        entries = binding_entries(self.rules, task.claim)
+        return {**entries, PASSWORD: password, task.secret.key: password}
 
     def _make_password(self, task: LoginPass) -> str:
         is_for_person = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
@@ -145,13 +179,20 @@ class GeneratedSecrets:
         return {part: values for part, values in parts.items() if values}
 
     def _write(
-        self, user: Resource, name: str, found: Resource | None, metadata: Object, data: Object
+        self,
+        user: Resource,
+        name: str,
+        found: Resource | None,
+        metadata: Object,
+        data: Object,
+        *,
+        dry_run: bool = False,
     ) -> None:
         try:
             if found is None:
                 metadata = {**metadata, "name": name, "namespace": user.namespace}
                 head = {"apiVersion": "v1", "kind": "Secret", "type": TYPE}
-                self.secrets.create({**head, "metadata": metadata, "data": data})
+                self.secrets.create({**head, "metadata": metadata, "data": data}, dry_run=dry_run)
             else:
                 self.secrets.patch(found, metadata, data)
         except StatusError as error:

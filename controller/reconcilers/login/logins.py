@@ -1,52 +1,41 @@
 """The steps for a user's lock-out and password: gather the facts, decide, run one procedure."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from controller.access.privileges import protecting_groups, refuse_protected
-from controller.harness import Outcome, ReasonedError
+from controller.access.privileges import refuse_protected
+from controller.harness import Outcome
+from controller.login.amendments import Amend, decide_amendment
 from controller.login.decision import (
     CheckGenerated,
     Enforce,
     FollowKey,
+    KeepGenerated,
     PasswordAction,
     SetFirst,
-    Withdraw,
+    TryOutSecret,
     decide_by_policy,
-    decide_password,
+    decide_key,
     describe,
     initial_record,
 )
 from controller.login.facts import LoginFacts
-from controller.login.lock import Enable, LockAction, LockOut, after_enabling, decide_lock
-from controller.login.record import GENERATING, awaits_new_password
-from controller.login.status import PasswordStatus
-from controller.login.verdict import derive_status, key_changed_note, why_ignored, why_not_set
-from controller.reconcilers.common.changes import Change, Join, report_of
+from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
+from controller.login.record import PasswordRecord
+from controller.login.verdict import derive_status, why_not_set
+from controller.reconcilers.common.changes import Change
+from controller.reconcilers.login.changes import ChangeLock, ChangePassword
 from controller.reconcilers.login.firstpassword import FirstPasswords
+from controller.reconcilers.login.firstsecret import FirstSecrets
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.login.managedpassword import ManagedPasswords
 from controller.reconcilers.login.observer import LoginObserver
 from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.preview import LoginPreview
 from controller.reconcilers.login.secretpassword import SecretPasswords
 from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
-
-
-@dataclass(frozen=True, slots=True)
-class ChangeLock(Change):
-    """Lock the account out or enable it."""
-
-    action: LockAction
-
-
-@dataclass(frozen=True, slots=True)
-class ChangePassword(Change):
-    """Make the password what the policy says. Without an action only the status is behind."""
-
-    action: PasswordAction | None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,6 +52,8 @@ class Logins:
     sessions: Sessions
     secret: SecretPasswords
     first: FirstPasswords
+    first_secret: FirstSecrets
+    preview: LoginPreview
     managed: ManagedPasswords
     generated: GeneratedSecrets
     events: EventRecorder
@@ -72,6 +63,15 @@ class Logins:
         self.observer.forget(uid)
         self.generated.forget(uid)
 
+    def initial_record(self, task: LoginPass) -> PasswordRecord:
+        """Return the record of an account that is created now."""
+        key, now = self.observer.directory.server_key.current, task.declarations.now.timestamp()
+        return initial_record(task.spec.password_policy, task.resource.uid, key, int(now))
+
+    def foresee(self, task: LoginPass, changes: Sequence[Change]) -> list[Change]:
+        """Complete the changes of a dry run by reading the Secret."""
+        return self.preview.complete(task, self.observer.facts(task), changes)
+
     # --- the lock-out ------------------------------------------------------------------------
 
     def plan_lock_out(self, task: LoginPass) -> list[ChangeLock]:
@@ -79,7 +79,7 @@ class Logins:
         if not task.disabled or (action := decide_lock(self.observer.facts(task))) is None:
             return []
         refuse_protected(task.declarations, task.resource.namespace, task.user)
-        words = f"disable {task.words}: replace its address and password, end its sessions"
+        words = f"disable {task.words}: replace its address and password, revoke its tokens"
         return [ChangeLock(words, action)]
 
     def plan_enabling(self, task: LoginPass) -> list[Change]:
@@ -114,29 +114,30 @@ class Logins:
         """Return what has to be done. Raises ProtectedAccount if it may not be done."""
         facts = self.observer.facts(task)
         if task.created and facts.record is None:  # A dry run only imagines the account.
-            facts = facts.with_record(initial_record(facts.policy, facts.uid))
+            facts = facts.with_record(self.initial_record(task))
+        changes = []
+        if (amend := decide_amendment(facts)) is not None:
+            changes.append(ChangePassword(describe(facts, amend), amend))
+            facts = facts.with_record(amend.record)
         action = decide_by_policy(facts)
         if isinstance(action, SetFirst):
             refuse_protected(task.declarations, task.resource.namespace, task.user)
         is_behind = derive_status(facts).fields != facts.status.fields
-        if decide_password(facts) or is_behind or why_not_set(facts):
-            return [ChangePassword(describe(facts, action), action)]
-        return []
+        if action or decide_key(facts) or is_behind or why_not_set(facts):
+            changes.append(ChangePassword(describe(facts, action), action))
+        return changes
 
     def apply_password(self, task: LoginPass, _planned: Sequence[Change]) -> Outcome | None:
         """Make the password what the policy says, and return what to wait for, if anything.
 
-        It decides again after FollowKey, whose result only lldap knows.
+        It gathers the facts anew for each decision, because only lldap knows the result of
+        FollowKey.
         """
-        facts = self.observer.facts(task)
-        if words := why_ignored(facts, task.words):
-            self.events.warning(task.resource, EventReason.RESET_IGNORED, words)
+        outcome = None
         try:
-            if isinstance(action := decide_password(facts), FollowKey):
-                self._follow_key(task, facts, action)
+            for decide in (decide_amendment, decide_key, decide_by_policy):
                 facts = self.observer.facts(task)
-                action = decide_by_policy(facts)
-            outcome = self._run(task, facts, action)
+                outcome = self._run(task, facts, decide(facts))
             if note := why_not_set(self.observer.facts(task)):
                 words = f"{task.words}: {note}"
                 self.events.warning(task.resource, EventReason.PASSWORD_NOT_SET, words)
@@ -148,6 +149,12 @@ class Logins:
         self, task: LoginPass, facts: LoginFacts, action: PasswordAction | None
     ) -> Outcome | None:
         match action:
+            case Amend():
+                for reason, words in action.warnings:
+                    self.events.warning(task.resource, reason, f"{task.words}: {words}")
+                self.secret.write_record(task, action.record)
+            case FollowKey():
+                self.secret.follow_key(task, facts, action)
             case Enforce():
                 return self.managed.enforce(task, facts)
             case SetFirst():
@@ -155,43 +162,9 @@ class Logins:
                     self.first.begin_reset(task, facts)
                 return self.first.set(task)
             case CheckGenerated():
-                return self.first.check_generated(task)
-            case Withdraw():
-                self.secret.write_record(task, action.record)
+                return self.first_secret.check(task, facts)
+            case KeepGenerated():
+                self.first_secret.keep(task, facts)
+            case TryOutSecret():
+                self.first_secret.try_out(task)
         return None
-
-    def _follow_key(self, task: LoginPass, facts: LoginFacts, action: FollowKey) -> None:
-        if action.former_key is None or self.secret.directory.server_key.accepts(action.former_key):
-            self.secret.note_key(task)
-            return
-        PasswordStatus(task.resource.status).invalid_date = facts.date
-        words = f"{task.words}: {key_changed_note(facts)}"
-        self.events.warning(task.resource, EventReason.KEY_CHANGED, words)
-
-    # --- the dry run -------------------------------------------------------------------------
-
-    def foresee(self, task: LoginPass, changes: Sequence[Change]) -> list[Change]:
-        """Read the Secret for a dry run, and name the failure that the password would end in."""
-        planned = [each for each in changes if isinstance(each, ChangePassword) and each.words]
-        try:
-            if planned and task.spec.password_policy in GENERATING:
-                self.generated.refuse_if_foreign(task.resource)
-            elif planned:
-                self.secret.read(task)
-            if any(each.action == Enforce() for each in planned) and not task.created:
-                self._refuse_if_protected(task)
-        except ReasonedError as error:
-            report = report_of(error)
-            is_held = not task.created and awaits_new_password(task.resource, task.user)
-            joins = [each for each in changes if is_held and isinstance(each, Join)]
-            return [*(each for each in changes if each not in (*planned, *joins)), report]
-        return list(changes)
-
-    def _refuse_if_protected(self, task: LoginPass) -> None:
-        """Raise ProtectedAccount if the password differs from the Secret and may not be set."""
-        namespace = task.resource.namespace
-        if protecting_groups(task.declarations, namespace, task.user):
-            with suppress(ReasonedError):
-                if self.secret.works(task, self.secret.read(task).value):
-                    return
-            refuse_protected(task.declarations, namespace, task.user)

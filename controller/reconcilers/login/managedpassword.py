@@ -1,6 +1,6 @@
 """Manage and Generate: the operator keeps the password equal to the Secret."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from controller.access.privileges import refuse_protected
 from controller.api import PasswordPolicy
@@ -47,8 +47,7 @@ class ManagedPasswords:
             return None  # "Forgot password" still reaches the former holder, so the wait goes on.
         record = read_record(task.user)
         if was_waiting or record is not None:
-            record = replace(advance(record, Transition.MANAGE), by=resource.uid)
-            self.secret.write_record(task, record)
+            self.secret.write_proved(task, advance(record, Transition.MANAGE))
         if was_waiting:
             self._wake_waiting(task)
         return self.secret.note_proof(task, secret, registered=not is_proved)

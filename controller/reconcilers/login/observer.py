@@ -5,6 +5,8 @@ from dataclasses import dataclass, field
 from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.api.reasons import Reason
+from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import Cache
 from controller.login.facts import LoginFacts
 from controller.login.record import GENERATING
@@ -16,6 +18,12 @@ from controller.reconcilers.login.passes import LoginPass
 
 # The first read of lldap after a start counts as no resync, because all proofs would come at once.
 _FIRST_READ = 1
+
+
+def is_new_spec(resource: Resource) -> bool:
+    """Return whether no reconcile has acted on this generation. A dry run only observes one."""
+    was_dry_run = ready_of(resource.recorded).get("reason") == Reason.DRY_RUN
+    return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,24 +43,27 @@ class LoginObserver:
         resync, version = self.directory.mirror.generation, None
         if policy is not PasswordPolicy.IGNORE:
             version = self.cache.secret_version(resource.namespace, task.secret.name)
-        generates = policy in GENERATING
+        generates, status = policy in GENERATING, PasswordStatus(resource.status)
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
             policy=policy,
             is_disabled=bool(task.disabled),
             reset_value=resource.annotations.get(RESET_PASSWORD_ANNOTATION),
-            is_new_spec=resource.recorded.get("observedGeneration") != resource.generation,
+            is_new_spec=is_new_spec(resource),
+            now=int(task.declarations.now.timestamp()),
             is_full_pass=full_pass_asked(resource),
             user=user,
             has_disabled_address=has_disabled_address(user),
             has_declared_address=user.email == task.spec.email,
             server_key=self.directory.server_key.current,
-            status=PasswordStatus(resource.status),
+            status=status,
             stored=PasswordStatus(resource.recorded),
             is_stored_for_account=resource.recorded.get("uuid") == user.uuid,
             secret_version=secret_version(*version) if version else None,
             has_generated_secret=generates and self.generated.may_exist(resource),
+            is_secret_renamed=generates and status.generated_secret != task.secret.name,
+            is_secret_foreign=generates and self.generated.is_foreign(resource),
             is_secret_checked=not generates or self.generated.is_checked(resource),
             is_proved_since_resync=resync <= self._proved_at.get(resource.uid, _FIRST_READ),
             is_locked_since_resync=resync <= self._locked_at.get(resource.uid, _FIRST_READ),

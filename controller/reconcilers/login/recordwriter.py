@@ -12,6 +12,7 @@ def write_record(directory: LiveDirectory, user: User, record: PasswordRecord) -
 
     The caller holds the account's lock.
     """
+    record = record.for_account(user)
     if read_record(user) == record:
         return user
     update = Update(insert={PASSWORD_ATTRIBUTE: (str(record),)})

@@ -1,14 +1,25 @@
 """Reads the password in a user's Secret, proves it, registers it, and notes that in the status."""
 
 import base64
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.access.privileges import refuse_protected
+from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
 from controller.harness import Object, Outcome, fail, progressing
 from controller.kubernetes.secrets import Secrets
-from controller.login.record import PasswordRecord, password_date
+from controller.login.decision import FollowKey, decide_key
+from controller.login.facts import LoginFacts
+from controller.login.record import (
+    GENERATING,
+    PasswordRecord,
+    ResetResult,
+    password_date,
+    read_record,
+)
 from controller.login.status import PasswordStatus, secret_version
+from controller.login.transitions import Transition, advance
+from controller.login.verdict import key_changed_note
 from controller.ownership.signature import Signer
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
@@ -53,6 +64,8 @@ class SecretPasswords:
         found = self.secrets.read(resource.namespace, reference.name)
         if found is None:
             words = f"{name} does not exist: create it with the key {reference.key}"
+            if task.spec.password_policy not in GENERATING:
+                words += ", or set passwordPolicy to GenerateOnce to have a first password made"
             raise fail(Reason.SECRET_NOT_FOUND, words)
         encoded = (found.get("data") or {}).get(reference.key)
         if encoded is None:
@@ -120,6 +133,26 @@ class SecretPasswords:
         """Write the password record of the task's account."""
         task.observe(write_record(self.directory, task.user, record))
 
+    def write_proved(self, task: LoginPass, record: PasswordRecord) -> None:
+        """Write the record of a password that has just worked, and so has lldap's present key."""
+        key = self.directory.server_key.current or record.key
+        self.write_record(task, replace(record, by=task.resource.uid, key=key, invalid=""))
+
+    def note_first(
+        self, task: LoginPass, secret: SecretPassword, *, registered: bool
+    ) -> Outcome | None:
+        """Record that the first password works, and return what to wait for, if anything."""
+        date = password_date(task.user)
+        record = advance(read_record(task.user), Transition.PROVE_FIRST, date=date)
+        if record.result is ResetResult.BEGUN:
+            record = replace(record, result=ResetResult.DONE)
+        self.write_proved(task, record)
+        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE:
+            return self.note_proof(task, secret, registered=registered)
+        self._note_key(task)
+        PasswordStatus(task.resource.status).date = date
+        return None
+
     def note_proof(
         self, task: LoginPass, secret: SecretPassword, *, registered: bool
     ) -> Outcome | None:
@@ -134,7 +167,7 @@ class SecretPasswords:
         if task.user.password_modified_date is None:
             self.observer.note_proof(task.resource.uid)
         status.hash, status.secret = secret.digest, secret.version
-        self.note_key(task)
+        self._note_key(task)
         if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
             status.date = None
             words = f"the password of {task.claim} is set; it will be tested once more"
@@ -142,7 +175,29 @@ class SecretPasswords:
         status.date = date
         return None
 
-    def note_key(self, task: LoginPass) -> None:
+    def check_key(self, task: LoginPass) -> bool:
+        """After a failed proof, ask lldap whether it still has the key of the password."""
+        self.directory.server_key.refresh()
+        facts = self.observer.facts(task)
+        if (action := decide_key(facts)) is not None:
+            self.follow_key(task, facts, action)
+        return self.observer.facts(task).invalid_date is None
+
+    def follow_key(self, task: LoginPass, facts: LoginFacts, action: FollowKey) -> None:
+        """Record that the password belongs to lldap's present key, or warn that it does not."""
+        former, server_key = action.former_key, self.directory.server_key
+        if former is None or server_key.accepts(former):
+            if facts.record is not None:
+                self.write_record(
+                    task, replace(facts.record, key=server_key.current or "", invalid="")
+                )
+            self._note_key(task)
+            return
+        words = f"{task.words}: {key_changed_note(facts)}"
+        self.publisher.events.warning(task.resource, EventReason.KEY_CHANGED, words)
+        self.write_record(task, replace(facts.implied_record, key=former, invalid=facts.date))
+
+    def _note_key(self, task: LoginPass) -> None:
         """Write into the status that the password belongs to lldap's present key."""
         status = PasswordStatus(task.resource.status)
         status.invalid_date = None

@@ -71,7 +71,8 @@ class Sessions:
             return True
         password = account.owner and self._known_password(account.owner)
         if password and self.passwords.end_sessions(user.id, password):
-            self.events.normal(told, EventReason.SESSIONS_ENDED, f"{left}, and was logged out")
+            words = f"{left}, and its tokens with those privileges were revoked"
+            self.events.normal(told, EventReason.SESSIONS_ENDED, words)
             return True
         self.events.warning(
             told,

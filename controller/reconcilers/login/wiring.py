@@ -5,11 +5,13 @@ from collections.abc import Callable
 from controller.harness import Resource
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.login.firstpassword import FirstPasswords
+from controller.reconcilers.login.firstsecret import FirstSecrets
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.login.managedpassword import ManagedPasswords
 from controller.reconcilers.login.observer import LoginObserver
+from controller.reconcilers.login.preview import LoginPreview
 from controller.reconcilers.login.secretpassword import SecretPasswords
 from controller.reconcilers.login.sessions import Sessions
 
@@ -51,6 +53,8 @@ def build_logins(
         sessions=sessions,
         secret=secret,
         first=FirstPasswords(secret=secret, generated=generated, sessions=sessions, events=events),
+        first_secret=FirstSecrets(secret=secret, generated=generated, events=events),
+        preview=LoginPreview(secret=secret, generated=generated),
         managed=ManagedPasswords(
             secret=secret, generated=generated, cache=parts.cache, queues=parts.queues
         ),

@@ -6,7 +6,7 @@ from controller.access.plan import AccessPlan
 from controller.access.specs import has_disabled_address
 from controller.access.verdict import Cause
 from controller.login.facts import LoginFacts
-from controller.login.verdict import PasswordStanding, judge_password
+from controller.login.verdict import PasswordStanding, describe_obstacles, judge_password
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import compare_fields
 from controller.reconcilers.entry.passes import UserPass
@@ -53,7 +53,7 @@ def compare_user(task: UserPass, access: AccessPlan, login: LoginFacts) -> UserD
         surplus, missing = list(access.extra), access.missing
     return UserDifferences(
         account=account,
-        password_note=password.note,
+        password_note=". ".join(filter(None, (describe_obstacles(login), password.note))),
         surplus_groups=surplus,
         protected_groups=[name for name, why in access.extra.items() if why is Cause.PROTECTED],
         missing_groups=missing,

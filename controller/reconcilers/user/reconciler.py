@@ -13,7 +13,6 @@ from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
-from controller.login.decision import initial_record
 from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
@@ -36,6 +35,7 @@ from controller.reconcilers.entry.converge import Entries, Step
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.login.logins import Logins
+from controller.reconcilers.login.observer import is_new_spec
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     plan_existing_memberships,
@@ -129,7 +129,7 @@ class UserReconciler:
             if self.owns(resource):  # an invalid spec holds up no revocation
                 self.members.converge(self.declarations().of(resource), claim_of(resource), None)
             raise
-        if resource.recorded.get("observedGeneration") != resource.generation:
+        if is_new_spec(resource):
             PasswordStatus(resource.status).secret = None  # The spec may name another key.
         warn_of_ignored_fields(resource, self.events)
         try:
@@ -264,7 +264,7 @@ class UserReconciler:
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
         wanted = self.as_created(task)
-        record = initial_record(task.spec.password_policy, task.resource.uid)
+        record = self.logins.initial_record(task)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(
             wanted.id,

@@ -108,6 +108,7 @@ STATUS = {
         "passwordState": "Initial",
         "passwordServerKey": "00ff",
         "passwordResetAt": "1",
+        "passwordResets": {"observed": "00ff", "done": "00ff"},
         "lostGroups": ["book-club"],
         "takenFrom": "team-a",
         "binding": {"name": "login"},

@@ -8,6 +8,7 @@ from lldap import User
 
 # alice's account was created at CREATED. The operator set a password at SET, and she did at LATER.
 CREATED, SET, LATER = (f"2030-01-01T00:00:0{second}.5+00:00" for second in range(3))
+NOW = 1000
 VERSION = {"uid": "secret", "resourceVersion": "1"}
 PROVED = {"hash": "digest", "secret": VERSION, "date": SET}
 
@@ -21,7 +22,13 @@ def facts(policy, record, date, *, status=None, mark=None, **others):
     drafted = PasswordStatus({})
     for name, value in {"state": "Unknown", "server_key": "A", **(status or {})}.items():
         setattr(drafted, name, value)
-    usual = {"uid": "me", "namespace": "people", "server_key": "A", "secret_version": VERSION}
+    usual = {
+        "uid": "me",
+        "namespace": "people",
+        "now": NOW,
+        "server_key": "A",
+        "secret_version": VERSION,
+    }
     return LoginFacts(
         policy=PasswordPolicy(policy), user=user, status=drafted, stored=drafted, **usual | others
     )

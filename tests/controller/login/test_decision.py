@@ -2,21 +2,24 @@
 
 import pytest
 
+from controller.login.amendments import decide_amendment
 from controller.login.decision import (
     CheckGenerated,
     Enforce,
     FollowKey,
+    KeepGenerated,
     SetFirst,
-    Withdraw,
+    TryOutSecret,
     decide_password,
 )
 from controller.login.lock import ClearLockOut, Enable, LockOut, decide_lock
 from controller.login.record import PasswordRecord, Stage, reset_digest
 from controller.login.transitions import Transition, advance
-from tests.controller.login.facts import CREATED, LATER, PROVED, SET, facts
+from tests.controller.login.facts import CREATED, LATER, NOW, PROVED, SET, facts
 
 ONCE, INITIAL = "GenerateOnce", "InitialOnly"
-DUE, FIRST, REVOKED = "due by=me", f"first date={SET}", f"revoked date={SET}"
+DUE, FIRST, REVOKED = "due by=me key=A", f"first date={SET} key=A", f"revoked date={SET} key=A"
+ONE, TWO = reset_digest("1"), reset_digest("2")
 RESET = SetFirst(begins_reset=True)
 SECRET = {"has_generated_secret": True, "status": PROVED}
 LOCKED = {"has_disabled_address": True, "has_declared_address": False}
@@ -35,7 +38,7 @@ PASSWORDS = {
     "Manage proves again under a new key":
         (facts("Manage", "managed", SET, status=PROVED, server_key="B"), Enforce()),
     "without dates each resync proves again":
-        (facts("Manage", "managed", None, status=PROVED | {"date": CREATED},
+        (facts("Manage", "managed dates=no", None, status=PROVED | {"date": CREATED},
                is_proved_since_resync=False), Enforce()),
     "a disabled account gets no password":
         (facts("Manage", REVOKED, SET, is_disabled=True), None),
@@ -45,21 +48,21 @@ PASSWORDS = {
     "but not if the person was faster":
         (facts(ONCE, DUE, LATER), None),
     "an account of Ignore gets one if its date shows that it has none":
-        (facts(INITIAL, "none", CREATED), SetFirst()),
+        (facts(INITIAL, "none key=A", CREATED), SetFirst()),
     "but not without dates":
-        (facts(INITIAL, "none", None), None),
+        (facts(INITIAL, "none key=A dates=no", None), None),
     "without dates only the object that created the account sets one":
-        (facts(INITIAL, "due by=another", None), None),
+        (facts(INITIAL, f"due by=another key=A since={NOW} dates=no", None), None),
     "an adopted account keeps its password":
         (facts(ONCE, None, SET), None),
     "an interrupted first password is finished":
-        (facts(ONCE, f"setting date={CREATED}", SET), SetFirst()),
+        (facts(ONCE, f"setting date={CREATED} key=A", SET), SetFirst()),
     "GenerateOnce replaces a password that nobody knows":
-        (facts(ONCE, f"lost date={SET}", SET), SetFirst()),
+        (facts(ONCE, f"lost date={SET} key=A", SET), SetFirst()),
     "InitialOnly does not, because the leaver knows the Secret's":
-        (facts(INITIAL, f"lost date={SET}", SET), None),
-    "Ignore withdraws a first password":
-        (facts("Ignore", DUE, CREATED), Withdraw(PasswordRecord(Stage.NONE, by="me"))),
+        (facts(INITIAL, f"lost date={SET} key=A", SET), None),
+    "without dates a first password is set only at once":
+        (facts(ONCE, f"{DUE} since={NOW - 100} dates=no", None), SetFirst()),
 
     "a generated Secret is left alone while its password is in use":
         (facts(ONCE, FIRST, SET, **SECRET), None),
@@ -67,22 +70,79 @@ PASSWORDS = {
         (facts(ONCE, FIRST, LATER, **SECRET), CheckGenerated()),
     "a deleted Secret brings no new password":
         (facts(ONCE, FIRST, SET), None),
+    "under a wrong key the Secret is kept without a proof":
+        (facts(ONCE, f"{FIRST} invalid={SET}", SET, **SECRET, server_key="B",
+               is_secret_renamed=True), KeepGenerated()),
+    "a new spec is tried out before a reset needs it":
+        (facts(ONCE, FIRST, LATER, is_new_spec=True), TryOutSecret()),
 
     "a new value of the annotation resets the password":
         (facts(ONCE, FIRST, LATER, reset_value="1"), RESET),
-    "a value that the record has does not":
-        (facts(ONCE, f"{FIRST} resets={reset_digest('1')}", LATER, reset_value="1"), None),
-    "nor does the value that an object comes with":
-        (facts(ONCE, FIRST, LATER, reset_value="1", status={"state": None}), None),
+    "a reset that has begun goes on":
+        (facts(ONCE, f"reset date={SET} resets={ONE} result=begun key=A", SET, reset_value="1"),
+         SetFirst()),
+    "a value that was answered does nothing":
+        (facts(ONCE, f"{FIRST} resets={ONE} result=done", LATER, reset_value="1"), None),
 
     "a new key is compared with that of the password":
         (facts(INITIAL, FIRST, SET, server_key="B"), FollowKey("A")),
+    "also after a restore of the object":
+        (facts(INITIAL, FIRST, SET, server_key="B", status={"server_key": None}), FollowKey("A")),
     "an account without a password takes the new key":
-        (facts("Ignore", "none", CREATED, server_key="B"), FollowKey()),
+        (facts("Ignore", "none key=A", CREATED, server_key="B"), FollowKey()),
     "a changed key is reported once":
-        (facts(INITIAL, FIRST, SET, server_key="B", status={"invalid_date": SET}), None),
+        (facts(INITIAL, f"{FIRST} invalid={SET}", SET, server_key="B"), None),
     "a newer password belongs to the new key":
-        (facts(INITIAL, FIRST, LATER, server_key="B", status={"invalid_date": SET}), FollowKey()),
+        (facts(INITIAL, f"{FIRST} invalid={SET}", LATER, server_key="B"), FollowKey()),
+}
+
+# These change only the record: the facts, the new record, and the Warnings.
+AMENDMENTS = {
+    "Ignore withdraws a first password":
+        (facts("Ignore", DUE, CREATED), "none by=me key=A", []),
+    "without dates a first password lapses":
+        (facts(ONCE, f"{DUE} since={NOW - 200} dates=no", None),
+         "none by=me key=A dates=no", ["PasswordNotSet"]),
+    "the dates of an upgrade say nothing":
+        (facts(INITIAL, "first key=A dates=no", LATER), "unknown was=first key=A", []),
+    "nor do they mend a changed key":
+        (facts("Ignore", f"own key=B invalid={CREATED} dates=no", LATER),
+         f"own key=B invalid={LATER}", []),
+    "the key moves from the status of 0.3.0 into the record":
+        (facts(INITIAL, f"first date={SET}", SET), FIRST, []),
+    "a status cannot add words to the record":
+        (facts(ONCE, FIRST, SET, reset_value="1",
+               status={"state": None, "resets": {"observed": "x by=another"}}),
+         f"first date={SET} resets={ONE} result=old key=A", ["ResetIgnored"]),
+
+    "a value that was used before resets nothing, and is remembered longest":
+        (facts(ONCE, f"{FIRST} resets={ONE},{TWO} result=done", LATER, reset_value="1"),
+         f"first date={SET} resets={TWO},{ONE} result=old key=A", ["ResetIgnored"]),
+    "nor does the value that an object comes with":
+        (facts(ONCE, None, LATER, reset_value="1", status={"state": None}),
+         f"unknown resets={ONE} result=old key=A", ["ResetIgnored"]),
+    "but a first password that is due counts as its reset":
+        (facts(ONCE, DUE, CREATED, reset_value="1", status={"state": None}),
+         f"due by=me resets={ONE} result=begun key=A", []),
+    "Ignore uses a value up":
+        (facts("Ignore", FIRST, SET, reset_value="1"),
+         f"first date={SET} resets={ONE} result=policy key=A", ["ResetIgnored"]),
+    "a reset is withdrawn with its annotation":
+        (facts(ONCE, f"reset date={SET} resets={ONE} result=begun key=A", SET),
+         f"unknown date={SET} resets={ONE} key=A", []),
+    "so is one that 0.3.0 has begun":
+        (facts(ONCE, f"reset date={SET} resets={ONE}", SET),
+         f"unknown date={SET} resets={ONE} key=A", []),
+    "and one that lldap has not taken":
+        (facts(ONCE, f"setting date={SET} was=reset resets={ONE} result=begun key=A", SET),
+         f"unknown date={SET} resets={ONE} key=A", []),
+    "a reset that the person has overtaken is not done":
+        (facts(ONCE, f"reset date={SET} resets={ONE} result=begun key=A", LATER, reset_value="1"),
+         f"reset date={SET} resets={ONE} result=interrupted key=A", ["ResetIgnored"]),
+    "a reset that an older database lacks is reported, and not repeated":
+        (facts(ONCE, FIRST, SET, reset_value="1",
+               status={"resets": {"observed": ONE, "done": ONE}}),
+         f"first date={SET} resets={ONE} result=undone key=A", ["ResetUndone"]),
 }
 
 LOCKS = {
@@ -120,6 +180,13 @@ LOCKS = {
 @pytest.mark.parametrize(("given", "expected"), PASSWORDS.values(), ids=list(PASSWORDS))
 def test_what_happens_to_the_password(given, expected):
     assert decide_password(given) == expected
+
+
+@pytest.mark.parametrize(("given", "record", "warnings"), AMENDMENTS.values(), ids=list(AMENDMENTS))
+def test_what_happens_to_the_record(given, record, warnings):
+    action = decide_password(given)
+    assert (str(action.record), [each.reason for each in action.warnings]) == (record, warnings)
+    assert decide_amendment(given.with_record(action.record)) is None
 
 
 @pytest.mark.parametrize(("given", "expected"), LOCKS.values(), ids=list(LOCKS))

@@ -617,7 +617,6 @@ exact members in a cycle take a user out of the including group too:
     - [delete, ann, background]
     - [settle]
 a Secret is renamed after the key has changed:
-  fails: the Secret is only moved after a proof
   steps:
     - [create, bob, {passwordPolicy: GenerateOnce}]
     - [settle]
@@ -626,7 +625,6 @@ a Secret is renamed after the key has changed:
     - [edit, bob, {passwordSecretRef: {name: bob-2}}]
     - [settle]
 a first password outlasts a crash and a new key:
-  fails: the key is only in the status
   steps:
     - [create, blue, {}]
     - [settle]
@@ -646,7 +644,6 @@ lldap is restored to before a first password that waited for its Secret:
     - [restore_lldap]
     - [settle]
 a Secret is renamed after a new key and a crash:
-  fails: the Secret is only moved after a proof
   steps:
     - [create, bob, {passwordPolicy: GenerateOnce}]
     - [settle]

@@ -9,6 +9,7 @@ from tests.support.accounts import (
     REGISTER_FINISH,
     SECOND,
     can_log_in,
+    delete_secret,
     password_date,
     proofs,
     registrations,
@@ -64,6 +65,8 @@ def test_a_lost_status_brings_no_warning_about_a_password_that_was_set(bed):
 @pytest.mark.parametrize("policy", ["InitialOnly", "GenerateOnce"])
 def test_after_ignore_no_first_password_is_set_and_a_warning_says_why(bed, policy):
     settled_user(bed, policy="Ignore")
+    if policy == "GenerateOnce":
+        delete_secret(bed)
     bed.lldap.set_password("alice", HERS)
     with_password(bed, policy=policy)
     resync(bed)

@@ -34,13 +34,14 @@ def test_one_call_creates_the_account_with_its_fields_attributes_and_mark(bed):
     )
     bed.settle()
     (sent,) = sent_users(bed, "createUser")
+    record = f"none by={made['metadata']['uid']} key={bed.operator.directory.server_key.current}"
     assert sent["attributes"] == [
         {"name": "department", "value": ["it"]},
         {
             "name": MARK_ATTRIBUTE,
             "value": [f"created cluster-1 default team-a/alice {made['metadata']['uid']}"],
         },
-        {"name": "kubernetes-password-state", "value": [f"none by={made['metadata']['uid']}"]},
+        {"name": "kubernetes-password-state", "value": [record]},
     ]
     assert bed.mutations() == ["addUserAttribute", "createUser"]
     assert account(bed) == {

@@ -1,0 +1,110 @@
+"""Decides what the password record has to say before anything is done to the password."""
+
+from dataclasses import dataclass, replace
+from typing import Final, NamedTuple
+
+from controller.api import PasswordPolicy
+from controller.login.facts import DESCRIBING_ONE_DATE, LoginFacts
+from controller.login.record import PasswordRecord, ResetResult, Stage, has_exact_date
+from controller.login.resets import NEW_VALUE, UNDONE, decide_result, describe_result, with_result
+from controller.login.transitions import Transition, advance
+from controller.telemetry.events import EventReason
+
+# Without dates, the operator cannot see that somebody has set a password while a first one waited.
+LAPSE_SECONDS: Final = 120
+
+
+class Notice(NamedTuple):
+    """A Warning about the account."""
+
+    reason: EventReason
+    words: str
+
+
+@dataclass(frozen=True, slots=True)
+class Amend:
+    """Send the Warnings and write the record. No password changes."""
+
+    record: PasswordRecord
+    warnings: tuple[Notice, ...] = ()
+
+
+_NOT_SET: Final = Notice(
+    EventReason.PASSWORD_NOT_SET,
+    "its first password could not be set in time, and lldap cannot show whether somebody has set "
+    f"one since, so it is left alone. If it needs one, {NEW_VALUE}",
+)
+
+
+def decide_amendment(facts: LoginFacts) -> Amend | None:
+    """Apply each rule to the result of the one before, and return the outcome as one write."""
+    amended: Amend | None = None
+    for rule in (_follow_dates, _withdraw, _answer_reset, _take_key_from_status):
+        if (found := rule(facts)) is not None:
+            facts = facts.with_record(found.record)
+            amended = Amend(found.record, (*(amended.warnings if amended else ()), *found.warnings))
+    return amended
+
+
+def _follow_dates(facts: LoginFacts) -> Amend | None:
+    """An upgrade to lldap 0.6.3 gives every password the date of the upgrade."""
+    record = facts.record
+    if record is None or (facts.has_dates and not facts.have_dates_appeared):
+        return None
+    if not facts.has_dates:
+        return None if record.is_undated else Amend(replace(record, is_undated=True))
+    record = replace(record, is_undated=False, invalid=record.invalid and facts.date)
+    if record.stage not in DESCRIBING_ONE_DATE:
+        return Amend(record)
+    was = Stage.FIRST if record.stage is Stage.FIRST else ""
+    was_due = facts.sets_once and record.stage in {Stage.DUE, Stage.RESET}
+    return Amend(advance(record, Transition.LOSE_TRACK, was=was), (_NOT_SET,) if was_due else ())
+
+
+def _withdraw(facts: LoginFacts) -> Amend | None:
+    """A password that nobody asks for any more, or that comes too late, must not be set later."""
+    record = facts.record
+    if record is None or not (record.stage is Stage.DUE or _is_reset_unsent(facts, record)):
+        return None
+    is_first = record.stage is Stage.DUE
+    transition = Transition.WITHDRAW_FIRST if is_first else Transition.WITHDRAW_RESET
+    withdrawn = advance(record, transition, date=record.date)
+    if facts.policy is PasswordPolicy.IGNORE and not facts.is_disabled:
+        return Amend(withdrawn)
+    # The record of release 0.3.0 has no key, and does not say who asked for the reset.
+    if not is_first and (record.result is ResetResult.BEGUN or (record.resets and not record.key)):
+        return None if facts.sets_once and facts.is_reset_newest else Amend(withdrawn)
+    is_late = not facts.has_dates and abs(facts.now - record.since) > LAPSE_SECONDS
+    if not (facts.sets_once and is_late) or facts.is_reset_asked:
+        return None
+    return Amend(withdrawn, (_NOT_SET,))
+
+
+def _is_reset_unsent(facts: LoginFacts, record: PasswordRecord) -> bool:
+    if record.stage is Stage.SETTING and record.was == Stage.RESET:
+        return has_exact_date(facts.user) and not record.is_outdated(facts.user)
+    return record.stage is Stage.RESET
+
+
+def _answer_reset(facts: LoginFacts) -> Amend | None:
+    if facts.sets_once and facts.is_reset_asked:
+        return None
+    result, record = decide_result(facts), facts.record
+    is_recorded = facts.reset_result if facts.reset_value else record and record.result
+    if result == is_recorded and not facts.is_reset_undone:
+        return None
+    warnings: tuple[Notice, ...] = ()
+    if facts.is_reset_undone:
+        if not (facts.sets_once and facts.is_first_password_due):
+            warnings = (Notice(EventReason.RESET_UNDONE, UNDONE),)
+    elif (words := describe_result(facts, result)) and facts.reset_value != facts.status.reset_at:
+        warnings = (Notice(EventReason.RESET_IGNORED, words),)
+    return Amend(with_result(facts.implied_record, facts, result), warnings)
+
+
+def _take_key_from_status(facts: LoginFacts) -> Amend | None:
+    """Release 0.3.0 keeps the key in the status alone, where a restore of the objects loses it."""
+    record = facts.record
+    if record is None or record.key or not facts.key or facts.enforces:
+        return None
+    return Amend(replace(record, key=facts.key, invalid=facts.invalid_date or ""))

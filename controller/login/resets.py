@@ -1,0 +1,77 @@
+"""Answers each value of the annotation reset-password-at: with a reset, or with the reason why not.
+
+The record has the digests of the last values, and the result of the newest one.
+"""
+
+from dataclasses import replace
+from typing import Final
+
+from controller.api import PasswordPolicy
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.login.facts import LoginFacts
+from controller.login.record import PasswordRecord, ResetResult, reset_digest
+
+REMEMBERED_RESETS: Final = 8
+
+NEW_VALUE: Final = f"give the annotation {RESET_PASSWORD_ANNOTATION} a new value"
+UNDONE: Final = (
+    "lldap no longer has the record of the last reset, as after a restore of an older database, "
+    f"so the password from before may work again: {NEW_VALUE}"
+)
+
+
+def decide_result(facts: LoginFacts) -> ResetResult | None:
+    """Return what the record has to say of the annotation's value, unless that begins a reset."""
+    result, value, status = facts.reset_result, facts.reset_value, facts.status
+    if not value:
+        return None
+    if facts.sets_once and facts.is_first_password_due:
+        # That password does what a reset would do. A value that was ignored stays ignored.
+        return result or ResetResult.BEGUN
+    if result is not None:
+        return ResetResult.INTERRUPTED if result is ResetResult.BEGUN else result
+    if facts.is_reset_undone and status.done_reset == reset_digest(value):
+        return ResetResult.UNDONE
+    if value == status.reset_at and facts.has_recorded_reset:  # An earlier release has done it.
+        return ResetResult.DONE
+    refusal = ResetResult.DISABLED if facts.is_disabled else ResetResult.POLICY
+    return ResetResult.OLD if facts.sets_once else refusal
+
+
+def with_result(
+    record: PasswordRecord, facts: LoginFacts, result: ResetResult | None
+) -> PasswordRecord:
+    """Return the record with the result of the annotation's value.
+
+    A value moves to the end whenever it is seen, so one that Git keeps putting back stays known.
+    """
+    status, value = facts.status, facts.reset_value
+    seen = (status.done_reset, facts.observed_reset, value and reset_digest(value))
+    digests = [*record.resets, *filter(None, seen)]
+    newest = [*dict.fromkeys(reversed(digests))][:REMEMBERED_RESETS]
+    return replace(record, resets=(*reversed(newest),), result=result)
+
+
+def describe_result(facts: LoginFacts, result: ResetResult | None) -> str:
+    """Return why the annotation's value has reset nothing, or nothing if that is not so."""
+    match result, facts.policy:
+        case ResetResult.UNDONE, _:
+            return UNDONE
+        case ResetResult.DISABLED, _:
+            why = "the account was disabled. Give it a new value once the account is enabled"
+        case ResetResult.POLICY | ResetResult.INTERRUPTED | ResetResult.OLD, PasswordPolicy.MANAGE:
+            why = "with passwordPolicy Manage, change the Secret instead"
+        case (
+            ResetResult.POLICY | ResetResult.INTERRUPTED | ResetResult.OLD,
+            PasswordPolicy.GENERATE,
+        ):
+            why = "with passwordPolicy Generate, delete the Secret instead"
+        case ResetResult.POLICY, _:
+            why = "it needs passwordPolicy GenerateOnce or InitialOnly, and then a new value"
+        case ResetResult.OLD, _:
+            why = "its value was used before, or came with the object. Give it a new value"
+        case ResetResult.INTERRUPTED, _:
+            why = "the reset was interrupted. Give it a new value"
+        case _:
+            return ""
+    return f"The annotation reset-password-at has reset nothing: {why}"

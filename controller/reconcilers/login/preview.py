@@ -1,0 +1,77 @@
+"""Completes a dry run with what only the Secret and a proof can tell."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from controller.access.privileges import protecting_groups, refuse_protected
+from controller.harness import ReasonedError
+from controller.login.decision import CheckGenerated, Enforce, SetFirst
+from controller.login.facts import LoginFacts
+from controller.login.record import GENERATING, Stage, awaits_new_password, has_exact_date
+from controller.reconcilers.common.changes import Change, Join, report_of
+from controller.reconcilers.login.changes import ChangeLock, ChangePassword
+from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.secretpassword import SecretPasswords
+
+
+@dataclass(frozen=True, kw_only=True)
+class LoginPreview:
+    """Reads and proves, and changes nothing. It is thread-safe."""
+
+    secret: SecretPasswords
+    generated: GeneratedSecrets
+
+    def complete(
+        self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]
+    ) -> list[Change]:
+        """Add what becomes of a generated Secret, or the failure that the password would end in."""
+        passwords = [each for each in changes if isinstance(each, ChangePassword)]
+        actions = [each.action for each in passwords]
+        planned = [each for each in passwords if isinstance(each.action, Enforce | SetFirst)]
+        try:
+            if planned and facts.policy in GENERATING:
+                self.generated.refuse_if_foreign(task.resource)
+            elif planned:
+                self.secret.read(task)
+            if Enforce() in actions and not task.created:
+                self._refuse_if_protected(task)
+            is_replaced = any(isinstance(each, SetFirst) for each in actions)
+            if is_replaced or any(isinstance(each, ChangeLock) for each in changes):
+                return list(changes)
+            upkeep = self._describe_secret(task, facts, is_checked=CheckGenerated() in actions)
+        except ReasonedError as error:
+            report = report_of(error)
+            is_held = not task.created and awaits_new_password(task.resource, task.user)
+            joins = [each for each in changes if is_held and isinstance(each, Join)]
+            return [*(each for each in changes if each not in (*planned, *joins)), report]
+        return [*changes, *map(Change, upkeep)]
+
+    def _describe_secret(
+        self, task: LoginPass, facts: LoginFacts, *, is_checked: bool
+    ) -> list[str]:
+        if facts.is_disabled or not facts.has_generated_secret:
+            return []
+        if is_checked and not self._would_keep(task, facts):
+            names = self.generated.names(task.resource)
+            return [f"delete Secret {name}, whose password no longer works" for name in names]
+        return self.generated.describe_upkeep(task)
+
+    def _would_keep(self, task: LoginPass, facts: LoginFacts) -> bool:
+        password = self.generated.password(task)
+        if password is None:
+            return False
+        if facts.stage is not Stage.OWN and facts.server_key not in {None, facts.key}:
+            return True
+        is_changed = facts.stage is Stage.OWN and has_exact_date(task.user)
+        return not is_changed and self.secret.works(task, password)
+
+    def _refuse_if_protected(self, task: LoginPass) -> None:
+        """Raise ProtectedAccount if the password differs from the Secret and may not be set."""
+        namespace = task.resource.namespace
+        if protecting_groups(task.declarations, namespace, task.user):
+            with suppress(ReasonedError):
+                if self.secret.works(task, self.secret.read(task).value):
+                    return
+            refuse_protected(task.declarations, namespace, task.user)

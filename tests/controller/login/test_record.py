@@ -1,0 +1,70 @@
+"""The password record of today and that of release 0.3.0 are read by both."""
+
+import importlib
+
+import pytest
+
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.login.record import PasswordRecord, ResetResult, Stage
+from tests.controller.login.facts import SET, facts
+from tests.sequences.test_upgrade import check_out, upgrade
+from tests.support.accounts import can_log_in, registrations, status, with_password
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+HERS = "a password of her own"
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory):
+    return check_out("44dfce0", tmp_path_factory)
+
+
+def read(text):
+    return facts("Ignore", text, SET).record
+
+
+def annotate(bed, value):
+    bed.annotate("LldapUser", "alice", RESET_PASSWORD_ANNOTATION, value)
+
+
+def test_words_that_are_not_understood_are_skipped():
+    assert read("due since=soon result=later colour=blue") == PasswordRecord(Stage.DUE)
+
+
+@pytest.mark.slow
+def test_each_release_reads_all_that_the_older_one_knows(release):
+    older = {"by": "me", "date": SET, "was": "due", "resets": ("a", "b")}
+    newer = {"result": ResetResult.DONE, "key": "A", "invalid": SET, "since": 7, "is_undated": True}
+    with release.running(Bed()):
+        module = importlib.import_module("controller.ownership.passwordrecord")
+    for stage in Stage:
+        grown = PasswordRecord(stage, **older, **newer)
+        written = module.PasswordRecord(module.Stage(stage), **older)
+        assert module.read_record(facts("Ignore", str(grown), SET).user) == written
+        assert (read(str(written)), read(str(grown))) == (PasswordRecord(stage, **older), grown)
+
+
+@pytest.mark.slow
+def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollback(release):
+    bed = Bed()
+    with release.running(bed) as old:
+        with_password(bed, policy="GenerateOnce", annotations={RESET_PASSWORD_ANNOTATION: "0"})
+        old.run(2)
+        annotate(bed, "1")
+        old.run(2)
+    bed.lldap.set_password("alice", HERS)
+    bed.clear_logs()
+    upgrade(bed)
+    assert (status(bed)["passwordResetAt"], bed.events.reasons()) == ("1", ["SecretDeleted"])
+    (record,) = Directory(bed).user("alice").attributes["kubernetes-password-state"]
+    assert read(record).key == status(bed)["passwordServerKey"]
+    with_password(bed, policy="Ignore", annotations={RESET_PASSWORD_ANNOTATION: "ignored"})
+    bed.run(2)
+    with release.running(bed) as old:
+        for value in ("ignored", "0"):
+            annotations = {RESET_PASSWORD_ANNOTATION: value}
+            with_password(bed, policy="GenerateOnce", annotations=annotations)
+            old.run(2)
+    upgrade(bed)
+    assert (can_log_in(bed, HERS.encode()), registrations(bed)) == (True, 0)
