@@ -104,6 +104,7 @@ nav:
       - Limits: reference/limits.md
       - Rules for users and groups: reference/rules.md
       - Membership rules: reference/access.md
+      - Rules for passwords: reference/passwords.md
       - Rules of validate and plan: reference/plan.md
       - What a tenant cannot do: reference/tenant-safety.md
       - Glossary: reference/glossary.md
