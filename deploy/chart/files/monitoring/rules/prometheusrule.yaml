@@ -147,7 +147,7 @@ spec:
             severity: info
           annotations:
             summary: "{{ $value }} accounts or groups in lldap belong to objects that no longer exist."
-            description: The operator does not delete them. lldap-operator doctor names them.
+            description: The operator does not delete them. kubectl lldap doctor names them.
             runbook: docs/run/runbooks/LldapOperatorDeadMarks.md
         - alert: LldapOperatorDriftComesBack
           expr: sum by (namespace, kind) (increase(lldap_operator_drift_found_total[1h])) > 20
