@@ -145,8 +145,10 @@ def index_key(attributes: Attributes) -> str | None:
 
 
 def binned_groups(mirror: Mirror, name: str) -> list[Group]:
-    """List the groups that had this name before they went to the recycle bin, the newest first."""
-    return sorted(mirror.groups_by_index(_name_key(name)), key=lambda each: -each.id)
+    """List the groups that had this name before they went to the recycle bin, latest first."""
+    found = ((binned(each), each) for each in mirror.groups_by_index(_name_key(name)))
+    by_time = {(state.deleted_at, each.id): each for state, each in found if state}
+    return [by_time[key] for key in sorted(by_time, reverse=True)]
 
 
 def is_past_delay(entry: Entry) -> bool:

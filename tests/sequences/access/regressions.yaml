@@ -730,3 +730,14 @@ a membership that may not join takes over from no name:
     - [settle]
     - [rest, cyd, paused]
     - [settle]
+of two groups of one name in the recycle bin, the one that was deleted last comes back:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, green, {}]
+    - [settle]
+    - [rename_group, green, onto a name that was deleted]
+    - [settle]
+    - [delete, green, background]
+    - [settle]
+    - [create, green, {}]
+    - [settle]
