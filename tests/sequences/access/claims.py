@@ -25,6 +25,7 @@ class Status(NamedTuple):
     message: str = ""
     groups_ready: bool = False
     password_state: str = ""
+    is_reset: bool = False  # status.passwordResetAt has the value of the annotation
     miscounted: int = 0  # status.memberCount less the members in lldap
 
 
@@ -55,6 +56,8 @@ def _user(model, user, status):
     missing = [g for g in named if not model.reasons[user, g] or model.entries[g].binned]
     if status.groups_ready and missing and not model.locks_out(obj):
         yield f"GroupsReady is True without {missing[0]}"
+    if status.is_reset and (obj.wants_reset or obj.ignores_reset):
+        yield "passwordResetAt names a reset that was not done"
     if status.reason == "Progressing":
         yield "it has had time"
     elif not status.is_ready:
@@ -176,6 +179,7 @@ def _effects(name, change):
     if name in USERS:
         for password in ("her own password", f"Secret {name}-1", f"Secret {name}-2"):
             yield f"{name} logs in with {password}", {"password", "Secret", "recycle"}
+            yield f"{password} exists", {"Secret", "recycle"}
     for (user, group), after in change.reasons_after.items():
         fact, before = f"{user} is in {group}", change.reasons_before[user, group]
         if name == user and (SPEC in before | after or not after):

@@ -47,6 +47,7 @@ WEIGHTS = {
     "write_secret": 5,
     "change_password": 3,
     "reset_password": 4,
+    "withdraw_reset": 2,
     "change_key": 2,
     "upgrade_lldap": 2,
     "join_in_second_cluster": 2,
@@ -56,6 +57,7 @@ PASSWORD_STEPS = {
     "delete_secret",
     "change_password",
     "reset_password",
+    "withdraw_reset",
     "change_key",
     "upgrade_lldap",
 }
@@ -194,6 +196,7 @@ class _Author:
             "write_secret": [f"{user}-{one(1, 1, 2)}"],
             "change_password": [user],
             "reset_password": [user],
+            "withdraw_reset": [user],
             "change_key": [],
             "upgrade_lldap": [],
             "join_in_second_cluster": [self._some(BUILT_IN)],
@@ -283,7 +286,7 @@ def random_history(seed, without=()):
         "adoption": source.choice(["Always", "IfUnprivileged"]),
         "deletion_delay": source.choice([0, 30]),
         "recycle_bin": source.choice([False, False, True]),
-        "dates": source.choice(["exact", "exact", "seconds", "exact"]),
+        "dates": source.choice(["exact", "exact", "seconds", "none"]),
     }
     settings = DEFAULTS | {key: value for key, value in drawn.items() if key not in without}
     model, steps = Model(settings), []

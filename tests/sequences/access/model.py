@@ -49,6 +49,9 @@ class Model(MembershipRules, RecycleBinRules):
     def reset_password(self, user):
         self.objects[user].wants_reset = True
 
+    def withdraw_reset(self, user):
+        self.objects[user].wants_reset = False
+
     def delete(self, name, _cascade=""):
         self.objects[name].deleted = True
 

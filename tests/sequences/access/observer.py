@@ -9,7 +9,7 @@ from controller.api import API_VERSION, KINDS
 from controller.commands.access.command import add_access, run_access
 from tests.sequences.access.claims import Status
 from tests.sequences.access.passwords import OWN, Logins
-from tests.sequences.access.player import attribute_of
+from tests.sequences.access.player import RESET, attribute_of
 from tests.sequences.access.state import BUILT_IN, GROUPS, OUTSIDER, USERS
 from tests.support.planning import sources_of
 
@@ -134,7 +134,9 @@ def _attribute(name, row):
 def _status_of(obj):
     conditions = {each["type"]: each for each in obj.get("status", {}).get("conditions", [])}
     ready, groups = conditions.get("Ready", {}), conditions.get("GroupsReady", {})
+    reset = obj["metadata"].get("annotations", {}).get(RESET)
     return Status(
+        is_reset=bool(reset) and obj.get("status", {}).get("passwordResetAt") == reset,
         is_ready=ready.get("status") == "True",
         reason=ready.get("reason", ""),
         message=ready.get("message", ""),

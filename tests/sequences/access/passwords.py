@@ -56,7 +56,9 @@ class PasswordPromises(State):
             self.released |= self.generated_for(user).keys()
         if self.protectors(user):
             return
-        obj.wants_reset &= policy in FOR_PEOPLE and not (account.disabled or obj.is_new)
+        if obj.wants_reset:
+            obj.ignores_reset = policy not in FOR_PEOPLE or account.disabled
+            obj.wants_reset = not (obj.ignores_reset or obj.is_new)
         if account.disabled:
             account.trusted_by = obj.uid
             self.lock_out(user)
@@ -79,7 +81,7 @@ class PasswordPromises(State):
         for name, value in self.secrets.items():
             if name in self.written and value not in {None, logins.secrets.get(name)}:
                 yield f"Secret {name} is somebody else's, and was changed"
-            if value and value in set(logins.passwords.values()) - set(logins.secrets.values()):
+            if value in set(logins.passwords.values()) - set(logins.secrets.values()) - self.void:
                 yield f"Secret {name} had the only copy of a password"
         self.secrets = dict(logins.secrets)
         self.released &= self.secrets.keys()

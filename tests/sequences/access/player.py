@@ -150,6 +150,10 @@ class Player:
         kind, called, namespace = self.address(user)
         self.bed.annotate(kind, called, RESET, str(self._places.new_number()), namespace)
 
+    def withdraw_reset(self, user):
+        kind, called, namespace = self.address(user)
+        self.bed.annotate(kind, called, RESET, None, namespace)
+
     def rest(self, name, annotation):
         kind, called, namespace = self.address(name)
         for each in ("paused", "dry-run"):

@@ -100,13 +100,11 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
         case ["erase_grants", user]:
             return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
         case ["reset_password", user]:
-            policy = is_served(user) and model.policy(user)
-            is_blocked = policy == "GenerateOnce" and not model.can_use_secret(user)
-            return policy in {"InitialOnly", "GenerateOnce"} and not is_blocked
+            return is_served(user)
+        case ["withdraw_reset", user]:
+            return is_served(user) and objects[user].wants_reset
         case ["write_secret", name]:
-            user = name.partition("-")[0]
-            is_once = user in objects and model.policy(user) == "GenerateOnce"
-            return model.secrets.get(name) not in model.void - {None} and not is_once
+            return model.secrets.get(name) not in model.void - {None}
         case ["delete_secret", name]:
             user = name.partition("-")[0]
             return name in model.secrets or (user in objects and model.secret_of(user) == name)

@@ -31,6 +31,7 @@ class Object:
     is_new: bool = True  # the operator has not worked on it yet
     has_finalizer: bool = False
     wants_reset: bool = False  # reset-password-at has a value that was not acted on
+    ignores_reset: bool = False  # its last value could not be acted on
     admitted: set = field(default_factory=set)  # names of spec.groups, at some time
     outdated: set = field(default_factory=set)  # groups that were revoked while it rested
     misnamed: Counter = field(default_factory=Counter)  # renamings since it named each group
