@@ -171,6 +171,16 @@ def test_every_way_to_install_the_operator_switches_the_recycle_bin_on(tmp_path)
         assert settings["LLDAP_RECYCLE_BIN_SECONDS"] == "7d"
 
 
+@pytest.mark.slow
+def test_the_overlay_of_the_guide_can_keep_the_setup_for_one_admin(tmp_path):
+    (text,) = (b.text for b in blocks(GUIDE) if b.file == "lldap-operator/kustomization.yaml")
+    changed = yaml.safe_load(text.replace("../deploy", "DEPLOY"))
+    changed["resources"][-3:] = ["DEPLOY/one-admin"]
+    del changed["components"]
+    settings = settings_of(overlay(tmp_path, yaml.safe_dump(changed)))
+    assert settings["LLDAP_VIRTUAL_GROUP_NAMESPACE"] == "people"
+
+
 def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
     people = sample("flux/kustomization-sample")
     delay = sample("flux/operator-helmrelease")["values"]["settings"][

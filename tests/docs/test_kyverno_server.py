@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 import yaml
 
-from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
 from tests.docs.test_kyverno import FOLDER, PATTERNS, policy
-from tests.support.docpages import DOCS, ROOT
+from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.envtest import (
     JSON_PATCH,
     Api,
@@ -240,6 +240,18 @@ def test_who_may_write_what(case, guarded, session):
     if case.says:
         assert_denied(answer, case)
     else:
+        assert answer.status == 201, answer.body
+
+
+@pytest.mark.parametrize("page", ["start.md", "guides/applications.md"])
+def test_the_policies_let_the_manifests_of_a_guide_pass(page, guarded, session, admin):
+    admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": "auth"}})
+    kinds = {kind.kind: kind for kind in KINDS}
+    texts = [block.text for block in blocks(DOCS / page) if "apiVersion: lldap" in block.text]
+    documents = [each for text in texts for each in yaml.safe_load_all(text)]
+    assert "auth" in {each["metadata"]["namespace"] for each in documents}
+    for document in documents:
+        answer = Api(guarded.url, session).create(kinds[document["kind"]], document, dryRun="All")
         assert answer.status == 201, answer.body
 
 
