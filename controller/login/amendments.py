@@ -66,6 +66,8 @@ def _withdraw(facts: LoginFacts) -> Amend | None:
     record = facts.record
     if record is None or not (record.stage is Stage.DUE or _is_reset_unsent(facts, record)):
         return None
+    if record.stage is Stage.RESET and facts.stage is Stage.OWN:
+        return Amend(advance(record, Transition.OVERTAKE_RESET))
     is_first = record.stage is Stage.DUE
     transition = Transition.WITHDRAW_FIRST if is_first else Transition.WITHDRAW_RESET
     withdrawn = advance(record, transition, date=record.date)

@@ -28,9 +28,12 @@ def decide_result(facts: LoginFacts) -> ResetResult | None:
     if facts.sets_once and facts.is_first_password_due:
         # That password does what a reset would do. A value that was ignored stays ignored.
         return result or ResetResult.BEGUN
+    was_done = status.done_reset == reset_digest(value)
     if result is not None:
-        return ResetResult.INTERRUPTED if result is ResetResult.BEGUN else result
-    if facts.is_reset_undone and status.done_reset == reset_digest(value):
+        # A write that lldap carries out late can put the record back to the reset's beginning.
+        end = ResetResult.DONE if was_done else ResetResult.INTERRUPTED
+        return end if result is ResetResult.BEGUN else result
+    if was_done and facts.is_reset_undone:
         return ResetResult.UNDONE
     if value == status.reset_at and facts.has_recorded_reset:  # An earlier release has done it.
         return ResetResult.DONE

@@ -21,6 +21,7 @@ class Transition(enum.Enum):
     GIVE_UP = enum.auto()  # The person may have a password by now.
     WITHDRAW_FIRST = enum.auto()
     WITHDRAW_RESET = enum.auto()
+    OVERTAKE_RESET = enum.auto()  # The account has a password that is newer than the record.
     LOSE_TRACK = enum.auto()  # lldap has begun to show dates.
     MANAGE = enum.auto()
     BEGIN_LOCK_OUT = enum.auto()
@@ -50,6 +51,7 @@ TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
     Transition.GIVE_UP: (frozenset({Stage.SETTING}), Stage.UNKNOWN),
     Transition.WITHDRAW_FIRST: (frozenset({Stage.DUE}), Stage.NONE),
     Transition.WITHDRAW_RESET: (frozenset({Stage.RESET, Stage.SETTING}), Stage.UNKNOWN),
+    Transition.OVERTAKE_RESET: (frozenset({Stage.RESET}), Stage.OWN),
     Transition.LOSE_TRACK: (
         frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.FIRST, Stage.LOST}),
         Stage.UNKNOWN,

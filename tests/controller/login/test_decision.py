@@ -138,7 +138,11 @@ AMENDMENTS = {
          f"unknown date={SET} resets={ONE} key=A", []),
     "a reset that the person has overtaken is not done":
         (facts(ONCE, f"reset date={SET} resets={ONE} result=begun key=A", LATER, reset_value="1"),
-         f"reset date={SET} resets={ONE} result=interrupted key=A", ["ResetIgnored"]),
+         f"own resets={ONE} result=interrupted key=A", ["ResetIgnored"]),
+    "unless the status shows that only its record came late":
+        (facts(ONCE, f"reset date={SET} resets={ONE} result=begun key=A", LATER, reset_value="1",
+               status={"resets": {"observed": ONE, "done": ONE}}),
+         f"own resets={ONE} result=done key=A", []),
     "a reset that an older database lacks is reported, and not repeated":
         (facts(ONCE, FIRST, SET, reset_value="1",
                status={"resets": {"observed": ONE, "done": ONE}}),
