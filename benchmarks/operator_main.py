@@ -14,14 +14,14 @@ from controller.access import plan
 
 
 def count_plans() -> None:
-    """Count the plans that are made. One that is used again counts once."""
-    counter, make = itertools.count(), plan.AccessPlan.__init__
+    """Count how often the facts about an account are gathered to decide its groups."""
+    counter, gather = itertools.count(), vars(plan)["gather_facts"]
 
-    def counted(*args: object, **kwargs: object) -> None:
+    def counted(*args: object, **kwargs: object) -> object:
         next(counter)
-        make(*args, **kwargs)  # type: ignore[arg-type]
+        return gather(*args, **kwargs)
 
-    plan.AccessPlan.__init__ = counted  # type: ignore[method-assign]
+    vars(plan)["gather_facts"] = counted
     atexit.register(lambda: print(f"access plans: {next(counter)}", flush=True))
 
 

@@ -4,6 +4,7 @@ from collections import Counter
 
 import orjson
 
+from controller.access import plan
 from lldap.names import BUILT_IN_GROUPS
 from sandbox.lldap.faults import refuse
 
@@ -63,3 +64,17 @@ def test_nor_when_lldap_comes_later(bed):
     # Events come one by one here, so a pass may begin from an old copy and write once more.
     assert len({path for path, _ in written(bed)}) >= 3 * len(NAMES)
     assert {reason for _, reason in written(bed)} == {"Verified", "BuiltIn"}
+
+
+def test_the_access_of_a_user_is_planned_once_in_a_pass(bed, monkeypatch):
+    planned, gather = [], plan.gather_facts
+    for name in "abc":
+        bed.group(name)
+    bed.settle()
+    monkeypatch.setattr(plan, "gather_facts", lambda *args: planned.append(args) or gather(*args))
+    bed.user("alice", groups=["a", "b", "c"])
+    bed.settle()
+    assert (bed.ready("LldapUser", "alice"), len(planned)) == (("True", "Verified"), 1)
+    bed.operator.queues.add("LldapUser", "team-a/alice", 0)
+    bed.settle()
+    assert len(planned) == 2

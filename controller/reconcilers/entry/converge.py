@@ -158,6 +158,7 @@ class Entries:
             if step.independent or step.runs_after_failure or dependent.first is None:
                 with (independent if step.independent else dependent).deferred():
                     if changes := step.plan(task):
+                        task.plans.expire()
                         waiting = step.apply(task, changes) or waiting
         if dependent.first is None:
             task.resource.status["managed"] = sorted(task.owned)

@@ -2,7 +2,7 @@
 
 import datetime
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import ClassVar, Generic, TypeVar
 
 from controller.access.declarations import Declarations
@@ -17,6 +17,7 @@ from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.common.publisher import Drift
 from controller.reconcilers.entry.attributes import Wanted
+from controller.reconcilers.entry.plans import AccessPlans
 from lldap import Group, Target, User
 from lldap.names import BUILT_IN_ATTRIBUTES
 
@@ -58,6 +59,7 @@ class EntryPass(Generic[S]):
     live: Entry | None = None
     before: frozenset[str] | None = None
     created: bool = False
+    plans: AccessPlans = field(default_factory=AccessPlans)
 
     @property
     def entry(self) -> Entry:

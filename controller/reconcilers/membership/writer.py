@@ -59,13 +59,6 @@ def revocations(plan: AccessPlan) -> list[Leave]:
     ]
 
 
-def plan_revocations(declared: Declarations, user: User) -> list[Leave]:
-    """Return the revocations for all groups. Nothing is decided for a new account."""
-    account = declared.account(user)
-    has_any = account.group_ids or account.record.group_ids
-    return revocations(plan_access(declared, user)) if has_any else []
-
-
 def ended_reasons(plan: AccessPlan) -> list[Change]:
     """Name the groups in which the account stays although one of its reasons ends.
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from controller.access.declarations import Declarations
-from controller.access.plan import AccessPlan, open_sessions, plan_access
+from controller.access.plan import AccessPlan, open_sessions
 from controller.access.privileges import refuse_own_account, refuse_protected
 from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
@@ -41,7 +41,7 @@ from controller.reconcilers.membership.generated import (
     plan_existing_memberships,
     plan_missing_memberships,
 )
-from controller.reconcilers.membership.writer import Members, grants, plan_revocations, revocations
+from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.lostgroups import LostGroups, describe_lost_groups
@@ -190,10 +190,13 @@ class UserReconciler:
     # --- groups ----------------------------------------------------------------------------
 
     def _plan_access(self, task: UserPass) -> AccessPlan:
-        return plan_access(task.declarations, self.directory.latest(task.user))
+        return task.plans.current(task.declarations, self.directory.latest(task.user))
 
     def _plan_revocations(self, task: UserPass) -> list[Leave]:
-        return plan_revocations(task.declarations, self.directory.latest(task.user))
+        """Return the revocations for all groups. Nothing is decided for a new account."""
+        account = task.declarations.account(self.directory.latest(task.user))
+        has_any = account.group_ids or account.record.group_ids
+        return revocations(self._plan_access(task)) if has_any else []
 
     def _plan_revocations_before_password(self, task: UserPass) -> list[Leave]:
         """Leave out the groups that the account keeps if this pass can set its password."""
@@ -246,7 +249,8 @@ class UserReconciler:
         declared = task.declarations
         if declared.subject is None or not self.owns(task.resource):
             return None
-        plan = self._plan_access(task)
+        plan_for = task.plans.after_creation if task.created else task.plans.current
+        plan = plan_for(declared, self.directory.latest(task.user))
         task.live = plan.account.user
         self.members.set_timer(declared, plan)
         declared.records.copy_to_status(plan.account.user, task.resource)
