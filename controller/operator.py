@@ -318,7 +318,7 @@ class Operator:
                 self.rules.instance,
                 cache=cache,
                 queues=self.queues,
-                wrote=self.kube.wrote,
+                unless_wrote=self.kube.unless_wrote,
                 gone=partial(self._forget, kind.kind),
             )
             self.informers[kind.kind].add_handler(handler)

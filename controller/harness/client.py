@@ -1,7 +1,9 @@
 """Requests to the API server for the single objects of an operator's own kinds."""
 
+import threading
 from collections import deque
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager
 from urllib.parse import quote
 
 from controller.harness.resource import Object, Resource
@@ -48,6 +50,9 @@ class ObjectClient:
         self._manager = field_manager
         self._query = [("fieldManager", field_manager)]
         self._versions: deque[str] = deque(maxlen=KEPT)  # of our last writes, newest first
+        self._lock = threading.Lock()  # guards _unanswered
+        # By the uid of each object that is being written: what `unless_wrote` was given meanwhile.
+        self._unanswered: dict[str, list[tuple[Object, Callable[[], None]]]] = {}
 
     def path(self, kind: str, namespace: str, name: str = "") -> str:
         """Return the path of an object or, without `name`, of all objects."""
@@ -97,16 +102,18 @@ class ObjectClient:
         if status is not None:
             body["status"] = status
         path = self.path(resource.kind, resource.namespace, resource.name) + "/status"
-        return self._apply(path, body)
+        with self._writing(resource):
+            return self._apply(path, body)
 
     def json_patch(self, resource: Resource, operations: list[Object]) -> Object:
         """Patch metadata or spec. `operations` should test the values they depend on."""
         path = self.path(resource.kind, resource.namespace, resource.name)
-        return self._written(
-            self._rest.patch(
-                path, operations, content_type=PatchType.JSON, field_manager=self._manager
+        with self._writing(resource):
+            return self._written(
+                self._rest.patch(
+                    path, operations, content_type=PatchType.JSON, field_manager=self._manager
+                )
             )
-        )
 
     def apply(self, kind: str, namespace: str, name: str, body: Object) -> Object:
         """Apply one of our objects on the server side, with force."""
@@ -142,3 +149,29 @@ class ObjectClient:
         An event can come before its answer.
         """
         return obj["metadata"]["resourceVersion"] in self._versions
+
+    def unless_wrote(self, obj: Object, action: Callable[[], None]) -> None:
+        """Call `action` unless this version is one of our last writes.
+
+        While a write of the object is under way, the writing thread decides that when it ends.
+        """
+        with self._lock:
+            if (waiting := self._unanswered.get(obj["metadata"]["uid"])) is not None:
+                waiting.append((obj, action))
+                return
+        if not self.wrote(obj):
+            action()
+
+    @contextmanager
+    def _writing(self, resource: Resource) -> Iterator[None]:
+        uid = resource.uid
+        with self._lock:
+            self._unanswered.setdefault(uid, [])
+        try:
+            yield
+        finally:
+            with self._lock:
+                waiting = self._unanswered.pop(uid, [])
+            for obj, action in waiting:
+                if not self.wrote(obj):
+                    action()

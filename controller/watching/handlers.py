@@ -1,6 +1,7 @@
 """Decides which objects are reconciled after a change."""
 
 from collections.abc import Callable, Iterable
+from functools import partial
 
 from controller.api import (
     BUILT_IN_ANNOTATION,
@@ -53,8 +54,8 @@ class KindHandler:
     | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
 
     One thread calls it. The operator's own changes overtake no key that is still queued from the
-    start. `wrote` tells whether a version is our own write. `gone` is told the last
-    state of an object that is not there any more.
+    start. `unless_wrote` calls its action unless a version is our own write. `gone` is told the
+    last state of an object that is not there any more.
     """
 
     def __init__(
@@ -64,14 +65,14 @@ class KindHandler:
         *,
         cache: Cache,
         queues: Queues,
-        wrote: Callable[[Object], bool],
+        unless_wrote: Callable[[Object, Callable[[], None]], None],
         gone: Callable[[Object], None],
     ) -> None:
         self._kind = kind
         self._instance = instance
         self._cache = cache
         self._queues = queues
-        self._wrote = wrote
+        self._unless_wrote = unless_wrote
         self._gone = gone
         self._targets = targets_of(kind)
 
@@ -99,8 +100,9 @@ class KindHandler:
             if asks:
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_CHANGED)
                 self._set_timer(new)
-            elif _written(old) != _written(new) and not self._wrote(new):
-                self._queues.add(self._kind.kind, _key(new), PRIORITY_LISTED)
+            elif _written(old) != _written(new):
+                add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
+                self._unless_wrote(new, add)
         if self._shown(old) != self._shown(new) and (asks or not self._confirms_user(new)):
             self._tell_others(old, new, overtake=asks)
         elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):

@@ -36,12 +36,16 @@ class Watched:
                 INSTANCE,
                 cache=self.cache,
                 queues=self,
-                wrote=lambda obj: obj["metadata"]["resourceVersion"] in self.own_writes,
+                unless_wrote=self._unless_wrote,
                 gone=self.gone.append,
             )
             for kind in KINDS
         }
         self._secret_handler = SecretHandler(self.cache, self)
+
+    def _unless_wrote(self, obj, action):
+        if obj["metadata"]["resourceVersion"] not in self.own_writes:
+            action()
 
     def add(self, kind, key, priority, *, overtake=True):
         """See Queues."""

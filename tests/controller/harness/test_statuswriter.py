@@ -1,11 +1,14 @@
 """Statuses: the whole of ours, only when it changed, never over a newer object."""
 
+from contextlib import suppress
+
 import orjson
 import pytest
 
 from controller.api import READY
 from controller.kubernetes.conditions import is_ready, set_condition
 from controller.kubernetes.updates import StaleObject
+from informers import ConnectionFailed
 from tests.support.kubebed import KubeBed
 
 
@@ -142,3 +145,22 @@ def ready_object(**condition):
 )
 def test_ready_counts_for_the_generation_that_the_object_has(obj, expected):
     assert is_ready(obj) is expected
+
+
+@pytest.mark.parametrize("is_answered", [True, False])
+def test_an_event_that_is_faster_than_the_answer_waits_for_it(bed, is_answered):
+    resource, told = bed.create(), []
+    make_ready(bed, resource)
+
+    def watch(_call, _status):
+        bed.kube.unless_wrote(bed.get().raw, lambda: told.append("ours"))
+        other = bed.merge({"metadata": {"labels": {"team": "blue"}}})
+        bed.kube.unless_wrote(other.raw, lambda: told.append("another's"))
+        assert told == []
+        if not is_answered:
+            raise ConnectionFailed("the answer is lost", sent=True)
+
+    bed.transport.after = watch
+    with suppress(ConnectionFailed):
+        bed.status.persist(resource)
+    assert told == (["another's"] if is_answered else ["ours", "another's"])
