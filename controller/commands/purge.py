@@ -122,14 +122,14 @@ class Purge:
             return None
 
     def _find_group(self, name: str) -> Entry | None:
-        """Find the newest group of that former name, preferably ours, and read it by itself."""
+        """Find the group of that former name that was deleted last, preferably one of ours."""
         states = ((each, binned(each)) for each in self._client.read_directory().groups)
         found = [
-            (state.is_of(self._rules), group.id)
+            (state.is_of(self._rules), state.deleted_at, group.id)
             for group, state in states
             if state and group_key(state.name) == group_key(name)
         ]
-        return self._client.group(max(found)[1]) if found else None
+        return self._client.group(max(found)[-1]) if found else None
 
     def _refusal(self, entry: Entry, state: Binned) -> str:
         """Say why the entry must stay, or return an empty text."""

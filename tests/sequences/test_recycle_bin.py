@@ -110,10 +110,12 @@ class History:
             self._do("membership", *words, name=self._fresh("member"), deletionPolicy=policy)
 
     def by_hand(self):
-        user, name, directory = self._pick(USER), self.random.choice(NAMES), Directory(self.bed)
+        user, name = self._pick(USER), self.random.choice(NAMES)
         user_id = user and user["spec"]["username"]
-        is_there = directory.has_user(user_id) and directory.has_group(name)
-        if is_there and user_id not in directory.members(name):
+        if all(
+            each.has_user(user_id) and each.has_group(name) and user_id not in each.members(name)
+            for each in map(Directory, self.beds)
+        ):
             self._do("add", user_id, name)
 
     def schema(self):

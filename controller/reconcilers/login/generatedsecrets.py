@@ -20,6 +20,7 @@ from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.login.record import GENERATING, policy_of
 from controller.login.status import PasswordStatus
+from controller.ownership.binned import describe_delay
 from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.failures import DENIED
@@ -27,6 +28,7 @@ from controller.reconcilers.login.binding import binding_entries, encode_value, 
 from controller.reconcilers.login.passes import LoginPass
 from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
+from lldap import Mirror
 
 PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the object's own key is
 TYPE = "servicebinding.io/ldap"
@@ -51,6 +53,7 @@ class GeneratedSecrets:
     rules: Rules
     secrets: Secrets
     cache: Cache
+    mirror: Mirror
     events: EventRecorder
     new_password: Callable[[], str]
     # These users' Secrets were checked since the start. Settings may have changed before it.
@@ -344,6 +347,14 @@ class GeneratedSecrets:
                 Reason.SECRET_NOT_OWNED,
                 f"{where} has the password of {first.kind} {first.name}, so {user.kind} "
                 f"{user.name} needs another Secret: name it in spec.passwordSecretRef",
+            )
+        account = found.annotations.get(ACCOUNT_ANNOTATION, "") if found else ""
+        holder = self.mirror.user(account.removeprefix(f"{self.rules.instance}/"))
+        if holder is not None and (delay := describe_delay(holder, "that Secret")):
+            raise fail(
+                Reason.SECRET_NOT_OWNED,
+                f"{where} is still in use: {delay}. Wait, or name another Secret in "
+                "spec.passwordSecretRef",
             )
         if found is not None:
             raise fail(

@@ -25,6 +25,7 @@ def build_logins(
         rules=parts.rules,
         secrets=parts.secrets,
         cache=parts.cache,
+        mirror=directory.mirror,
         events=events,
         new_password=parts.new_password,
     )

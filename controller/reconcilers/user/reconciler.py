@@ -15,6 +15,7 @@ from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fa
 from controller.kubernetes.cache import pair
 from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.login.status import PasswordStatus
+from controller.ownership.binned import describe_delay
 from controller.ownership.entries import claim_of
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import (
@@ -307,6 +308,13 @@ class UserReconciler:
         other = self.directory.client.find_user_by_email(task.spec.email)
         if other in (None, task.claim):
             return None
+        holder = self.directory.mirror.user(other or "")
+        if holder is not None and (delay := describe_delay(holder, "its e-mail address")):
+            return fail(
+                Reason.EMAIL_CONFLICT,
+                f"the e-mail of {task.claim} is still in use: {delay}. Wait, or choose another "
+                "address",
+            )
         if not task.spec.email:
             return fail(
                 Reason.EMAIL_CONFLICT,

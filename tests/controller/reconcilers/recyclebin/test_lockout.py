@@ -8,6 +8,7 @@ from controller.ownership import binned
 from tests.behaviour.access import generate, groups_of, password_in, warnings
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
+    DELAY,
     GROUP,
     SCHEMA,
     USER,
@@ -25,6 +26,7 @@ from tests.support.bed import Bed
 from tests.support.directory import Directory
 
 HERS = "a password of her own"
+STAY = "is in the recycle bin of namespace team-a (cluster cluster-1) until 2030-01-01T01:23:2"
 
 
 @pytest.fixture
@@ -98,11 +100,21 @@ def test_members_that_do_not_fit_into_the_attribute_are_named(bed, monkeypatch):
     assert directory.members("staff") == names - named | {"dana"}
 
 
-def test_the_address_and_the_secret_of_an_account_are_free(bed):
+@pytest.mark.parametrize(
+    ("what", "email"),
+    [("its e-mail address", "wiki@example.org"), ("that Secret", "2@example.org")],
+)
+def test_the_address_and_the_secret_of_an_account_are_free_after_the_delay(bed, what, email):
     bed.user("wiki", **generate("login"))
-    lock_out(bed, USER, "wiki")
-    bed.user("wiki2", email="wiki@example.org", **generate("login"))
-    bed.run(2)
+    bed.settle()
+    bed.delete(USER, "wiki")
+    bed.settle()
+    bed.user("wiki2", email=email, **generate("login"))
+    bed.settle()
+    assert f"user wiki {STAY}" in bed.message(USER, "wiki2")
+    assert f"keeps {what} until 2030-01-01T00:01:05Z. Wait, or" in bed.message(USER, "wiki2")
+    bed.run(2 * DELAY, step=DELAY / 2)
+    assert bed.ready(USER, "wiki2") == VERIFIED
     pass_the_period(bed)
     assert bed.ready(USER, "wiki2") == VERIFIED
     assert bed.login("wiki2", password_in(bed, "login")) == 200
@@ -183,9 +195,6 @@ def test_a_schema_goes_during_the_delay_and_its_attribute_when_the_delay_ends(ve
     assert is_disabled(vera, "vera") == (back != "the account")
     assert ("room" in Directory(vera).user("vera").attributes) == has_room(vera)
     assert has_room(vera) == (back != "nothing")
-
-
-STAY = "is in the recycle bin of namespace team-a (cluster cluster-1) until 2030-01-01T01:23:2"
 
 
 @pytest.mark.parametrize("seconds", [10, 100], ids=["in the delay", "after it"])

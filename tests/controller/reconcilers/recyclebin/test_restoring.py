@@ -66,6 +66,17 @@ def test_what_the_new_manifest_lacks_is_removed_and_what_people_set_stays(bed, i
     assert "they were removed: key" in warnings(bed, "Restored")[0]
 
 
+def test_a_group_loses_the_number_that_its_new_manifest_lacks(bed):
+    bed.schema("gidnumber", "Group", "Integer")
+    bed.group("staff", attributes=accounts.attributes(gidnumber=["5000"]))
+    bed.settle()
+    assert "gidnumber" in Directory(bed).group("staff").attributes
+    lock_out(bed, GROUP, "staff")
+    bed.group("staff")
+    bed.settle()
+    assert "gidnumber" not in Directory(bed).group("staff").attributes
+
+
 @pytest.mark.parametrize("how", ["by hand", "retained"])
 @pytest.mark.parametrize(
     ("deleted", "restored"),
