@@ -191,7 +191,7 @@ _SPEC: Final = Object(
             nullable=True,
             description=(
                 "If true, the account keeps its uuid and attributes, but loses its groups, its "
-                "password, its e-mail address and its sessions in lldap. SSH keys and passkeys "
+                "password, its e-mail address and its tokens in lldap. SSH keys and passkeys "
                 "are not affected."
             ),
         ),

@@ -15,7 +15,7 @@ from controller.login.transitions import Transition, advance
 
 @dataclass(frozen=True, slots=True)
 class LockOut:
-    """Replace the account's e-mail address and password, and end its sessions."""
+    """Replace the account's e-mail address and password, and revoke its tokens."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -68,7 +68,7 @@ class EventReason(enum.StrEnum):
     )
     DISABLED = (
         "Disabled",
-        "An account lost its password, its e-mail address and its sessions in lldap.",
+        "An account lost its password, its e-mail address and its tokens in lldap.",
     )
     ENABLED = "Enabled", "A disabled or expired account was enabled again.", "Warning"
     GROUPS_LOST = (

@@ -240,7 +240,7 @@ spec:
                 nullable: true
               disabled:
                 description: If true, the account keeps its uuid and attributes, but loses its groups,
-                  its password, its e-mail address and its sessions in lldap. SSH keys and passkeys are
+                  its password, its e-mail address and its tokens in lldap. SSH keys and passkeys are
                   not affected.
                 type: boolean
                 nullable: true
