@@ -2,6 +2,7 @@
 
 import json
 import re
+import unicodedata
 from collections.abc import Sequence
 from typing import Final
 
@@ -27,9 +28,8 @@ def width(text: str) -> int:
     """The columns that a printable `text` takes on a terminal."""
     if text.isascii():
         return len(text)
-    from wcwidth import wcswidth  # noqa: PLC0415 - its tables are large, and seldom needed
-
-    return int(wcswidth(text))
+    letters = (each for each in text if unicodedata.category(each) not in {"Mn", "Me"})
+    return sum(2 if unicodedata.east_asian_width(each) in {"W", "F"} else 1 for each in letters)
 
 
 def padded(text: str, columns: int) -> str:
