@@ -127,6 +127,19 @@ def test_nothing_is_lost_in_a_rollback_and_the_next_upgrade(bed, release):
     assert_the_bin_restores_whole(bed)
 
 
+def test_a_secret_with_the_default_name_works_after_a_rollback_once_it_is_named(bed, release):
+    upgrade(bed, **RULES)
+    bed.user("short", passwordPolicy="Generate")
+    bed.run(5)
+    password = secrets(bed)["short-password"]
+    bed.merge(USER, "short", {"spec": {"passwordSecretRef": {"name": "short-password"}}})
+    with release.running(bed) as old:
+        old.start(rules=RULES)
+        old.run(5)
+        assert old.ready(USER, "short") == ("True", "Verified")
+        assert (secrets(old)["short-password"], old.login("short", password)) == (password, 200)
+
+
 def test_the_release_restores_what_this_version_has_kept_in_the_bin(bed, release):
     upgrade(bed, **RULES)
     with release.running(bed) as old:
