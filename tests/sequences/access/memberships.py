@@ -123,8 +123,9 @@ class MembershipRules(State):
         written = self._written(user, group)
         if not person or person.resting:
             return why & {SPEC} if person else set()
-        if person.is_new and not written:
-            why.discard(LOST)
+        if LOST in why and not written:
+            why.remove(LOST)
+            why |= set() if person.is_new else {RETAINED}
         named = group in (person.spec.get("groups") or ())
         if named and person.misnamed[group] and SPEC not in why:
             # A former name means the renamed group only for a member that it has named before.

@@ -13,6 +13,7 @@ from tests.sequences.access.state import (
     LOST,
     NAMED,
     OUTSIDER,
+    RETAINED,
     SPEC,
     USERS,
     WRITTEN,
@@ -65,12 +66,12 @@ class Model(MembershipRules, RecycleBinRules):
             self.delete_secret(name)
 
     def force_delete(self, name):
-        del self.objects[name]
+        retains = self.objects.pop(name).spec.get("deletionPolicy") == "Retain"
         self._lose_status(name)
         reasons = self.reasons.get(pair_of(name), set())
         if WRITTEN in reasons:
             reasons.remove(WRITTEN)
-            reasons.add(LOST)
+            reasons.add(RETAINED if retains else LOST)
 
     def rename_object(self, name, *_how):
         self.objects[name].is_new, self.objects[name].uid = True, self.new_number()
@@ -170,9 +171,9 @@ class Model(MembershipRules, RecycleBinRules):
         (self.entries, self.reasons, self.remembered), self.backup = self.backup, None
         if OUTSIDER in newer:
             self.entries.setdefault(OUTSIDER, Entry(self.new_number()))
-        self.find_overdue(self.entries.keys() - {name for name in newer if newer[name].binned})
         for name, entry in self.entries.items():
             now = newer.get(name)
+            self.find_overdue([] if now and now.binned == entry.binned else [name])
             if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
                 self._were_binned[name] = now, remembered
             elif not entry.binned:
@@ -320,11 +321,12 @@ class Model(MembershipRules, RecycleBinRules):
     def _finalize_all(self, named, seen):
         going = [name for name in self.objects if self._may_go(name)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
-        for name in sorted(going, key=lambda name: name not in GROUPS):
-            was_owned = self.owner(name)
+        staying = [n for n in going if n in GROUPS and self.owner(n) and not self._deletes(n)]
+        for name in staying:
             self._finalize(name)
-            if was_owned and name in GROUPS and name in self.entries:
-                self.take_over_inclusions(name, seen)
+            self.take_over_inclusions(name, seen)
+        for name in sorted(set(going) - set(staying), key=lambda name: (name in GROUPS, name)):
+            self._finalize(name)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
         leavers |= {user for user, group in named if self.reasons[user, group] == {INCLUDED}}
         for user, group in self._members if len(going) > 1 else named:

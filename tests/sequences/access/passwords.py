@@ -107,7 +107,9 @@ class PasswordPromises(State):
             obj = self.acting(user)
             is_served = obj and not (obj.deleted or account.disabled or self.protectors(user))
             for name in left if is_served and self.can_use_secret(user) else ():
-                if name != self.secret_of(user) or logins.secrets[name] != password:
+                can_be_tested = user in logins.working or not password
+                is_other = can_be_tested and logins.secrets[name] != password
+                if is_other or name != self.secret_of(user):
                     yield f"Secret {name} is out of date"
 
     def note_passwords(self, logins):

@@ -741,3 +741,13 @@ of two groups of one name in the recycle bin, the one that was deleted last come
     - [settle]
     - [create, green, {}]
     - [settle]
+a membership that went without its finalizer is retained, also by a restore:
+  steps:
+    - [create, red, {}]
+    - [create, ann, {}]
+    - [create, ann-red, {}]
+    - [settle]
+    - [force_delete, ann-red]
+    - [settle]
+    - [restore, []]
+    - [settle]
