@@ -45,11 +45,11 @@ class Connection:
         self._is_admin = True  # as far as it is known
         self._reading = threading.Lock()  # guards the writes of all below
         self._server: str | None = None  # the uuid of lldap_admin at the last refresh
-        self._durations: deque[float] = deque(maxlen=3)
+        self._durations: deque[float] = deque(maxlen=2)
         self.read_at = clock.monotonic()
         """When the last bulk read ended."""
         self.read_seconds = 0.0
-        """How long a bulk read takes. One slow read, as after a start, does not count for long."""
+        """How long the quicker of the last two bulk reads took: one slow read may be chance."""
 
     def check(self) -> None:
         """Raise if the operator lacks its rights, and read all of lldap if it is another one."""
@@ -102,7 +102,7 @@ class Connection:
     def _note_read(self, began: float) -> None:
         self.read_at = self._clock.monotonic()
         self._durations.append(self.read_at - began)
-        self.read_seconds = sorted(self._durations)[(len(self._durations) - 1) // 2]
+        self.read_seconds = min(self._durations)
 
     def _require_admin(self) -> int:
         """The id of lldap_admin, by the operator's own groups as they are now."""

@@ -189,6 +189,9 @@ def test_slow_lists_stretch_the_interval_but_one_slow_list_does_not(bed):
     assert bed.operator.poller.interval == POLL
     bed.run(POLL + 5)
     assert bed.operator.poller.interval >= 200
+    bed.list_seconds = 0.0
+    bed.operator.directory.refresh()
+    assert bed.operator.poller.interval == POLL
 
 
 def test_a_disabled_account_is_checked_every_minute_however_slow_the_lists_are(bed):
