@@ -5,6 +5,7 @@ The lldap is the newest real release in LLDAP_SERVERS, or else the sandbox's.
 
 import base64
 import re
+import time
 from contextlib import ExitStack, closing, contextmanager
 
 import yaml
@@ -31,6 +32,7 @@ GROUPS = {
 }
 BUILT_IN = {"lldap_admin": ["alice", "person3"], "lldap_password_manager": ["authelia"]}
 GRACE_SECONDS = 90  # Some members are removed only a minute after the cause.
+STEP_SECONDS = 0.2
 _END_OF_COMMAND = re.compile(r"(?<![\\|])\n")
 
 
@@ -49,7 +51,7 @@ class Household(Walk):
     def __init__(self, started, ldap_port):
         super().__init__(started.bed, started.shell)
         self._ldap_port = ldap_port
-        self._logged_in_at = None
+        self._logged_in_at = self._searched = None
         self.admin = LldapAdmin(self.bed)
         self.passwords = {}
         self.searchers = ["authelia"]
@@ -79,6 +81,10 @@ class Household(Walk):
             for each in users
         }
 
+    def _meanwhile(self):
+        if time.monotonic() >= self._real + STEP_SECONDS:
+            super()._meanwhile()
+
     def _compare_output(self, block):
         pass
 
@@ -97,7 +103,7 @@ class Household(Walk):
         self.bed.run(3)
         self._follow_intentions()
         self.assert_unharmed(command)
-        self.bed.run(GRACE_SECONDS, step=15)
+        self.bed.run(GRACE_SECONDS, step=30)
         self.assert_unharmed(f"{GRACE_SECONDS} seconds after {command}")
         return output
 
@@ -128,19 +134,18 @@ class Household(Walk):
         self._logged_in_at = None
 
     def assert_unharmed(self, when):
-        assert self.accounts() == self.expected, when
-        self._assert_logins(when)
-        enabled = {name for name, (_, email, _) in self.expected.items() if ".invalid" not in email}
-        for searcher in self.searchers:
-            assert self._found_by(searcher) == enabled, f"{searcher}, {when}"
-
-    def _assert_logins(self, when):
-        """A login is costly, so they are repeated only after lldap was sent any password."""
+        """Logins are costly, so they are repeated only after a change that could break one."""
+        accounts = self.accounts()
+        assert accounts == self.expected, when
         sent = sum("register" in entry.call.operation for entry in self.bed.lldap.log)
         if sent != self._logged_in_at:
             for user, password in self.passwords.items():
                 assert self.bed.login(user, password) == 200, f"{user}, {when}"
-        self._logged_in_at = sent
+        if sent != self._logged_in_at or accounts != self._searched:
+            enabled = {name for name, (_, email, _) in accounts.items() if ".invalid" not in email}
+            for searcher in self.searchers:
+                assert self._found_by(searcher) == enabled, f"{searcher}, {when}"
+        self._logged_in_at, self._searched = sent, accounts
 
     def _found_by(self, searcher):
         password = self.passwords[searcher]

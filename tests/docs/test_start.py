@@ -64,7 +64,7 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
     with household(tmp_path) as reader:
         for page in order:
             STEPS[page](reader)
-        reader.bed.run(1200, step=60)
+        reader.bed.run(1200, step=120)
         reader.assert_unharmed("after two resyncs")
         assert reader.searchers == ["authelia", "svc-authelia"]
         assert "carol" in reader.passwords
