@@ -81,11 +81,14 @@ def _may_wait(model, user):
 
 
 def _password(model, user, status):
-    password = model.entries[user].password
+    account = model.entries[user]
     if model.is_owed_password(user) and not model.can_use_secret(user):
         yield "it has no Secret for its password"
-    if password and status.password_state == ("Initial" if password == OWN else "Changed"):
-        yield f"its password is not {status.password_state}"
+    if status.password_state == "Initial" and account.password == OWN:
+        yield "its password is not the first one"
+    is_unchanged = account.password not in {None, OWN} and not account.may_seem_changed
+    if status.password_state == "Changed" and is_unchanged:
+        yield "nobody has changed its password"
 
 
 def _membership(model, name, status):

@@ -105,12 +105,14 @@ class Model(MembershipRules, RecycleBinRules):
             self._lose_status(name)
 
     def _lose_status(self, name):
-        if (entry := self.entries.get(name)) and entry.is_declared and not entry.binned:
-            entry.is_declared = None
+        if (entry := self.entries.get(name)) and not entry.binned:
+            entry.is_declared = False
 
     def write_secret(self, name):
         self.written |= {name} - self.secrets.keys()
         self.secrets[name] = None
+        if account := name not in self.written and self.entries.get(name.partition("-")[0]):
+            account.may_seem_changed |= self.dates != "exact"
         self.edits += 1
 
     def delete_secret(self, name):
@@ -172,12 +174,12 @@ class Model(MembershipRules, RecycleBinRules):
         if OUTSIDER in newer:
             self.entries.setdefault(OUTSIDER, Entry(self.new_number()))
         for name, entry in self.entries.items():
-            now = newer.get(name)
+            now, entry.may_seem_changed = newer.get(name), self.dates == "none"
             self.find_overdue([] if now and now.binned == entry.binned else [name])
             if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
                 self._were_binned[name] = now, remembered
             elif not entry.binned:
-                entry.is_declared = None if now and now.is_declared is not False else False
+                entry.is_declared = bool(now and now.is_declared and name in self.objects)
         for name in self.objects.keys() & {*USERS, *GROUPS}:
             self.objects[name].owns = False
         for user in set(USERS) - self.objects.keys() - self.entries.keys():
@@ -216,7 +218,7 @@ class Model(MembershipRules, RecycleBinRules):
         self._look_at_bin()
         for name in GROUPS + USERS:
             self._claim(name)
-            self._follow_attribute(name, seen)
+            self._follow_attribute(name)
         self.end_remembered_reasons()
         self.empty_bin()
         users = list(filter(self.entries.get, USERS))
@@ -253,14 +255,12 @@ class Model(MembershipRules, RecycleBinRules):
                 self.remembered[pair] = remembered[pair] & {HAND, *self.remembered[pair]}
         self._outage, self._restarts, self._were_binned = False, False, {}
 
-    def _follow_attribute(self, name, seen):
+    def _follow_attribute(self, name):
         """A value is set while it is declared, and cleared once it no longer is."""
         obj, entry = self.acting(name), self.entries.get(name)
         if not obj or obj.deleted or self.protectors(name):
             return
-        value, fact = obj.spec.get("attribute"), f"{name} has the attribute {entry.attribute}"
-        may_stay = entry.is_declared is None and entry.attribute and not value
-        if value or (not self.either(fact, seen) if may_stay else entry.is_declared):
+        if (value := obj.spec.get("attribute")) or entry.is_declared:
             entry.attribute = value
         entry.is_declared = bool(value)
 

@@ -63,12 +63,14 @@ class PasswordPromises(State):
             account.trusted_by = obj.uid
             self.lock_out(user)
         elif not obj.deleted and self.is_owed_password(user) and self.can_use_secret(user):
-            self.released -= {name} if policy in GENERATING else set()
             self.void |= {account.password} if obj.wants_reset and policy in GENERATING else set()
             kept = set(self.generated_for(user).values()) - self.void
             account.password = kept.pop() if policy == "Generate" and len(kept) == 1 else None
+            self.released -= {name} if policy in GENERATING else set()
             account.follows, account.trusted_by = self._source(user), obj.uid
             account.lacks_password, obj.wants_reset = "", False
+        elif self.dates == "none" and not self.is_owed_password(user):
+            account.lacks_password = ""
 
     def lock_out(self, user):
         account = self.entries[user]

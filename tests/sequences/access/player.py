@@ -353,7 +353,11 @@ class Player:
 
     def change_password(self, user):
         self.bed.lldap.set_password(user, OWN)
-        self._needs_resync |= accounts.without_dates in self.bed.lldap.hooks
+        self._needs_resync |= self._lacks_dates()
+
+    def _lacks_dates(self):
+        """Then only a resync notices another password."""
+        return accounts.without_dates in self.bed.lldap.hooks
 
     def change_key(self):
         self.bed.lldap.change_key()
@@ -373,6 +377,7 @@ class Player:
 
     def restore_lldap(self):
         self.bed.lldap.restore(self._backup)
+        self._needs_resync |= self._lacks_dates()
 
     def erase_grants(self, user):
         with self.bed.lldap.database() as store:

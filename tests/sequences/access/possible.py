@@ -102,7 +102,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
         case ["reset_password", user]:
             return is_served(user)
         case ["withdraw_reset", user]:
-            return is_served(user) and objects[user].wants_reset
+            return is_served(user) and (objects[user].wants_reset or "reset_password" in verbs)
         case ["write_secret", name]:
             return model.secrets.get(name) not in model.void - {None}
         case ["delete_secret", name]:
@@ -122,7 +122,7 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             is_reset = user in objects and objects[user].wants_reset
             return is_visible(user) and not entries[user].disabled and not is_reset
         case ["upgrade_lldap"]:
-            return model.dates == "none"
+            return model.dates == "none" and not verbs & set(INTERRUPTIONS)
         case ["restore_lldap"]:
             return model.backup and _can_take_back(model)
     return True

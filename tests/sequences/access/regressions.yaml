@@ -751,3 +751,39 @@ a membership that went without its finalizer is retained, also by a restore:
     - [settle]
     - [restore, []]
     - [settle]
+an older database has the first password from before a reset:
+  settings: {dates: none}
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [back_up_lldap]
+    - [reset_password, ann]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+a person's password outlasts a late Secret and an upgrade of lldap:
+  settings: {dates: none}
+  steps:
+    - [create, ann, {passwordPolicy: InitialOnly}]
+    - [settle]
+    - [change_password, ann]
+    - [write_secret, ann-1]
+    - [settle]
+    - [upgrade_lldap]
+    - [settle]
+entries go back into the recycle bin after a restore of lldap, and return without an attribute:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {attribute: '1'}]
+    - [create, ann, {attribute: '2'}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [settle]
+    - [back_up_lldap]
+    - [delete_all, lldap-system, background]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+    - [create, ann, {}]
+    - [create, red, {}]
+    - [settle]

@@ -47,6 +47,7 @@ class Entry:
     disabled: bool = False
     password: str | None = None  # It has to stay. Without one, the operator may set any.
     follows: tuple = ()  # what made the Secret's password its password in this round
+    may_seem_changed: bool = False  # Only a failed test of its Secret tells of a change.
     lacks_password: str = ""  # "never set" or "revoked"
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over
@@ -54,7 +55,7 @@ class Entry:
     is_found_late: bool = False  # the operator first saw it there when its time was over
     owned_by: int = 0  # the uid of its last object
     attribute: str | None = None
-    is_declared: bool | None = False  # the attribute; None if the status that said so is lost
+    is_declared: bool = False  # the attribute, by the status or by the recycle bin
 
 
 def pair_of(membership):
