@@ -263,7 +263,7 @@ def former_carol(namespace):
     allow(bed, ADMINS, "team-a")
     bed.group("payroll")
     bed.group("wiki", includeGroups=["payroll"])
-    bed.user("carol", namespace, email="old@example.org", deletionPolicy="Retain")
+    bed.user("carol", namespace, deletionPolicy="Retain")
     bed.run(3)
     bed.delete("LldapUser", "carol", namespace)
     bed.run(3)
@@ -379,7 +379,7 @@ def test_a_preview_of_exact_members_names_a_member_that_was_added_a_moment_ago()
 # --- cost and limits -------------------------------------------------------------------------
 
 
-def test_taking_one_of_three_groups_away_costs_four_passes(monkeypatch):
+def test_taking_one_of_three_groups_away_costs_three_passes(monkeypatch):
     passes, reconcile = Counter(), Dispatcher.reconcile
 
     def counted(self, kind, key):
@@ -396,7 +396,7 @@ def test_taking_one_of_three_groups_away_costs_four_passes(monkeypatch):
     bed.user("alice", groups=list("ab"))
     bed.run(60, step=20)
     assert groups_of(bed, "alice") == set("ab")
-    assert passes == {"LldapUser": 1, "LldapMembership": 2, "LldapGroup": 1}
+    assert passes == {"LldapUser": 1, "LldapMembership": 1, "LldapGroup": 1}
 
 
 def test_the_number_of_members_costs_one_status_write_for_many_who_join():
