@@ -103,7 +103,8 @@ class PluginCases:
         assert "access" in laptop.run("kubectl __complete lldap ac")[0].split()
         (users := laptop.folder / "bootstrap/user-configs").mkdir(parents=True)
         (users / "ida.json").write_text(json.dumps({"id": "ida", "email": "ida@example.org"}))
-        laptop.expect(f"import-bootstrap bootstrap -n {TEAM}", out="username: ida")
+        offline = f"-n {TEAM} --lldap-virtual-group-namespace {NAME}"
+        laptop.expect(f"import-bootstrap bootstrap {offline}", out="username: ida")
         with self._team():
             assert "nothing is wrong" in laptop.run(FIRST_STEPS)[0]
             assert "nothing is wrong" in laptop.run(IN_THE_POD)[0]
