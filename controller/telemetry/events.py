@@ -23,6 +23,11 @@ class EventReason(enum.StrEnum):
         return reason
 
     CREATED = "Created", "A user, a group or an attribute was created in lldap."
+    CREATED_AGAIN = (
+        "CreatedAgain",
+        "The account or group of an object was gone from lldap, and the operator made a new one.",
+        "Warning",
+    )
     UPDATED = "Updated", "A user or group was changed in lldap. The message names the fields."
     DRIFT = (
         "DriftRepaired",

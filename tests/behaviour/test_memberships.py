@@ -30,7 +30,7 @@ def test_it_says_how_lldap_calls_the_group_whose_object_it_names(bed):
     bed.apply("LldapGroup", "dev-team", {"displayName": "Dev Team"})
     bed.membership("alice", "dev-team")
     becomes(bed, "LldapMembership", "alice-dev-team", WAITS)
-    said = 'LldapGroup dev-team has the displayName "Dev Team": write that'
+    said = 'LldapGroup dev-team has the displayName "Dev Team": write that in a new LldapMem'
     bed.until(lambda: said in bed.message("LldapMembership", "alice-dev-team"))
 
 

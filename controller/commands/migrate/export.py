@@ -112,7 +112,7 @@ def _disabled_users(directory: Directory, report: Report) -> set[str]:
     for user in sorted(disabled):
         report.note(
             f"{user_words(user)} is disabled, so lldap has neither its address nor its groups: "
-            "keep those of its LldapUser"
+            "take them from its LldapUser or its former manifest"
         )
     return disabled
 

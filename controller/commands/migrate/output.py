@@ -17,7 +17,7 @@ from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.report import Report
 from controller.commands.reading.files import is_encrypted, objects_in
-from controller.commands.words import counted
+from controller.commands.words import counted, list_names
 
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
@@ -88,6 +88,9 @@ class Folder:
         files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
         verb = "to write" if dry_run else "written"
         self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
+        if changed:
+            paths = list_names(sorted(str(file.path) for file in changed))
+            self._report.note(f"changed to match lldap, also where you had edited: {paths}")
         self._report_others([file for file in self.existing.files.values() if file not in updates])
 
     def name_of(self, manifest: Manifest) -> str | None:

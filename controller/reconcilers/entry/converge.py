@@ -249,6 +249,13 @@ class Entries:
         self.pending.made(task.resource, MadeAccount(task.live.uuid, task.declared))
         note = f"{task.words} was created in lldap"
         self.publisher.events.normal(task.resource, EventReason.CREATED, note)
+        if task.resource.recorded.get("uuid") not in {None, task.live.uuid}:
+            note = (
+                f"{task.words} was gone from lldap, and {task.resource.key} has made a new one "
+                "with another uuid and only what the manifests declare. It counts as created by "
+                "the operator. To remove it for good, delete the object"
+            )
+            self.publisher.events.warning(task.resource, EventReason.CREATED_AGAIN, note)
 
     def _recover_lost_create(self, task: P, kind: EntryKind[P], error: LldapError) -> Entry:
         """The entry, if only the answer was lost."""

@@ -3,6 +3,7 @@
 import difflib
 
 from controller.access.declarations import Declarations
+from controller.access.generated import is_generated
 from controller.access.privileges import refuse_own_account
 from controller.access.specs import ALLOWED_NAMESPACES, allows
 from controller.api import DEFAULT_INSTANCE, LLDAP_GROUP, LLDAP_USER, Kind
@@ -101,7 +102,8 @@ def _missing_dependency_error(
     if beside:
         advice = f"wait, or see what {kind.kind} {min(each.name for each in beside)} says"
     elif called.casefold() != name.casefold():  # it was named as Kubernetes does
-        advice = f'{kind.kind} {name} has the {field} "{called}": write that, or wait'
+        how = "" if is_generated(asker) else " in a new LldapMembership and delete this one"
+        advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}, or wait'
     else:
         advice = _describe_absence(declared, asker.namespace, kind, name)
     return fail(

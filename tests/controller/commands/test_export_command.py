@@ -106,6 +106,7 @@ def test_a_folder_gets_one_file_an_object_and_only_what_differs_is_written(bed, 
     client_of(bed).update_user("alice", display_name="Alice")
     found = exported(url, output)
     assert "0 new files and 1 changed file written, 1 as they were" in found.said
+    assert f"where you had edited: {tmp_path}/lldap-operator/users/alice.yaml" in found.said
     assert "displayName: Alice" in alice.read_text()
     assert group.stat().st_mtime_ns == before
 

@@ -153,3 +153,13 @@ def test_what_changes_during_a_pause_is_drift_and_what_a_dry_run_announced_is_no
     resync(bed)
     assert account(bed)["display_name"] == "Al"
     assert drift(bed) == (counts, counts)
+
+
+def test_an_account_that_was_deleted_in_lldap_comes_back_with_a_warning():
+    bed = Bed()
+    bed.user("alice")
+    bed.run(5)
+    assert "CreatedAgain" not in bed.events.reasons()
+    Directory(bed).delete_user("alice")
+    bed.run(20)
+    assert ("LldapUser alice", "Warning", "CreatedAgain") in {seen[:3] for seen in bed.events.seen}
