@@ -93,11 +93,12 @@ def _answer_reset(facts: LoginFacts) -> Amend | None:
         return None
     result, record = decide_result(facts), facts.record
     is_recorded = facts.reset_result if facts.reset_value else record and record.result
-    if result == is_recorded and not facts.is_reset_undone:
+    is_due = facts.sets_once and facts.is_first_password_due
+    if result == is_recorded and not (facts.is_reset_undone and (facts.reset_value or is_due)):
         return None
     warnings: tuple[Notice, ...] = ()
     if facts.is_reset_undone:
-        if not (facts.sets_once and facts.is_first_password_due):
+        if not is_due:
             warnings = (Notice(EventReason.RESET_UNDONE, UNDONE),)
     elif (words := describe_result(facts, result)) and facts.reset_value != facts.status.reset_at:
         warnings = (Notice(EventReason.RESET_IGNORED, words),)

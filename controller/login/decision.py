@@ -9,6 +9,11 @@ from controller.login.record import GENERATING, PasswordRecord, Stage
 
 
 @dataclass(frozen=True, slots=True)
+class ReportUndone:
+    """Warn once of an undone reset that no annotation asks for. Only the status knows of it."""
+
+
+@dataclass(frozen=True, slots=True)
 class FollowKey:
     """Note lldap's present key, or warn that the password belongs to another key."""
 
@@ -44,13 +49,26 @@ class TryOutSecret:
 
 
 PasswordAction = (
-    Amend | FollowKey | Enforce | SetFirst | CheckGenerated | KeepGenerated | TryOutSecret
+    Amend
+    | ReportUndone
+    | FollowKey
+    | Enforce
+    | SetFirst
+    | CheckGenerated
+    | KeepGenerated
+    | TryOutSecret
 )
 
 
 def decide_password(facts: LoginFacts) -> PasswordAction | None:
-    """Return the next thing to do. After Amend or FollowKey, gather the facts and decide again."""
-    return decide_amendment(facts) or decide_key(facts) or decide_by_policy(facts)
+    """Return the next thing to do. After one of the first three, gather the facts again."""
+    before = decide_amendment(facts) or decide_undone(facts) or decide_key(facts)
+    return before or decide_by_policy(facts)
+
+
+def decide_undone(facts: LoginFacts) -> ReportUndone | None:
+    """Return what remains of an undone reset once the record is amended."""
+    return ReportUndone() if facts.is_reset_undone and not facts.reset_value else None
 
 
 def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
@@ -72,6 +90,8 @@ def describe(facts: LoginFacts, action: PasswordAction | None) -> str:
     match action:
         case Amend():
             return "; ".join(f"warn {each.reason}" for each in action.warnings)
+        case ReportUndone():
+            return "warn ResetUndone"
         case Enforce() if is_generated:
             return "make a password and its Secret if there is none, and set it if it differs"
         case Enforce():

@@ -5,23 +5,27 @@ from dataclasses import dataclass, replace
 
 from controller.access.privileges import refuse_protected
 from controller.harness import Outcome
-from controller.login.amendments import Amend, decide_amendment
+from controller.login.amendments import Amend, Notice, decide_amendment
 from controller.login.decision import (
     CheckGenerated,
     Enforce,
     FollowKey,
     KeepGenerated,
     PasswordAction,
+    ReportUndone,
     SetFirst,
     TryOutSecret,
     decide_by_policy,
     decide_key,
+    decide_undone,
     describe,
     initial_record,
 )
 from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
 from controller.login.record import PasswordRecord
+from controller.login.resets import UNDONE
+from controller.login.status import PasswordStatus
 from controller.login.verdict import derive_status, why_not_set
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.login.changes import ChangeLock, ChangePassword
@@ -119,6 +123,8 @@ class Logins:
         if (amend := decide_amendment(facts)) is not None:
             changes.append(ChangePassword(describe(facts, amend), amend))
             facts = facts.with_record(amend.record)
+        if (undone := decide_undone(facts)) is not None:
+            changes.append(ChangePassword(describe(facts, undone), undone))
         action = decide_by_policy(facts)
         if isinstance(action, SetFirst):
             refuse_protected(task.declarations, task.resource.namespace, task.user)
@@ -135,7 +141,7 @@ class Logins:
         """
         outcome = None
         try:
-            for decide in (decide_amendment, decide_key, decide_by_policy):
+            for decide in (decide_amendment, decide_undone, decide_key, decide_by_policy):
                 facts = self.observer.facts(task)
                 outcome = self._run(task, facts, decide(facts))
             if note := why_not_set(self.observer.facts(task)):
@@ -145,14 +151,21 @@ class Logins:
         finally:
             task.resource.status = derive_status(self.observer.facts(task)).fields
 
+    def _warn(self, task: LoginPass, *notices: Notice) -> None:
+        for reason, words in notices:
+            self.events.warning(task.resource, reason, f"{task.words}: {words}")
+
     def _run(
         self, task: LoginPass, facts: LoginFacts, action: PasswordAction | None
     ) -> Outcome | None:
         match action:
             case Amend():
-                for reason, words in action.warnings:
-                    self.events.warning(task.resource, reason, f"{task.words}: {words}")
+                self._warn(task, *action.warnings)
                 self.secret.write_record(task, action.record)
+            case ReportUndone():
+                self._warn(task, Notice(EventReason.RESET_UNDONE, UNDONE))
+                status = PasswordStatus(task.resource.status)
+                status.note_resets(observed=status.observed_reset, done=None)
             case FollowKey():
                 self.secret.follow_key(task, facts, action)
             case Enforce():
