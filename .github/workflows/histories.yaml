@@ -14,4 +14,4 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: make sequences ONLY=access COUNT=5000 SEED="${GITHUB_RUN_NUMBER}000000"
+      - run: make histories COUNT=5000 SEED="${GITHUB_RUN_NUMBER}000000"
