@@ -787,3 +787,26 @@ entries go back into the recycle bin after a restore of lldap, and return withou
     - [create, ann, {}]
     - [create, red, {}]
     - [settle]
+an account that never had a password joins its groups after a crash and a restore:
+  fails: >-
+    History 50177. The operator withholds the group until the missing Secret is there, because the
+    password record names the former object. The model does not, since nobody can log in.
+  steps:
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {groups: [lldap_strict_readonly], passwordPolicy: Manage}]
+    - [crash_at_write, 6]
+    - [restore, []]
+    - [settle]
+a paused group in a cycle of inclusions keeps the member of a deleted user:
+  fails: >-
+    History 50280. The account leaves both groups with its LldapUser. The model keeps it in both,
+    through the paused group. It is not settled which of the two is right.
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {includeGroups: [red]}]
+    - [create, red, {allowedNamespaces: ['*'], includeGroups: [green]}]
+    - [create, cyd, {groups: [red]}]
+    - [settle]
+    - [rest, red, paused]
+    - [delete, cyd, background]
+    - [settle]
