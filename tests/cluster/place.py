@@ -217,6 +217,13 @@ class Lldap:
 
     def add_member(self, user, group):
         """As an admin does in lldap's web page."""
+        number = self._id_of(group)
+        self._graphql(f'mutation{{addUserToGroup(userId:"{user}",groupId:{number}){{ok}}}}')
+
+    def delete_group(self, group):
+        self._graphql(f"mutation{{deleteGroup(groupId:{self._id_of(group)}){{ok}}}}")
+
+    def _id_of(self, group):
         groups = self._graphql("{groups{id displayName}}")["groups"]
         (number,) = (each["id"] for each in groups if each["displayName"] == group)
-        self._graphql(f'mutation{{addUserToGroup(userId:"{user}",groupId:{number}){{ok}}}}')
+        return number

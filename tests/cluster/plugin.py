@@ -130,6 +130,7 @@ class PluginCases:
         (self.laptop.folder / "team.yaml").write_text(yaml.safe_dump_all(kept))
         yield
         self._place.kubectl("delete", "namespace", TEAM, "--timeout=120s")
+        self._lldap.delete_group(TEAM)  # No object may adopt a released group with members.
         operator.kubectl("set", "env", operator.deployment, "LLDAP_RECYCLE_BIN_SECONDS-")
         operator.kubectl("scale", operator.deployment, "--replicas=2")
         operator.wait_rolled_out()

@@ -59,7 +59,7 @@ def test_a_fault_whose_point_never_comes_is_not_a_passed_plan():
             "forgotten before the account has left",
         ),
         (
-            "recyclebin.restoring.Restoring._rejoin",
+            "membership.writer.Members.add_by_hand_locked",
             "user-restored-after-the-lock-out",
             "alice: groups",
         ),
