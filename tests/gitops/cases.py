@@ -171,7 +171,7 @@ def lock_out_behind_a_wrong_date(team):
     uuids = team.start()
     team.edit("people/alice", expiresAt="31.12.2040")
     team.app.commit()
-    wait(lambda: team.app.status()["operationState"].get("retryCount", 0) > 0)
+    wait(lambda: team.app.status().get("operationState", {}).get("retryCount", 0) > 0)
     seen = _commit_a_lock_out(team)
     assert team.uuids() == uuids
     return seen

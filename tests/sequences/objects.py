@@ -230,6 +230,8 @@ def standing(bed):
 
 def _seen(values):
     hidden = ("uuid", "kubernetes-owner", PASSWORD_ATTRIBUTE, FORMER_OWNER_ATTRIBUTE, "group_id")
+    if not _granted(values.get(GRANTS_ATTRIBUTE, ())):  # An emptied record keeps its revision.
+        hidden += (GRANTS_ATTRIBUTE,)
     return {
         name: _granted(value) if name == GRANTS_ATTRIBUTE else value
         for name, value in values.items()
