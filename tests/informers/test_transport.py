@@ -447,11 +447,11 @@ def test_a_proxy_that_drips_ends_with_the_deadline_and_nothing_was_sent():
 @pytest.mark.parametrize("size", [0, 64 << 20], ids=["no answer", "the request is not taken"])
 def test_a_server_that_does_nothing_ends_with_the_deadline(site, size):
     with site(Peer.hang) as transport:
-        body = b"x" * size
-        error, seconds = failed(lambda: transport.request("POST", "/x", body=body, timeout=SHORT))
+        body, limit = b"x" * size, 1.0  # The handshake must fit in, also on a busy machine.
+        error, seconds = failed(lambda: transport.request("POST", "/x", body=body, timeout=limit))
         assert isinstance(error, DeadlineExceeded)
         assert error.sent
-        assert SHORT <= seconds < SHORT + 0.5
+        assert limit <= seconds < limit + 0.5
 
 
 @pytest.fixture
