@@ -260,7 +260,8 @@ class Walk:
             self.people.wait_for_groups({"first2": []})
         with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
             self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
-            self.people.declare(*person("rolled-back", groups=["recent"]))
+            self.people.declare(*person("rolled-back"))
+            assert self.lldap.login("rolled-back", "password of rolled-back")
         self.operator.kustomize(settings=BIN)
         self.people.declare(group("binned"), *BINNED)
         self.people.wait_for_groups({"first2": ["binned"]})
