@@ -1,6 +1,8 @@
 """Decides what happens to an account's password."""
 
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from typing import Final
 
 from controller.api import PasswordPolicy
 from controller.login.amendments import Amend, decide_amendment
@@ -62,8 +64,10 @@ PasswordAction = (
 
 def decide_password(facts: LoginFacts) -> PasswordAction | None:
     """Return the next thing to do. After one of the first three, gather the facts again."""
-    before = decide_amendment(facts) or decide_undone(facts) or decide_key(facts)
-    return before or decide_by_policy(facts)
+    for decide in PASSWORD_DECISIONS:
+        if (action := decide(facts)) is not None:
+            return action
+    return None
 
 
 def decide_undone(facts: LoginFacts) -> ReportUndone | None:
@@ -122,6 +126,15 @@ def decide_key(facts: LoginFacts) -> FollowKey | None:
         return FollowKey()
     is_reported = facts.invalid_date is not None and not is_same
     return None if is_reported else FollowKey(facts.key)
+
+
+PASSWORD_DECISIONS: Final[Sequence[Callable[[LoginFacts], PasswordAction | None]]] = (
+    decide_amendment,
+    decide_undone,
+    decide_key,
+    decide_by_policy,
+)
+"""The decisions in the order in which a reconcile carries them out."""
 
 
 def _has_left_former_key(facts: LoginFacts) -> bool:

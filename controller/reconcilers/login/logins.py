@@ -7,6 +7,7 @@ from controller.access.privileges import refuse_protected
 from controller.harness import Outcome
 from controller.login.amendments import Amend, Notice, decide_amendment
 from controller.login.decision import (
+    PASSWORD_DECISIONS,
     CheckGenerated,
     Enforce,
     FollowKey,
@@ -141,12 +142,11 @@ class Logins:
         """
         outcome = None
         try:
-            for decide in (decide_amendment, decide_undone, decide_key, decide_by_policy):
+            for decide in PASSWORD_DECISIONS:
                 facts = self.observer.facts(task)
                 outcome = self._run(task, facts, decide(facts))
             if note := why_not_set(self.observer.facts(task)):
-                words = f"{task.words}: {note}"
-                self.events.warning(task.resource, EventReason.PASSWORD_NOT_SET, words)
+                self._warn(task, Notice(EventReason.PASSWORD_NOT_SET, note))
             return outcome
         finally:
             task.resource.status = derive_status(self.observer.facts(task)).fields
