@@ -1,7 +1,6 @@
 """Many plans: runs them in copies of one prepared bed for each workload, and counts."""
 
 import functools
-import gc
 import multiprocessing
 import os
 import random
@@ -15,6 +14,7 @@ from pathlib import Path
 from tests.faults.enumeration import plans
 from tests.faults.plan import Plan
 from tests.faults.run import Prepared, run, undisturbed
+from tests.support.garbage import collect_rarely
 
 KEPT = Path(__file__).parent / "plans"
 
@@ -58,8 +58,7 @@ def run_batch(batch):
     if not plain.good:
         result.failed.append(Failed("undisturbed", plain.plan, plain.report()))
     prepared = Prepared(batch.workload)
-    gc.collect()
-    gc.freeze()  # what is there now is shared with all copies
+    collect_rarely()  # Then all copies share what is there now.
     every = [(group, plan) for group in batch.groups for plan in plans(batch.workload, group)]
     for group, plan in every[batch.first :: batch.every]:
         result.tried[group] += 1

@@ -9,6 +9,7 @@ from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 
 from tests.sequences.access.comparison import judge
+from tests.support.garbage import collect_rarely
 
 
 def main():
@@ -17,7 +18,7 @@ def main():
     numbers, counts, failed = range(given.first, given.first + given.count), Counter(), []
     os.environ.setdefault("PYTHONHASHSEED", "0")  # The order of work follows that of sets.
     context = multiprocessing.get_context("spawn")
-    with ProcessPoolExecutor(given.jobs, context) as pool:
+    with ProcessPoolExecutor(given.jobs, context, collect_rarely) as pool:
         outcomes = pool.map(partial(judge, without=given.without, shrinks=given.shrink), numbers)
         for number, (wrong, counted) in zip(numbers, outcomes, strict=True):
             counts += counted
