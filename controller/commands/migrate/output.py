@@ -22,7 +22,6 @@ from controller.commands.words import counted, list_names
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
 OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
-_SHOWN: Final = 10
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
 
@@ -150,10 +149,9 @@ class Folder:
             str(file.path) for file in files if file.path.parent.name in FOLDERS.values()
         )
         if others:
-            more = ["…"] if len(others) > _SHOWN else []
             self._report.note(
                 f"{counted(len(others), 'file')} there that this run does not write, for entries "
-                f"that are gone or were not selected: {', '.join(others[:_SHOWN] + more)}"
+                f"that are gone or were not selected: {list_names(others)}"
             )
 
 
