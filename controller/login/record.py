@@ -81,6 +81,8 @@ class PasswordRecord:
     """The fingerprint of lldap's key that the password belongs to."""
     invalid: str = ""
     """lldap's date of the password when the operator saw that lldap no longer has that key."""
+    secret: str = ""
+    """The generated Secret's resourceVersion at the last proof, if lldap has no exact dates."""
     since: int = 0
     """When a first password became due, in Unix time by the operator's clock."""
     is_undated: bool = False
@@ -95,6 +97,7 @@ class PasswordRecord:
             "result": self.result,
             "key": self.key,
             "invalid": self.invalid,
+            "secret": self.secret,
             "since": self.since,
             "dates": "no" if self.is_undated else "",
         }
@@ -131,6 +134,7 @@ def _parse(text: str) -> PasswordRecord | None:
         result=ResetResult(result) if result in set(ResetResult) else None,
         key=values.get("key", ""),
         invalid=values.get("invalid", ""),
+        secret=values.get("secret", ""),
         since=int(since) if re.fullmatch("[0-9]{1,12}", since) else 0,
         is_undated=values.get("dates") == "no",
     )

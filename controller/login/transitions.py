@@ -22,7 +22,7 @@ class Transition(enum.Enum):
     WITHDRAW_FIRST = enum.auto()
     WITHDRAW_RESET = enum.auto()
     OVERTAKE_RESET = enum.auto()  # The account has a password that is newer than the record.
-    LOSE_TRACK = enum.auto()  # lldap has begun to show dates.
+    LOSE_TRACK = enum.auto()  # lldap has begun to show dates, or a failed proof shows nothing.
     MANAGE = enum.auto()
     BEGIN_LOCK_OUT = enum.auto()
     CONFIRM_LOCK_OUT = enum.auto()
@@ -79,4 +79,6 @@ def advance(
     source = record.stage if record else None
     if source not in sources:
         raise ValueError(f"{transition.name} cannot follow the stage {source}")
-    return replace(record or PasswordRecord(stage), stage=stage, date=date, was=was, since=0)
+    record = record or PasswordRecord(stage)
+    secret = record.secret if was == Stage.FIRST else ""
+    return replace(record, stage=stage, date=date, was=was, secret=secret, since=0)

@@ -4,10 +4,10 @@ from dataclasses import dataclass
 
 from controller.harness import Outcome, ReasonedError
 from controller.login.facts import LoginFacts
-from controller.login.record import Stage, has_exact_date
+from controller.login.failedproof import decide_failed_proof
+from controller.login.record import Stage
 from controller.login.resets import NEW_VALUE
 from controller.login.status import PasswordStatus
-from controller.login.transitions import Transition, advance
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
@@ -35,12 +35,10 @@ class FirstSecrets:
             if facts.stage is not Stage.OWN and not self.secret.check_key(task):
                 return None  # The former key would make the password work again.
             digest = secret.digest
-        is_edited = digest is not None and facts.status.hash not in {None, digest}
-        is_in_use = facts.stage is Stage.FIRST
-        if digest is not None and not is_edited and not _does_date_tell(facts):
-            self.secret.write_record(task, advance(facts.record, Transition.DISPROVE_FIRST))
-            is_in_use = False
-        self._delete(task, is_edited=is_edited or is_in_use)
+        record, is_edited = decide_failed_proof(facts, digest)
+        if record is not None:
+            self.secret.write_record(task, record)
+        self._delete(task, is_edited=is_edited)
         return None
 
     def keep(self, task: LoginPass, facts: LoginFacts) -> None:
@@ -84,9 +82,3 @@ class FirstSecrets:
         status = PasswordStatus(task.resource.status)
         status.forget_proof()
         status.binding = None
-
-
-def _does_date_tell(facts: LoginFacts) -> bool:
-    """Return whether lldap's date would show by itself that the person has a new password."""
-    has_lost_track = facts.record is not None and facts.record.was == Stage.FIRST
-    return has_exact_date(facts.user) and not has_lost_track

@@ -14,10 +14,11 @@ from controller.login.record import (
     GENERATING,
     PasswordRecord,
     ResetResult,
+    has_exact_date,
     password_date,
     read_record,
 )
-from controller.login.status import PasswordStatus, secret_version
+from controller.login.status import PasswordStatus, as_word, secret_version
 from controller.login.transitions import Transition, advance
 from controller.login.verdict import key_changed_note
 from controller.ownership.signature import Signer
@@ -146,8 +147,11 @@ class SecretPasswords:
         record = advance(read_record(task.user), Transition.PROVE_FIRST, date=date)
         if record.result is ResetResult.BEGUN:
             record = replace(record, result=ResetResult.DONE)
+        is_generated = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
+        if is_generated and not has_exact_date(task.user):
+            record = replace(record, secret=as_word(secret.version["resourceVersion"]) or "")
         self.write_proved(task, record)
-        if task.spec.password_policy is PasswordPolicy.GENERATE_ONCE:
+        if is_generated:
             return self.note_proof(task, secret, registered=registered)
         self._note_key(task)
         PasswordStatus(task.resource.status).date = date

@@ -86,8 +86,7 @@ def _password(model, user, status):
         yield "it has no Secret for its password"
     if status.password_state == "Initial" and account.password == OWN:
         yield "its password is not the first one"
-    is_unchanged = account.password not in {None, OWN} and not account.may_seem_changed
-    if status.password_state == "Changed" and is_unchanged:
+    if status.password_state == "Changed" and account.password not in {None, OWN}:
         yield "nobody has changed its password"
 
 

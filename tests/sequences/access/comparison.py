@@ -18,8 +18,8 @@ from tests.sequences.access.state import UNSEEN
 
 
 class Comparison:
-    """After an interruption the operator may have done its work or not: then there are two models,
-    until the facts tell them apart."""
+    """After an interruption the operator may have done its work or not: then there are several
+    models, until the facts tell them apart."""
 
     def __init__(self, settings):
         self.player = Player(settings)
@@ -127,7 +127,10 @@ def _orders(model, seen):
 
 
 def _outcomes(model):
-    """Without the facts that the manual leaves open, and with them and those that follow."""
+    """Halfway; without the facts that the manual leaves open; with them and those that follow."""
+    halfway = deepcopy(model)
+    halfway.claim_all()
+    yield halfway
     seen = set()
     while True:
         yield (settled := _settled(model, seen))

@@ -1,7 +1,5 @@
 """Who is in which group, by docs/reference/access.md."""
 
-from itertools import product
-
 from tests.sequences.access.state import (
     BUILT_IN,
     ENFORCING,
@@ -174,22 +172,35 @@ class MembershipRules(State):
         for group in acting:
             why[group].discard(INCLUDED)
             self._inclusions -= {(user, group, other) for other in why}
-        for _, (group, obj) in product(GROUPS, acting.items()):
-            for other in obj.spec.get("includeGroups") or ():
-                if not why[other] or (self.owner(other) and not self.allows(group, other)):
-                    continue
-                consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
-                if not consents and self.acting(other):
-                    continue
-                adds = consents and self.owner(other) and other not in obj.misnamed
-                adds = adds and not obj.deleted
-                stays = (user, group) in self._refused and not self.is_disabled(user)
-                adds = adds and (stays or self._takes_new(user, group))
-                # A former name means the renamed group only for whom it has included before.
-                is_meant = other not in obj.misnamed or (user, group, other) in self._included
-                if adds or (is_meant and (user, group) in self._members):
-                    why[group].add(INCLUDED)
-                    self._inclusions.add((user, group, other))
+        edges = [
+            (group, other)
+            for group, obj in acting.items()
+            for other in obj.spec.get("includeGroups") or ()
+            if self._includes(user, group, other)
+        ]
+        direct = set(filter(why.get, why))
+        for group, other in edges:
+            reached = direct - {group}  # A cycle keeps nobody in by itself.
+            for _ in GROUPS:
+                reached |= {above for above, below in edges if below in reached} - {group}
+            if other in reached:
+                why[group].add(INCLUDED)
+                self._inclusions.add((user, group, other))
+
+    def _includes(self, user, group, other):
+        """Whether the user is in `group` as long as it is in `other`."""
+        obj = self.objects[group]
+        consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
+        if self.owner(other) and not self.allows(group, other):
+            return False
+        if (not consents and self.acting(other)) or (self.acting(user) and self.is_disabled(user)):
+            return False
+        adds = consents and self.owner(other) and other not in obj.misnamed and not obj.deleted
+        stays = (user, group) in self._refused and not self.is_disabled(user)
+        adds = adds and (stays or self._takes_new(user, group))
+        # A former name means the renamed group only for whom it has included before.
+        is_meant = other not in obj.misnamed or (user, group, other) in self._included
+        return adds or (is_meant and (user, group) in self._members)
 
     def _takes_namespace_of(self, group, other):
         is_local = self.home(group) == self.home(other)

@@ -32,12 +32,14 @@ class Model(MembershipRules, RecycleBinRules):
         self._outage = self._restarts = False
         self._were_binned = {}  # entries that an older database shows outside the recycle bin
         self._outsiders_groups = []
+        self._orphans = {}  # generated memberships that the garbage collector may not have seen
         self._former = {}  # the uuids at the last comparison
 
     # --- what people do in Kubernetes ----------------------------------------------------------
 
     def create(self, name, spec):
         self.objects[name] = Object(dict(spec), self.new_number())
+        self.objects[name].admitted = self._orphans.pop(name, set()) & set(spec.get("groups") or ())
 
     def edit(self, name, change):
         self.objects[name].spec.update(change)
@@ -66,6 +68,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.delete_secret(name)
 
     def force_delete(self, name):
+        self._orphans[name] = self.objects[name].admitted
         retains = self.objects.pop(name).spec.get("deletionPolicy") == "Retain"
         self._lose_status(name)
         reasons = self.reasons.get(pair_of(name), set())
@@ -111,8 +114,6 @@ class Model(MembershipRules, RecycleBinRules):
     def write_secret(self, name):
         self.written |= {name} - self.secrets.keys()
         self.secrets[name] = None
-        if account := name not in self.written and self.entries.get(name.partition("-")[0]):
-            account.may_seem_changed |= self.dates != "exact"
         self.edits += 1
 
     def delete_secret(self, name):
@@ -174,7 +175,7 @@ class Model(MembershipRules, RecycleBinRules):
         if OUTSIDER in newer:
             self.entries.setdefault(OUTSIDER, Entry(self.new_number()))
         for name, entry in self.entries.items():
-            now, entry.may_seem_changed = newer.get(name), self.dates == "none"
+            now = newer.get(name)
             self.find_overdue([] if now and now.binned == entry.binned else [name])
             if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
                 self._were_binned[name] = now, remembered
@@ -212,13 +213,10 @@ class Model(MembershipRules, RecycleBinRules):
 
     def settle(self, seen=frozenset()):
         """Do what the operator has to. Where the manual allows both, the facts `seen` decide."""
-        self.open, self._refused = set(), set()
+        self.open, self._refused, self._orphans = set(), set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
-        self._look_at_bin()
-        for name in GROUPS + USERS:
-            self._claim(name)
-            self._follow_attribute(name)
+        self.claim_all()
         self.end_remembered_reasons()
         self.empty_bin()
         users = list(filter(self.entries.get, USERS))
@@ -241,6 +239,13 @@ class Model(MembershipRules, RecycleBinRules):
             each.has_finalizer |= not each.resting
         if not all(map(self.protectors, protected)):
             self.settle(seen)
+
+    def claim_all(self):
+        """Create and adopt accounts and groups, which comes before any change of members."""
+        self._look_at_bin()
+        for name in GROUPS + USERS:
+            self._claim(name)
+            self._follow_attribute(name)
 
     def _look_at_bin(self):
         """Only the process that has seen an entry there knows its time, and puts it back."""

@@ -787,20 +787,14 @@ entries go back into the recycle bin after a restore of lldap, and return withou
     - [create, ann, {}]
     - [create, red, {}]
     - [settle]
-an account that never had a password joins its groups after a crash and a restore:
-  fails: >-
-    History 50177. The operator withholds the group until the missing Secret is there, because the
-    password record names the former object. The model does not, since nobody can log in.
+an account is created, and a crash and a restore come before it joins its groups:
   steps:
     - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
     - [create, cyd, {groups: [lldap_strict_readonly], passwordPolicy: Manage}]
     - [crash_at_write, 6]
     - [restore, []]
     - [settle]
-a paused group in a cycle of inclusions keeps the member of a deleted user:
-  fails: >-
-    History 50280. The account leaves both groups with its LldapUser. The model keeps it in both,
-    through the paused group. It is not settled which of the two is right.
+a paused group in a cycle of inclusions keeps nobody whom the cycle alone would keep:
   steps:
     - [make_by_hand, cyd]
     - [create, green, {includeGroups: [red]}]
@@ -809,4 +803,40 @@ a paused group in a cycle of inclusions keeps the member of a deleted user:
     - [settle]
     - [rest, red, paused]
     - [delete, cyd, background]
+    - [settle]
+a protected account that expires leaves the group that includes its built-in group:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, green, {includeGroups: [lldap_strict_readonly]}]
+    - [create, cyd, {expiresAt: '2031-01-01'}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_strict_readonly]
+    - [settle]
+    - [new_year]
+    - [settle]
+a generated membership that was admitted outlasts its LldapUser for a moment:
+  steps:
+    - [create, bob, {disabled: true, groups: [lldap_strict_readonly]}]
+    - [settle]
+    - [deny, lldap_strict_readonly, 403]
+    - [force_delete, bob]
+    - [create, bob, {groups: [lldap_strict_readonly]}]
+    - [settle]
+an edited Secret and a restore show no change of the password, with dates none:
+  settings: {dates: none}
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [stop_operator]
+    - [write_secret, ann-1]
+    - [restore, []]
+    - [settle]
+an edited Secret and a restore show no change of the password, with dates seconds:
+  settings: {dates: seconds}
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [stop_operator]
+    - [write_secret, ann-1]
+    - [restore, []]
     - [settle]

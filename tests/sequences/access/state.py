@@ -47,7 +47,6 @@ class Entry:
     disabled: bool = False
     password: str | None = None  # It has to stay. Without one, the operator may set any.
     follows: tuple = ()  # what made the Secret's password its password in this round
-    may_seem_changed: bool = False  # Only a failed test of its Secret tells of a change.
     lacks_password: str = ""  # "never set" or "revoked"
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over

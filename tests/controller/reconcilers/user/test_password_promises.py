@@ -257,6 +257,20 @@ def test_an_edited_secret_is_not_deleted_without_a_warning(value):
     assert can_log_in(bed, first)
 
 
+@pytest.mark.parametrize("is_edited", [True, False])
+def test_without_dates_a_failed_test_after_a_restore_shows_no_change(is_edited):
+    bed = once(without_dates())
+    if is_edited:
+        bed.merge("Secret", "pw", {"data": {"password": base64.b64encode(b"an edit").decode()}})
+    else:
+        she_changes_it(bed)
+    backups.restore(bed, ["team-a"])
+    bed.start()
+    bed.run(2)
+    assert (bed.exists("Secret", "pw"), warnings(bed)) == (False, ["SecretEdited"])
+    assert status(bed)["passwordState"] == "Unknown"
+
+
 def test_a_missing_secret_mentions_generate_once():
     bed = Bed()
     with_password(bed)
