@@ -25,7 +25,10 @@ from lldap.models import Directory, Group, digested_size
 from lldap.session import Session
 
 PAGED_READ = 500
-"""So many known ids make a paged read: below it costs more than it saves."""
+"""So many known ids make a paged read: below it costs more than it saves.
+
+That is for users without groups. The number shrinks with the size of a page.
+"""
 
 NAMED_IDS = 30_000
 """So many are named; the databases refuse more values in one statement (SQLite above 32,766)."""
@@ -40,7 +43,8 @@ BATCH_BYTES = 6 * 2**20
 
 _USER_BYTES = 2**11  # allowed on top for each user that is expected
 _LARGE_ACCOUNT = 2**19  # bytes of long values
-_PAGE = 100
+_PAGE = 100  # users without groups
+_SMALLEST_PAGE = 10
 _GROUP_LISTS = 5  # tries to get two lists of groups that agree
 _SAMPLE = 10  # users that are read ahead
 _SAMPLED_ABOVE = 50  # users
@@ -58,6 +62,7 @@ class BulkReader:
         self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
         self._large_read = threading.Lock()
         self._columns = Columns()
+        self._page = _PAGE  # a hint too
         self._ids_first = ids_first
         self._was_cut_off = False
         self.list_seconds = 0.0
@@ -79,6 +84,7 @@ class BulkReader:
         self._sizes, total = sizes, sum(sizes.values())
         self.list_seconds = min(total / _SLOWEST_BYTES_A_SECOND, documents.DIRECTORY_SECONDS)
         self._ids_first = self._was_cut_off = False
+        self._page = _page_size(users)
         data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: answers.directory(raw, users), data)
 
@@ -106,11 +112,12 @@ class BulkReader:
         """Read in as few requests as the known sizes allow. Return None if that was too much."""
         sizes = self._sizes.copy()
         large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
-        others = known - large if len(known) >= PAGED_READ else set()
+        page = self._page
+        others = known - large if len(known) * _PAGE >= PAGED_READ * page else set()
         named = [*sorted(large), *sorted(others)][:NAMED_IDS]
         apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
         users = list(self.users(apart))
-        lists = {**_pages(along), "rest": _all_but(named)}
+        lists = {**_pages(along, page), "rest": _all_but(named)}
         try:
             data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
         except Unavailable as error:
@@ -172,9 +179,9 @@ class BulkReader:
 
     def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
         """List these users, or return None if fewer have to be asked for at once."""
-        is_single = len(ids) == 1
+        is_single, pages = len(ids) == 1, _pages(ids, self._page)
         try:
-            return self._list(_pages(ids), None if is_single else len(ids), users_alone=True)[1]
+            return self._list(pages, None if is_single else len(ids), users_alone=True)[1]
         except Unavailable as error:
             if not is_single and _is_too_much(error):
                 return None
@@ -230,14 +237,20 @@ def _is_too_much(error: Unavailable) -> bool:
 
 
 def _all_but(ids: Sequence[str]) -> _Filter:
-    return {"not": {"any": [*_pages(ids).values()]}} if ids else None
+    return {"not": {"any": [*_pages(ids, _PAGE).values()]}} if ids else None
 
 
-def _pages(ids: Sequence[str]) -> dict[str, _Filter]:
+def _page_size(users: Sequence[ListedUser]) -> int:
+    """Count users and their groups, since lldap gets a row from its database for each."""
+    rows = sum(1 + len(groups) for _, groups in users)
+    return max(_SMALLEST_PAGE, round(_PAGE * len(users) / rows)) if rows else _PAGE
+
+
+def _pages(ids: Sequence[str], size: int) -> dict[str, _Filter]:
     """Make a filter for each page: lldap's time grows with the square of a list's values."""
     return {
-        f"page{begin // _PAGE}": {
-            "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + _PAGE]]
+        f"page{begin // size}": {
+            "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + size]]
         }
-        for begin in range(0, len(ids), _PAGE)
+        for begin in range(0, len(ids), size)
     }

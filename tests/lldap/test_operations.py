@@ -120,6 +120,24 @@ def test_a_read_in_pages_shows_what_a_whole_one_shows(monkeypatch):
     assert content(client.read_directory(ids)) == content(whole), "too many to be named"
 
 
+def test_users_in_many_groups_are_read_in_smaller_pages(monkeypatch):
+    client, ids = embedded_client(), [f"user-{number:03}" for number in range(130)]
+    groups = [client.create_group_with_details(name).id for name in "abc"]
+    for user in ids:
+        client.create_user(user, f"{user}@b.c", first_name="A")
+        for group in groups:
+            client.add_user_to_group(user, group)
+    whole, asked, graphql = client.read_directory(ids), [], Session.graphql
+
+    def note(session, document, variables, *rest):
+        asked.extend(len(each["any"]) for each in variables.values() if "any" in each)
+        return graphql(session, document, variables, *rest)
+
+    monkeypatch.setattr(Session, "graphql", note)
+    assert content(client.read_directory(ids)) == content(whole)
+    assert asked[:6] == [25, 25, 25, 25, 25, 5]
+
+
 def requests_for(known):
     """What is asked for when these are known and none is there."""
     lists = {f"page{number}": [] for number in range(len(known) // 100)}
