@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import Generic, NamedTuple, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from lldap.models import AttributeSchema, Group, Target, User
 from lldap.picture import Picture
@@ -42,6 +42,12 @@ class Differences:
         for target in Target:
             for name, each in _compare(before.schemas[target], after.schemas[target]).items():
                 self.attributes[target, name] = each
+
+    def add_entry(self, before: _Entry | None, after: _Entry) -> None:
+        """Add what a read of one user or group has shown."""
+        found: dict[Any, Any] = self.users if isinstance(after, User) else self.groups
+        if not is_same(before, after):
+            found[after.id] = Difference(found.get(after.id, (before,))[0], after)
 
     def add_members(self, group_id: int, before: set[str], after: set[str]) -> None:
         """Add who has joined or left a group."""

@@ -256,10 +256,16 @@ class Mirror:
 
     # Our own changes, after lldap has confirmed them
 
-    def put_user(self, user: User) -> None:
-        """Store the user. Its groups stay as they were."""
-        shown = replace(user, attributes=digested(user.attributes))
+    def put_user(self, user: User, *, report: bool = False) -> None:
+        """Store the user. Its groups stay as they were.
+
+        With `report`, the next bulk read reports how the user differed from the cached one.
+        """
+        before, shown = self.user(user.id), replace(user, attributes=digested(user.attributes))
         self._change("users", user.id, lambda picture: picture.put_user(shown))
+        if report:
+            with self._lock:
+                self._differences.add_entry(before, shown)
 
     def drop_user(self, user_id: str) -> None:
         """Remove the user and its memberships."""
@@ -286,13 +292,20 @@ class Mirror:
         for group_id in shown - wanted:
             self.remove_edge(user_id, group_id)
 
-    def put_group(self, group: GroupWithMembers) -> None:
-        """Store the group. The next bulk read reports the differences in its members."""
+    def put_group(self, group: GroupWithMembers, *, report: bool = False) -> None:
+        """Store the group. The next bulk read reports the differences in its members.
+
+        With `report`, it reports those in its name and attributes too.
+        """
         with self._lock:
+            cached = self._picture.groups.get(group.id)
             before = self._picture.members.get(group.id, set())
             self._differences.add_members(group.id, before, set(group.members))
         shown = replace(group, attributes=digested(group.attributes))
         self._change("groups", group.id, lambda picture: picture.put_group(shown))
+        if report and (stored := self.group(group.id)):
+            with self._lock:
+                self._differences.add_entry(cached, stored)
 
     def drop_group(self, group_id: int) -> None:
         """Remove the group and its memberships."""

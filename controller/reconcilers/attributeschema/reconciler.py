@@ -274,7 +274,7 @@ class AttributeSchemaReconciler:
             if is_past_delay(entry):
                 continue
             with self.directory.writing(resource, [lock_of(entry)]):
-                live = self.directory.reread(entry)
+                live = self.directory.reread(entry, report=True)
                 if live is None or (state := binned(live)) is None or state.is_locked_out:
                     raise StaleObject
                 names = state.attributes_to_delete | {name}

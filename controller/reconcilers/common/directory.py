@@ -62,16 +62,22 @@ class LiveDirectory:
     def read_named_by(self, resource: Resource) -> Entry | None:
         """The same by lldap itself."""
         if kind_of(resource) is LLDAP_USER:
-            return self.read_user(claim_of(resource))
+            return self.read_user(claim_of(resource), report=False)
         found = self.client.find_group_by_name(claim_of(resource))
-        return None if found is None else self.read_group(found)
+        return None if found is None else self.read_group(found, report=False)
 
-    def reread(self, entry: Entry) -> Entry | None:
-        """What has its id now."""
-        return self.read_user(entry.id) if isinstance(entry, User) else self.read_group(entry.id)
+    def reread(self, entry: Entry, *, report: bool = False) -> Entry | None:
+        """What has its id now. The caller is the entry's own reconcile, unless it sets `report`."""
+        if isinstance(entry, User):
+            return self.read_user(entry.id, report=report)
+        return self.read_group(entry.id, report=report)
 
-    def read_user(self, user_id: str) -> User | None:
-        """The account as it is now; the mirror learns of its groups too."""
+    def read_user(self, user_id: str, *, report: bool = True) -> User | None:
+        """The account as it is now; the mirror learns of its groups too.
+
+        A poll cannot find a change that this read has put into the mirror, so the next poll is
+        told of it. Only a caller that has made the change, or deals with it, may turn `report` off.
+        """
         try:
             user, groups = self.client.user_with_groups(user_id)
         except NotFound:
@@ -81,7 +87,7 @@ class LiveDirectory:
             with self._learning:  # one read serves all workers that have met it
                 if not self._are_mirrored(groups):
                     self.refresh()
-        self.mirror.put_user(user)
+        self.mirror.put_user(user, report=report)
         self.mirror.set_groups(user.id, groups)
         return user
 
@@ -91,14 +97,14 @@ class LiveDirectory:
             for group_id, name in groups.items()
         )
 
-    def read_group(self, group_id: int) -> Group | None:
+    def read_group(self, group_id: int, *, report: bool = True) -> Group | None:
         """The group as it is now; the mirror learns of its members too."""
         try:
             group = self.client.group(group_id)
         except NotFound:
             self.mirror.miss_group(group_id)
             return None
-        self.mirror.put_group(group)
+        self.mirror.put_group(group, report=report)
         return group
 
     def update(self, entry: Entry, update: Update) -> None:

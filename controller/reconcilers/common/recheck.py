@@ -82,4 +82,4 @@ class Recheck:
 
     def _reread_user(self, user_id: str) -> None:
         with self._directory.locks.hold([user_lock(user_id)]):
-            self._directory.read_user(user_id)
+            self._directory.read_user(user_id, report=False)

@@ -140,7 +140,8 @@ class LockOuts:
         locked = self.sessions.lock_out(user, password)
         with failures.deferred():  # Without the record, this password would pass for the person's.
             self._record_revoking(user, record)
-        now = self.directory.read_user(user.id)  # A session may have acted before it was ended.
+        # A session may have acted before it was ended.
+        now = self.directory.read_user(user.id, report=False)
         failures.raise_first()
         if locked is None or now is None or not _is_as_left(now, password_date(locked)):
             return False

@@ -2,6 +2,7 @@
 
 import base64
 from dataclasses import dataclass, replace
+from functools import partial
 
 from controller.access.privileges import refuse_protected
 from controller.api import PasswordPolicy
@@ -110,14 +111,14 @@ class SecretPasswords:
         """
         resource, events = task.resource, self.publisher.events
         refuse_protected(task.declarations, resource.namespace, task.user)
-        outcome = "ok"
+        outcome, read = "ok", partial(self.directory.read_user, task.claim, report=False)
         try:
             # The key may have changed since the last resync, and the status must name this one.
             self.directory.server_key.refresh()
             self.passwords.set_password(
                 task.claim,
                 secret.value,
-                registered=lambda: task.observe(self.directory.read_user(task.claim)),
+                registered=lambda: task.observe(read()),
             )
         except Exception as error:
             outcome = type(error).__name__

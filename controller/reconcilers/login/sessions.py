@@ -36,7 +36,7 @@ class Sessions:
         """Set a password that nobody knows, log out, and return the account with that password."""
         password = password or strong_password().encode()
         self.passwords.set_password(user.id, password)
-        now = self.directory.read_user(user.id)
+        now = self.directory.read_user(user.id, report=False)
         self.log_out(user, password)
         return now
 

@@ -131,6 +131,22 @@ def test_a_change_that_a_reconcile_has_read_first_still_reaches_the_others(bed):
     assert "bob" in bed.directory.members("wiki")
 
 
+def test_an_address_is_set_back_although_another_reconcile_has_read_the_account_first(bed):
+    declared = bed.email("bob")
+    bed.set_email("bob", "other@example.org")
+    bed.operator.directory.read_user("bob")
+    bed.run(POLL)
+    assert bed.email("bob") == declared
+
+
+def test_a_name_is_set_back_although_another_reconcile_has_read_the_group_first(bed):
+    group = bed.operator.directory.mirror.group_by_name("sales")
+    bed.operator.directory.client.update_group(group.id, display_name="by hand")
+    bed.operator.directory.read_group(group.id)
+    bed.run(POLL)
+    assert bed.directory.members("sales") == {"bob"}
+
+
 @pytest.mark.parametrize("annotation", [PAUSED_ANNOTATION, DRY_RUN_ANNOTATION])
 def test_a_poll_changes_nothing_for_an_object_that_is_paused_or_in_dry_run(bed, annotation):
     bed.annotate("LldapUser", "bob", annotation)

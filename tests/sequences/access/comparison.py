@@ -130,6 +130,7 @@ def _outcomes(model):
     """Halfway; without the facts that the manual leaves open; with them and those that follow."""
     halfway = deepcopy(model)
     halfway.claim_all()
+    halfway.give_up_first_passwords()
     yield halfway
     seen = set()
     while True:

@@ -72,6 +72,14 @@ class PasswordPromises(State):
         elif self.dates == "none" and not self.is_owed_password(user):
             account.lacks_password = ""
 
+    def give_up_first_passwords(self):
+        """Without dates, a password that was being set may have become the person's own."""
+        for user in filter(self.acting, USERS if self.dates == "none" else ()):
+            obj, account = self.objects[user], self.entries[user]
+            if self.policy(user) in FOR_PEOPLE and self.can_use_secret(user):
+                obj.ignores_reset |= obj.wants_reset
+                obj.wants_reset, account.lacks_password = False, ""
+
     def lock_out(self, user):
         account = self.entries[user]
         self.void |= set(self.generated_for(user).values())

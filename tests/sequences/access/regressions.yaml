@@ -840,3 +840,21 @@ an edited Secret and a restore show no change of the password, with dates second
     - [write_secret, ann-1]
     - [restore, []]
     - [settle]
+an interrupted reset is given up if lldap has no dates:
+  settings: {dates: none}
+  steps:
+    - [make_by_hand, ann]
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [reset_password, ann]
+    - [crash_at_write, 3]
+    - [settle]
+a changed password is set back although a group has read the account before the poll:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*']}]
+    - [create, ann, {groups: [blue, lldap_admin], passwordPolicy: Generate}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [change_password, ann]
+    - [edit, blue, {includeGroups: [lldap_admin]}]
+    - [settle]
