@@ -25,6 +25,8 @@ def main():
             if wrong:
                 failed.append(number)
                 print(f"history {number}: {wrong}", flush=True)
+            if (number + 1) % 250 == 0:
+                print(f"played up to {number}", file=sys.stderr, flush=True)
     print(f"histories {numbers[0]} to {numbers[-1]}: {len(failed)} of {len(numbers)} failed")
     print(
         f"{counts['rounds']} rounds, {counts['open']} with an outcome that the manual leaves open; "

@@ -69,6 +69,7 @@ class MembershipRules(State):
         self.inherited -= set() if was_direct else {(user, group)}
         is_own = (was_named or RETAINED in why) and (user, group) not in self.inherited
         asking = self._follow_spec(user, group, seen) | self._follow_membership(user, group)
+        asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
         if asking and self.may_join(user, group):
             # A grant may or may not come before a deletion.
             going = self.objects[user].deleted or self.objects[group].deleted
@@ -163,7 +164,7 @@ class MembershipRules(State):
         if (obj := self.acting(user)) and self.locks_out(obj):
             kept = [{HAND}, {RETAINED}] if self.protectors(user) else []
             for group in GROUPS + BUILT_IN:
-                if self.reasons[user, group] not in kept:
+                if self.reasons[user, group] - {INCLUDED} not in kept:
                     self.reasons[user, group].clear()
 
     def follow_includes(self, user):

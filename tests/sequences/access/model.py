@@ -160,7 +160,7 @@ class Model(MembershipRules, RecycleBinRules):
     def change_key(self):
         self.backup = None
         for entry in self.entries.values():
-            entry.follows = ()
+            entry.follows, entry.has_lost_key = (), entry.has_lost_key or self.dates == "none"
 
     def upgrade_lldap(self):
         self.backup, self.dates = None, "exact"

@@ -68,7 +68,7 @@ class PasswordPromises(State):
             account.password = kept.pop() if policy == "Generate" and len(kept) == 1 else None
             self.released -= {name} if policy in GENERATING else set()
             account.follows, account.trusted_by = self._source(user), obj.uid
-            account.lacks_password, obj.wants_reset = "", False
+            account.lacks_password, account.has_lost_key, obj.wants_reset = "", False, False
         elif self.dates == "none" and not self.is_owed_password(user):
             account.lacks_password = ""
 
@@ -117,8 +117,8 @@ class PasswordPromises(State):
             obj = self.acting(user)
             is_served = obj and not (obj.deleted or account.disabled or self.protectors(user))
             for name in left if is_served and self.can_use_secret(user) else ():
-                can_be_tested = user in logins.working or not password
-                is_other = can_be_tested and logins.secrets[name] != password
+                works = user in logins.working and not account.has_lost_key
+                is_other = (works or not password) and logins.secrets[name] != password
                 if is_other or name != self.secret_of(user):
                     yield f"Secret {name} is out of date"
 

@@ -858,3 +858,22 @@ a changed password is set back although a group has read the account before the 
     - [change_password, ann]
     - [edit, blue, {includeGroups: [lldap_admin]}]
     - [settle]
+a generated Secret outlasts a new key, since no date shows the person's new password:
+  settings: {dates: none}
+  steps:
+    - [create, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [change_key]
+    - [change_password, ann]
+    - [settle]
+an expired account that is protected keeps a group of its spec that it was given in lldap:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {expiresAt: '2031-01-01', groups: [blue]}]
+    - [settle]
+    - [new_year]
+    - [settle]
+    - [add_by_hand, cyd, blue]
+    - [add_by_hand, cyd, lldap_strict_readonly]
+    - [settle]
