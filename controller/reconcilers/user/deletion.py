@@ -16,6 +16,7 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.api import DeletionPolicy
+from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
 from controller.login.record import (
     ENFORCING,
@@ -25,9 +26,10 @@ from controller.login.record import (
     policy_of,
     read_record,
 )
+from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Origin
-from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.changes import Change, Update
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.publisher import list_names
@@ -49,7 +51,7 @@ from controller.reconcilers.membership.writer import (
 )
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
-from lldap import User
+from lldap import ConstraintViolation, User
 from lldap.names import group_key
 
 
@@ -133,6 +135,7 @@ class UserDeletion:
         task = self._disabling_task(declared, resource, user)
         return [
             *revocations(plan),
+            *([Change(f"enable user {user.id}")] if self._enabling_task(declared, user) else ()),
             *grants(plan),
             *(self.logins.plan_lock_out(task) if task else ()),
         ]
@@ -155,8 +158,20 @@ class UserDeletion:
 
     def _undo_lock_out(self, resource: Resource, user: User) -> None:
         """Repair a password that was replaced for a deletion which was then withdrawn."""
-        if not _was_locked_out_for_deletion(user):
-            return
+        if _was_locked_out_for_deletion(user):
+            self._repair_password(resource, user, "its deletion had begun and")
+
+    def _enable(self, task: UserPass) -> None:
+        """Give the address back, since no object will know it any more."""
+        directory = self.entries.directory
+        if changes := self.logins.plan_enabling(task):
+            self.logins.apply_lock(task, changes)
+        with suppress(ConstraintViolation):  # An address that is taken holds up no deletion.
+            directory.update(task.user, Update(fields={"email": task.spec.email}))
+        task.observe(directory.read_user(task.claim, report=False))
+        self._repair_password(task.resource, task.user, "disabling it")
+
+    def _repair_password(self, resource: Resource, user: User, cause: str) -> None:
         if policy_of(resource) in ENFORCING:
             with suppress(ReasonedError):  # A missing Secret holds up no deletion.
                 task = replace(self.begin(resource), live=user)
@@ -165,8 +180,8 @@ class UserDeletion:
         self.events.warning(
             resource,
             EventReason.RETAINED,
-            f"user {user.id} stays in lldap, but its deletion had begun and has replaced its "
-            'password. For a new one, use "Forgot password" in lldap, or have an admin set it',
+            f"user {user.id} stays in lldap, but {cause} has replaced its password. For a new "
+            'one, use "Forgot password" in lldap, or have an admin set it',
         )
 
     def _apply_last_spec(self, resource: Resource, user: User, *, retaining: bool) -> None:
@@ -185,6 +200,8 @@ class UserDeletion:
         ):
             raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
+        if task := self._enabling_task(declared, self.entries.directory.latest(user)):
+            self._enable(task)
         declared = self.memberships.create(
             declared, resource, plan_missing_memberships(declared, resource), failures
         )
@@ -205,6 +222,18 @@ class UserDeletion:
                 return replace(self.begin(resource), live=user)
         return None
 
+    def _enabling_task(self, declared: Declarations, user: User) -> UserPass | None:
+        """Return a pass if the account stays, and was enabled together with the deletion."""
+        resource = declared.subject
+        if not (resource and declared.retaining and has_disabled_address(user)):
+            return None
+        is_free = declared.mirror.email_owner(str(resource.spec.get("email"))) is None
+        is_due = is_free and not disabled_reason(resource, declared.now)
+        if is_due and may_write(declared, resource.namespace, user):
+            with suppress(ReasonedError):
+                return replace(self.begin(resource), live=user)
+        return None
+
     def _may_change_access(self, resource: Resource) -> bool:
         """Tell whether access may still have to change, as far as is known without lldap."""
         declared = self.declarations()
@@ -217,7 +246,8 @@ class UserDeletion:
                 or bool(self.changes(resource, user))
             )
         status, named = resource.recorded, named_groups(resource).keys()
-        if "uuid" not in status or disabled_reason(resource, declared.now):
+        was_disabled = PasswordStatus(status).state == PasswordState.REVOKED
+        if "uuid" not in status or was_disabled or disabled_reason(resource, declared.now):
             return True
         recorded = parse_grants(status.get("grants") or ()).values()
         granted = {group_key(each.name) for each in recorded if each.source is Source.GROUPS}

@@ -877,3 +877,10 @@ an expired account that is protected keeps a group of its spec that it was given
     - [add_by_hand, cyd, blue]
     - [add_by_hand, cyd, lldap_strict_readonly]
     - [settle]
+an account is enabled and retained in one step:
+  steps:
+    - [create, bob, {deletionPolicy: Retain, disabled: true}]
+    - [settle]
+    - [edit, bob, {disabled: null}]
+    - [delete, bob, background]
+    - [settle]

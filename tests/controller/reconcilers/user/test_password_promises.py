@@ -244,6 +244,23 @@ def test_an_older_database_that_undoes_a_reset_brings_a_warning(later_value):
     assert ("older database" in message(bed)) == bool(later_value)
 
 
+@pytest.mark.parametrize("policy", ["Manage", "InitialOnly"])
+def test_an_account_that_is_enabled_and_retained_in_one_step_is_enabled(policy):
+    bed = Bed()
+    settled_user(bed, policy=policy, deletionPolicy="Retain")
+    address = Directory(bed).user("alice").columns["mail"]
+    for disabled in (True, None):
+        bed.run(2)
+        bed.merge("LldapUser", "alice", {"spec": {"disabled": disabled}})
+    bed.delete("LldapUser", "alice")
+    bed.start()  # The new process has not seen the edit alone.
+    bed.run(2)
+    assert not bed.exists("LldapUser", "alice")
+    assert Directory(bed).user("alice").columns["mail"] == address
+    expected = (True, ["Enabled"]) if policy == "Manage" else (False, ["Enabled", "Retained"])
+    assert (can_log_in(bed, FIRST), warnings(bed)) == expected
+
+
 # --- the generated Secret --------------------------------------------------------------------
 
 
