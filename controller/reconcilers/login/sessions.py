@@ -10,9 +10,12 @@ from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
 from controller.harness import Resource, fail
 from controller.kubernetes.secrets import Secrets
+from controller.login.facts import LoginFacts
+from controller.login.lock import revoking_record
 from controller.login.record import may_be_locked_out, read_record
 from controller.login.transitions import Transition, advance
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.recordwriter import write_record
 from controller.telemetry.events import EventReason, EventRecorder
@@ -67,7 +70,12 @@ class Sessions:
         assert told is not None
         left = f"user {user.id} has left {', '.join(group.display_name for group in groups)}"
         if owner is not None and account.disabled and may_write(declared, owner.namespace, user):
+            record, failures = revoking_record(LoginFacts.without_object(user)), Failures()
+            if record.was and not may_be_locked_out(user):
+                with failures.deferred():  # A new date would hide that it never had a password.
+                    write_record(self.directory, user, record)
             self.lock_out(user)
+            failures.raise_first()
             return True
         password = account.owner and self._known_password(account.owner)
         if password and self.passwords.end_sessions(user.id, password):

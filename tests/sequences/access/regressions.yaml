@@ -884,3 +884,12 @@ an account is enabled and retained in one step:
     - [edit, bob, {disabled: null}]
     - [delete, bob, background]
     - [settle]
+an admin without a password is disabled and enabled, and then gets a first password:
+  steps:
+    - [create, ann, {groups: [lldap_admin]}]
+    - [settle]
+    - [edit, ann, {disabled: true}]
+    - [settle]
+    - [write_secret, ann-1]
+    - [edit, ann, {disabled: null, passwordPolicy: InitialOnly}]
+    - [settle]
