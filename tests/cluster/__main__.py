@@ -316,7 +316,7 @@ class Walk:
         """The operator's rights are narrowed, and a namespace goes without its accounts."""
         account = f"--as=system:serviceaccount:{NAME}:{NAME}"
         reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
-        with self.people.access_stays() as kept:
+        with self.people.access_stays(lost_secrets=["first"]) as kept:
             self.operator.kustomize("operator-namespaced")
             assert self.place.kubectl(*reads, check=False).strip() == "no"
             said = self.operator.execute(NAME, "doctor")

@@ -108,8 +108,11 @@ class Population:
         return f"granted in {taken:.0f} s, revoked, deleted"
 
     @contextmanager
-    def access_stays(self, but=""):
-        """No account, group or generated password is lost or changed during the block."""
+    def access_stays(self, but="", *, lost_secrets=()):
+        """No account, group or generated password is lost or changed during the block.
+
+        `lost_secrets` are users whose Secret goes with its namespace. They must still log in.
+        """
         content, passwords = self._lldap.content(), self.generated_passwords()
         content.pop(but, None)
         yield f"{len(content)} accounts and {len(passwords)} generated Secrets as they were"
@@ -117,7 +120,7 @@ class Population:
         changed = {name: after.get(name) for name in content if after.get(name) != content[name]}
         assert not changed, f"changed in lldap: {str(changed)[:500]}"
         lost = [name for name, _ in passwords.items() - self.generated_passwords().items()]
-        assert not lost, f"Secrets lost or changed: {lost}"
+        assert lost == list(lost_secrets), f"Secrets lost or changed: {lost}"
         for name, password in passwords.items():
             assert self._lldap.login(name, password), f"{name} cannot log in"
 
