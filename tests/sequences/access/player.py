@@ -217,10 +217,10 @@ class Player:
 
     def _delete_namesake(self, called, namespace, *, is_gone):
         """Another group has had the name. Its deletion may come in the same commit."""
-        self.bed.apply("LldapGroup", called, {"displayName": called}, namespace)
+        self.bed.apply("LldapGroup", f"namesake-{called}", {"displayName": called}, namespace)
         self.bed.settle()
         self.other_groups.add(self.directory.group_uuid(called))
-        self.bed.delete("LldapGroup", called, namespace)
+        self.bed.delete("LldapGroup", f"namesake-{called}", namespace)
         if is_gone:
             self.bed.run(self._delay + 5, step=self._delay + 5)
 
