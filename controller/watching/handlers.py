@@ -27,6 +27,7 @@ from controller.kubernetes.cache import (
 )
 from controller.kubernetes.resource import instance_of, is_suspended, service_of
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
+from lldap import Mirror
 from lldap.names import group_key
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
@@ -40,6 +41,13 @@ def queue_recount(queues: Queues, group: Resource) -> None:
     count = group.recorded.get("memberCount")
     seconds = min(count / _MEMBERS_PER_SECOND, 600.0) if isinstance(count, int) else 0.0
     queues[group.kind].add_after(group.key, max(seconds, RECOUNT_SECONDS), PRIORITY_LISTED)
+
+
+def queue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
+    """Queue the including groups, which may have waited for the account's new password."""
+    groups = filter(None, map(mirror.group, sorted(mirror.groups_of(user_id))))
+    for each in cache.groups_above(group_key(group.display_name) for group in groups):
+        queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
 
 class KindHandler:

@@ -9,10 +9,10 @@ from controller.kubernetes.cache import Cache
 from controller.login.facts import LoginFacts
 from controller.login.record import Stage, awaits_new_password, read_record
 from controller.login.transitions import Transition, advance
-from controller.ownership.entries import name_of
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
+from controller.watching.handlers import queue_waiting_groups
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 
 _AWAITING_FIRST = frozenset({Stage.NONE, Stage.DUE, Stage.RESET, Stage.SETTING, Stage.LOST})
@@ -54,8 +54,6 @@ class ManagedPasswords:
 
     def _wake_waiting(self, task: LoginPass) -> None:
         """Queue the objects that may have waited for the new password to add the account."""
-        declared = task.declarations
-        groups = declared.groups(declared.mirror.groups_of(task.claim))
-        including = self.cache.groups_above(map(name_of, groups))
-        for each in (*self.cache.memberships_of_user(task.claim), *including):
+        for each in self.cache.memberships_of_user(task.claim):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+        queue_waiting_groups(self.queues, self.cache, task.declarations.mirror, task.claim)

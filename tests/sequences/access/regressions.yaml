@@ -893,3 +893,14 @@ an admin without a password is disabled and enabled, and then gets a first passw
     - [write_secret, ann-1]
     - [edit, ann, {disabled: null, passwordPolicy: InitialOnly}]
     - [settle]
+an account that waited for its password joins the including group when its object goes:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, ann, {passwordPolicy: Manage}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [create, green, {includeGroups: [red]}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
