@@ -51,6 +51,14 @@ _LANDED = {
 }
 """By the operation that landed late, what stays of it."""
 
+# No date or record tells a lock-out's password that lands late from one that the person has set.
+_REVOKED_LATE = {
+    ("disabled-until-the-first-day", "lldap /auth/opaque/register/finish#1"): (
+        r"lldap user .*: password: None instead of 'first-password'",
+    ),
+}
+"""By the workload that enables the account again, and the call that locks it out."""
+
 _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
 # Without the right to delete it, its password is revoked and the event SecretLeft says so.
 _LEFT_SECRET = (r"Secret .*: \{.*/password-revoked': 'true'.*\} instead of None",)
@@ -62,6 +70,8 @@ _CRASHES = frozenset({"crash-before", "crash-after"})
 def not_tolerated(plan, differences):
     """The differences that nothing in the plan excuses."""
     excuses = [*_UNSEEN.get(plan.workload, ()), *(e for f in plan.faults for e in _excused(f))]
+    for fault in (each for each in plan.faults if each.do in LATE):
+        excuses += _REVOKED_LATE.get((plan.workload, fault.at), ())
     patterns = [re.compile(each) for each in excuses]
     return [each for each in differences if not any(p.fullmatch(each) for p in patterns)]
 
