@@ -261,11 +261,11 @@ class Mirror:
 
         With `report`, the next bulk read reports how the user differed from the cached one.
         """
-        before, shown = self.user(user.id), replace(user, attributes=digested(user.attributes))
-        self._change("users", user.id, lambda picture: picture.put_user(shown))
-        if report:
-            with self._lock:
-                self._differences.add_entry(before, shown)
+        shown = replace(user, attributes=digested(user.attributes))
+        with self._lock:
+            if report:
+                self._differences.add_entry(self._picture.users.get(user_key(user.id)), shown)
+            self._change_locked("users", user.id, lambda picture: picture.put_user(shown))
 
     def drop_user(self, user_id: str) -> None:
         """Remove the user and its memberships."""
@@ -297,15 +297,14 @@ class Mirror:
 
         With `report`, it reports those in its name and attributes too.
         """
+        shown = replace(group, attributes=digested(group.attributes))
         with self._lock:
             cached = self._picture.groups.get(group.id)
             before = self._picture.members.get(group.id, set())
             self._differences.add_members(group.id, before, set(group.members))
-        shown = replace(group, attributes=digested(group.attributes))
-        self._change("groups", group.id, lambda picture: picture.put_group(shown))
-        if report and (stored := self.group(group.id)):
-            with self._lock:
-                self._differences.add_entry(cached, stored)
+            self._change_locked("groups", group.id, lambda picture: picture.put_group(shown))
+            if report:
+                self._differences.add_entry(cached, self._picture.groups[group.id])
 
     def drop_group(self, group_id: int) -> None:
         """Remove the group and its memberships."""
@@ -343,8 +342,11 @@ class Mirror:
         )
 
     def _change(self, kind: str, name: object, show: Callable[[Picture], None]) -> None:
-        """Show a change of ours now, and again on top of what is being read."""
         with self._lock:
-            show(self._picture)
-            if self._changes is not None:
-                self._changes.append(_Change(kind, name, show))
+            self._change_locked(kind, name, show)
+
+    def _change_locked(self, kind: str, name: object, show: Callable[[Picture], None]) -> None:
+        """Show a change of ours now, and again on top of what is being read."""
+        show(self._picture)
+        if self._changes is not None:
+            self._changes.append(_Change(kind, name, show))

@@ -68,7 +68,7 @@ class EventReason(enum.StrEnum):
         "Retained",
         (
             "The object was deleted, and its account or group stays. This is a Warning if "
-            "somebody keeps access that you may not expect."
+            "somebody keeps access that you may not expect, or cannot log in."
         ),
     )
     DISABLED = (

@@ -61,6 +61,24 @@ def test_a_retained_disabled_account_leaves_a_group_that_it_was_just_added_to(be
     assert groups_of(bed, "dana") == set()
 
 
+@pytest.mark.parametrize("is_taken", [True, False])
+def test_an_account_that_is_enabled_and_retained_at_once_needs_its_address(bed, is_taken):
+    bed.user("erin", email="erin@example.com")
+    bed.user("dana", disabled=True, deletionPolicy="Retain")
+    bed.until(lambda: bed.ready("LldapUser", "dana") == ("True", "Disabled"))
+    becomes(bed, "LldapUser", "erin")
+    bed.annotate("LldapUser", "dana", "paused")
+    bed.until(lambda: bed.ready("LldapUser", "dana")[1] == "Paused")
+    email = "erin@example.com" if is_taken else "dana@example.com"
+    bed.merge("LldapUser", "dana", {"spec": {"disabled": False, "email": email}})
+    bed.delete("LldapUser", "dana")
+    bed.annotate("LldapUser", "dana", "paused", None)
+    goes(bed, "LldapUser", "dana")
+    assert (email in Directory(bed).user("dana").columns.values()) != is_taken
+    said = " ".join(warnings(bed, "Retained"))
+    assert ("still disabled, because user erin has its e-mail address" in said) == is_taken
+
+
 def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):
     bed.schema("room", deletionPolicy="Delete")
     becomes(bed, "LldapAttributeSchema", "user-room")

@@ -55,7 +55,9 @@ class Sessions:
         """Lock the account out if it has rights in lldap, or lost them without a logout."""
         account = declared.account(user)
         if any(map(gives_rights, declared.groups(account.group_ids | account.record.group_ids))):
-            if not may_be_locked_out(user):  # The deletion may still be withdrawn.
+            # The deletion may still be withdrawn. The address stays, so the person may then set a
+            # password, and the record must not say that the account has none.
+            if not may_be_locked_out(user):
                 write_record(
                     self.directory, user, advance(read_record(user), Transition.BEGIN_LOCK_OUT)
                 )

@@ -215,12 +215,8 @@ class UserDeletion:
     def _disabling_task(
         self, declared: Declarations, resource: Resource, user: User
     ) -> UserPass | None:
-        if disabled_reason(resource, declared.now) and may_write(
-            declared, resource.namespace, user
-        ):
-            with suppress(ReasonedError):
-                return replace(self.begin(resource), live=user)
-        return None
+        is_due = disabled_reason(resource, declared.now)
+        return self._begin_if_permitted(declared, resource, user) if is_due else None
 
     def _enabling_task(self, declared: Declarations, user: User) -> UserPass | None:
         """Return a pass if the account stays, and was enabled together with the deletion."""
@@ -229,8 +225,13 @@ class UserDeletion:
             return None
         is_free = declared.mirror.email_owner(str(resource.spec.get("email"))) is None
         is_due = is_free and not disabled_reason(resource, declared.now)
-        if is_due and may_write(declared, resource.namespace, user):
-            with suppress(ReasonedError):
+        return self._begin_if_permitted(declared, resource, user) if is_due else None
+
+    def _begin_if_permitted(
+        self, declared: Declarations, resource: Resource, user: User
+    ) -> UserPass | None:
+        if may_write(declared, resource.namespace, user):
+            with suppress(ReasonedError):  # An invalid spec holds up no deletion.
                 return replace(self.begin(resource), live=user)
         return None
 
@@ -260,9 +261,12 @@ class UserDeletion:
         return granted != named or not shown <= named or (bool(named) and not keeps_groups)
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
-        """Warn if the login stays without a written Retain, or now outlasts spec.expiresAt."""
+        """Warn if the login stays without a written Retain, outlasts spec.expiresAt, or is lost."""
         declared, user = self.declarations(), self.entries.entry_of(resource)
         if user is None or disabled_reason(resource, declared.now):
+            return
+        if has_disabled_address(user):
+            self._warn_of_lock_out(declared, resource)
             return
         adopted = declared.ownership.origin(resource, user) is Origin.ADOPTED
         expiry, policy = resource.spec.get("expiresAt"), resource.spec.get("deletionPolicy")
@@ -279,6 +283,16 @@ class UserDeletion:
             EventReason.RETAINED,
             f"user {user.id} {why} and can still log in; it is in {names}. To end that, apply the "
             "object again with spec.disabled: true, or delete it with deletionPolicy: Delete",
+        )
+
+    def _warn_of_lock_out(self, declared: Declarations, resource: Resource) -> None:
+        holder = declared.mirror.email_owner(str(resource.spec.get("email")))
+        why = f", because user {holder} has its e-mail address" if holder else ""
+        self.events.warning(
+            resource,
+            EventReason.RETAINED,
+            f"user {claim_of(resource)} stays in lldap and is still disabled{why}. To enable it, "
+            f"apply the object again{' with a free address' if holder else ''}",
         )
 
 
