@@ -19,7 +19,7 @@ from lldap import AttributeSchema, AttributeType, Group, User
 
 GRANTS_SHAPE: Final = AttributeSchema(GRANTS_ATTRIBUTE, AttributeType.STRING, is_list=True)
 LOGOUT_DUE: Final = "logout"  # This is `by` of a session note that nobody has acted on yet.
-ENDED: Final = "ended"  # This is `owner_uid` of a reason that must not outlast its LldapMembership.
+ENDED: Final = "ended"  # This is `owner_uid` of a reason that must not outlast its object.
 
 
 class Source(enum.StrEnum):

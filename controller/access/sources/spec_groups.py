@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from controller.access.facts import AccountFacts, Admission, GroupFacts, SpecName
-from controller.access.grants import Grant, Source
+from controller.access.grants import ENDED, Grant, Source
 from controller.access.specs import says_retain
 from controller.access.verdict import Answer, Cause, State
 from controller.harness import Resource
@@ -16,6 +16,8 @@ def answer(account: AccountFacts, group: GroupFacts) -> Answer | None:
     if user is None or not account.is_active:
         if recorded is None:
             return None
+        if user is None and recorded.owner_uid == ENDED:
+            return Answer(State.ENDED, Cause.USER_DELETED, None, recorded)
         cause = Cause.GROUPS if user or account.is_returning else Cause.LEFT_BEHIND
         return Answer(State.HOLDS, cause, user, recorded, (user or recorded).namespace)
     # Without a written Retain, an account that stays keeps only the groups that it came with.
@@ -25,6 +27,9 @@ def answer(account: AccountFacts, group: GroupFacts) -> Answer | None:
         if found is not None:
             return found
     cause = Cause.USER_DELETED if gives_back else Cause.NOT_NAMED
+    if recorded and account.is_finalizing:
+        # If the reason has to stay for a while, it must not pass for one that Retain left behind.
+        recorded = replace(recorded, owner_uid=ENDED)
     return Answer(State.ENDED, cause, user, recorded) if recorded else None
 
 

@@ -1,7 +1,7 @@
 """LldapGroup: a group of lldap, its name, its attributes, and what it says of its members."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from controller.access.declarations import Declarations
@@ -83,7 +83,9 @@ class GroupReconciler:
         task = self._begin(resource)
         changes = self.entries.changes(task, self)
         assert isinstance(task.live, Group)
-        return [*changes, *self.members.changes(resource, task.live)]
+        # The members change after a renaming, or a return from the recycle bin.
+        group = replace(task.live, display_name=task.spec.display_name)
+        return [*changes, *self.members.changes(resource, group)]
 
     def _begin(self, resource: Resource) -> GroupPass:
         spec, declared = read_spec(GroupSpec, resource), self.declarations()

@@ -24,11 +24,13 @@ from controller.access.grants import (
 from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
+from controller.access.specs import is_exact
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, StaleObject, fail
+from controller.ownership.entries import name_of
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -190,6 +192,8 @@ class Members:
         user, group = account.user.id, decision.group
         self._remove_member(declared, account.user, group.id)
         self._enqueue_others(declared, account, decision)
+        for each in filter(is_exact, declared.cache.groups_above([name_of(group)])):
+            queue_recount(self.queues, each)  # Only the inclusion may have kept the member there.
         source, events = decision.source or _subject(declared), self.publisher.events
         if decision.cause is Cause.NOT_EXACT:
             note = (

@@ -29,6 +29,8 @@ class Comparison:
         self.played = []
         self._statuses = {}  # at the last `settle`
         self._logins = self.observer.logins()  # the same
+        self._early = None  # the statuses of this round before its hours of waiting
+        self.player.before_resync = self._note_statuses
         self._round = []  # the steps since the last `settle`
         self._wanted = [self.models[0].facts()]  # before them, and after each
 
@@ -48,6 +50,9 @@ class Comparison:
             tell(model, step)
             self._wanted.append(_settled(model).facts())
         return sorted(self._lost_secrets(logins))
+
+    def _note_statuses(self):
+        self._early = self.observer.statuses()
 
     def _lost_secrets(self, logins):
         return set.intersection(*(set(model.lost_secrets(logins)) for model in self.models))
@@ -81,7 +86,7 @@ class Comparison:
         self.counts["rounds"] += 1
         self.counts["open"] += certain != possible or any(model.open for model in self.models)
         self.counts["ended early"] += not (fitting or wrong)
-        self._statuses, self._logins = statuses, logins
+        self._statuses, self._logins, self._early = statuses, logins, None
         self._go_on_with(fitting, seen)
         return sorted(wrong)
 
@@ -90,7 +95,7 @@ class Comparison:
         match self._round:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
                 self.counts["previews"] += 1
-                said, now = self._statuses[name], statuses.get(name, claims.NONE)
+                said, now = self._statuses[name], (self._early or statuses).get(name, claims.NONE)
                 was = self._wanted[0] | self._logins.facts()
                 change = claims.Change(was, seen, reasons, model.reasons)
                 return claims.false_preview(name, said.message, change, now)

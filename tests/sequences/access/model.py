@@ -159,8 +159,9 @@ class Model(MembershipRules, RecycleBinRules):
 
     def change_key(self):
         self.backup = None
-        for entry in self.entries.values():
-            entry.follows, entry.has_lost_key = (), entry.has_lost_key or self.dates == "none"
+        for name, entry in self.entries.items():
+            entry.follows = ()
+            entry.has_lost_key |= self.dates == "none" or not self.acting(name)
 
     def upgrade_lldap(self):
         self.backup, self.dates = None, "exact"

@@ -74,7 +74,7 @@ class Player:
         self.directory.make_attribute("phone")
         self.directory.make_attribute("room", group=True)
         self.other_groups = set()  # the uuids of groups that the model does not know
-        self.on_write = lambda: None
+        self.on_write = self.before_resync = lambda: None
         self.called = {name: name for name in GROUPS + BUILT_IN}  # the names in lldap
         self._places = State(settings)
         self._home = self._places.home
@@ -430,20 +430,27 @@ class Player:
         self._lldap_down = False
         operators = [bed, self._second] if self._second else [bed]
         beds.settle(*operators)
-        for waits in [WAITS, (1.2 * RESYNC_SECONDS, *WAITS[:2])][: 1 + self._needs_resync]:
-            for seconds in waits:
-                self._wait(seconds, operators)
-            if self._has_written:  # That may have begun another minute of grace.
-                self._wait(WAITS[-1], operators)
+        self._wait(WAITS, operators)
+        if self._needs_resync:
+            self.before_resync()
+            self._wait((1.2 * RESYNC_SECONDS, *WAITS[:2]), operators)
         self._needs_resync = False
         for name in NAMESPACES:
             if bed.api.store.get("namespaces", name) is None:
                 bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
 
-    def _wait(self, seconds, operators):
+    def _wait(self, waits, operators):
+        """A late write may begin another minute of grace, which exactMembers notes a wait later."""
+        wrote = [self._advance(seconds, operators) for seconds in waits]
+        if wrote[-1] or (wrote[-2] and self._has_exact_members):
+            for seconds in WAITS[-1 - (wrote[-1] and self._has_exact_members) :]:
+                self._advance(seconds, operators)
+
+    def _advance(self, seconds, operators):
         self._has_written = False
         self.bed.clock.advance(seconds)
         beds.settle(*operators)
+        return self._has_written
 
     def _start(self):
         """The operator runs, and has heard of all that people did."""

@@ -904,3 +904,71 @@ an account that waited for its password joins the including group when its objec
     - [settle]
     - [delete, ann, background]
     - [settle]
+a membership is written while its adopted user gives the group back:
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {groups: [green]}]
+    - [settle]
+    - [stop_lldap]
+    - [delete, cyd, background]
+    - [create, cyd-green, {}]
+    - [settle]
+    - [delete, cyd-green, background]
+    - [settle]
+a retained account leaves the included group that kept it in an exact group:
+  steps:
+    - [create, green, {allowedNamespaces: [team-a], exactMembers: true, includeGroups: [red]}]
+    - [create, red, {}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green, red]}]
+    - [settle]
+    - [delete, bob, background]
+    - [settle]
+    - [hand_over, red]
+    - [settle]
+the dry run of a group in the recycle bin uses the name that it gets back:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, bob, {groups: [red]}]
+    - [settle]
+    - [delete_namespace, team-a]
+    - [settle]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red]}]
+    - [rest, blue, dry-run]
+    - [settle]
+    - [rest, blue, '']
+    - [settle]
+without dates, a first password that a dry run saw fail is given up hours later:
+  settings: {dates: none}
+  steps:
+    - [write_secret, cyd-1]
+    - [create, red, {exactMembers: true}]
+    - [create, cyd, {passwordPolicy: GenerateOnce}]
+    - [rest, cyd, dry-run]
+    - [settle]
+    - [rest, cyd, '']
+    - [settle]
+the key and the password change while the account has no object:
+  steps:
+    - [create, cyd, {deletionPolicy: Retain, passwordPolicy: Generate}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [change_key]
+    - [create, cyd, {passwordPolicy: GenerateOnce}]
+    - [change_password, cyd]
+    - [settle]
+a name that admission denies after a restore leaves the member only included:
+  steps:
+    - [create, red, {includeGroups: [green]}]
+    - [create, green, {}]
+    - [create, bob, {expiresAt: '2030-01-01', groups: [red, green]}]
+    - [settle]
+    - [deny, red, 400]
+    - [restore, []]
+    - [edit, bob, {expiresAt: '2031-01-01'}]
+    - [settle]
+    - [edit, bob, {groups: [red]}]
+    - [settle]

@@ -47,7 +47,7 @@ class Entry:
     disabled: bool = False
     password: str | None = None  # It has to stay. Without one, the operator may set any.
     follows: tuple = ()  # what made the Secret's password its password in this round
-    has_lost_key: bool = False  # and lldap had no dates to show a later password
+    has_lost_key: bool = False  # and no date in lldap or in a status shows a later password
     lacks_password: str = ""  # "never set" or "revoked"
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over
