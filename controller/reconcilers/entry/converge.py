@@ -17,7 +17,14 @@ from controller.ownership.mark import Origin
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.changes import Adopt, Change, Create, SetFields, describe_changes
+from controller.reconcilers.common.changes import (
+    Adopt,
+    Change,
+    Create,
+    SetFields,
+    describe_changes,
+    report_of,
+)
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
@@ -127,7 +134,7 @@ class Entries:
         elif changes and not self.ownership.is_ours(task.resource, task.live):
             task.resource.status.pop("managed", None)
         self._load_record(task)
-        changes += [change for step in kind.steps for change in step.plan(task)]
+        changes += _plan_steps(task, kind.steps)
         if state := binned(task.entry):
             changes += self._preview_restore(task, state, changes)
         if any(isinstance(each, (Create, SetFields)) for each in changes):
@@ -321,3 +328,17 @@ def _plan_ownership(task: Task, standing: Standing) -> list[Change]:
     if standing is Standing.RESTORE:
         return [Adopt(f"restore {task.words} from the recycle bin", standing)]
     return [Adopt(f"take over {task.words}", standing)]
+
+
+def _plan_steps(task: P, steps: Sequence[Step[P]]) -> list[Change]:
+    """Raise a step's refusal, or report it after the changes that do not wait for that step."""
+    changes, refusal = list[Change](), None
+    for step in steps:
+        if step.independent or step.runs_after_failure or refusal is None:
+            try:
+                changes += step.plan(task)
+            except ReasonedError as error:
+                refusal = refusal or error
+    if refusal is not None and not describe_changes(changes):
+        raise refusal
+    return [*changes, report_of(refusal)] if refusal else changes

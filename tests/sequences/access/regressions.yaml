@@ -972,3 +972,15 @@ a name that admission denies after a restore leaves the member only included:
     - [settle]
     - [edit, bob, {groups: [red]}]
     - [settle]
+the dry run of a protected account names the groups that it leaves:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*']}]
+    - [create, bob, {groups: [blue]}]
+    - [settle]
+    - [add_by_hand, bob, lldap_admin]
+    - [rest, bob, dry-run]
+    - [edit, bob, {disabled: true}]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]

@@ -195,12 +195,13 @@ def test_a_password_that_a_session_sets_in_the_second_of_the_lock_out_is_revoked
     assert (bed.ready("LldapUser", "alice"), bed.login("alice", "her own again")) == (DISABLED, 401)
 
 
-def test_the_preview_of_a_protected_account_says_that_disabling_would_fail():
+def test_the_preview_of_a_protected_account_says_what_disabling_does_and_what_fails():
     bed, directory = alice()
     directory.add("alice", "lldap_admin")
     bed.annotate("LldapUser", "alice", "dry-run")
     edit(bed, disabled=True)
-    assert "it would fail: ProtectedAccount" in bed.message("LldapUser", "alice")
+    message = bed.message("LldapUser", "alice")
+    assert "would do: take alice out of family; report ProtectedAccount" in message
 
 
 def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in_them():
