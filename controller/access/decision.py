@@ -224,7 +224,8 @@ def _passes_up(account: AccountFacts, group: GroupFacts) -> State | None:
     direct = _join(account, group, kept)
     if direct.verdict is Verdict.JOIN:
         return State.ASKS if group.is_member or not _obstacle(account, group) else None
-    waits = State.HOLDS if direct.cause is Cause.UNADMITTED else None
+    lacks_finalizer = direct.cause is Cause.MEMBERSHIP and not direct.reasons
+    waits = State.HOLDS if direct.cause is Cause.UNADMITTED or lacks_finalizer else None
     if direct.verdict is Verdict.LEAVE or not group.is_member:
         return waits
     if group.is_active and group.reason_of(Source.INCLUDE) and not direct.reasons:

@@ -233,6 +233,10 @@ class MembershipRules(State):
         """Such a grant, too, may or may not come before the deletion."""
         if not any(obj.deleted for obj in filter(None, map(self.acting, GROUPS))):
             return
+        for user in filter(self.awaits_password, USERS):
+            if self.acting(user) and self.objects[user].deleted:  # The wait ends with the object.
+                self.entries[user].trusted_by = self.objects[user].uid
+                self.follow_includes(user)
         for (user, group), why in self.reasons.items():
             is_new = INCLUDED in why and (user, group) not in self._members
             if is_new and self.either(f"{user} is in {group}", seen):

@@ -984,3 +984,28 @@ the dry run of a protected account names the groups that it leaves:
     - [settle]
     - [rest, bob, '']
     - [settle]
+a membership is written together with the inclusion of its group:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [make_by_hand, bob]
+    - [create, blue, {allowedNamespaces: [team-b], includeGroups: [green, red]}]
+    - [create, green, {}]
+    - [create, red, {}]
+    - [create, bob, {groups: [green]}]
+    - [settle]
+    - [create, bob-red, {}]
+    - [edit, blue, {includeGroups: [red]}]
+    - [settle]
+an account that waited for its password joins through a group that is being deleted:
+  settings: {deletion_delay: 30}
+  steps:
+    - [make_by_hand, red]
+    - [make_by_hand, cyd]
+    - [create, blue, {}]
+    - [create, green, {allowedNamespaces: [team-a], includeGroups: [blue, red]}]
+    - [create, cyd, {passwordPolicy: Manage}]
+    - [settle]
+    - [add_by_hand, cyd, blue]
+    - [add_by_hand, cyd, red]
+    - [delete_all, team-a, background]
+    - [settle]
