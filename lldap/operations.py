@@ -23,6 +23,7 @@ from lldap.names import attribute_key, group_key, may_collate_equally, user_key
 from lldap.session import Session
 
 _Result = TypeVar("_Result")
+_Group = TypeVar("_Group", bound=Group)
 
 Values = Mapping[str, Sequence[str]]
 
@@ -136,13 +137,19 @@ class Client:
 
     def group(self, group_id: int) -> GroupWithMembers:
         """Read one group and its members. Raises NotFound if there is none of that id."""
+        document = replace(documents.GROUP, min_seconds=self._bulk.list_seconds)
+        return self._read_group(document, group_id, GroupWithMembers)
 
-        def read(found: object) -> GroupWithMembers:
-            if isinstance(found, GroupWithMembers) and found.id == group_id:
+    def group_without_members(self, group_id: int) -> Group:
+        """Read one group alone. lldap's time for the members grows faster than their number."""
+        return self._read_group(documents.GROUP_WITHOUT_MEMBERS, group_id, Group)
+
+    def _read_group(self, document: Document, group_id: int, kind: type[_Group]) -> _Group:
+        def read(found: object) -> _Group:
+            if isinstance(found, kind) and found.id == group_id:
                 return found
             raise TypeError
 
-        document = replace(documents.GROUP, min_seconds=self._bulk.list_seconds)
         return self._call(document, {"groupId": group_id}, read, group=group_id)
 
     def schema(self) -> Schema:

@@ -18,7 +18,7 @@ from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock
 from controller.reconcilers.membership.writer import Members
 from controller.watching.queues import Queues
-from lldap import Group
+from lldap import Group, NotFound
 
 PATIENCE_SECONDS = 60.0  # Memberships and users may be applied after their group.
 
@@ -58,7 +58,7 @@ class ExactMembers:
         if waiting:
             first = min(seen[user] for user in waiting)
             self.queues.set_timer(resource, first + PATIENCE_SECONDS - now)
-        if len(waiting) < len(seen):
+        if len(waiting) < len(seen) and not self._is_unchanged(resource, group):
             self._reread(declared, resource, group)
         failures = Failures()
         for user in sorted(seen.keys() - waiting):
@@ -97,6 +97,14 @@ class ExactMembers:
             is_ours = instance_of(each.raw) == declared.rules.instance
             if counts and is_ours and spares(each, resource, group):
                 yield user_id_of(each)
+
+    def _is_unchanged(self, resource: Resource, group: Group) -> bool:
+        """Tell whether lldap has the group as the cache does, with the same owner attribute."""
+        self.directory.gate.check((resource.kind, resource.key))
+        try:
+            return self.directory.client.group_without_members(group.id) == group
+        except NotFound:
+            return False
 
     def _reread(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Read the group and its members; raise StaleObject if it is not the object's any more."""

@@ -307,12 +307,15 @@ class Model(MembershipRules, RecycleBinRules):
         obj = self.objects[name]
         if not obj.deleted or obj.resting:
             return False
-        unclear = any(self.objects[group].resting for group in self.protectors(name))
-        return not (unclear and obj.owns and (self._deletes(name) or self.locks_out(obj)))
+        resting = [self.objects[group].resting for group in self.protectors(name)]
+        if not (resting and all(resting) and obj.owns):
+            return True
+        return obj.is_gone and not (self._deletes(name) or self.locks_out(obj))
 
     def let_go(self, gone):
         """An object that is deleted in dry-run need not wait if its deletion changes nothing."""
         for name in gone:
+            self.objects[name].is_gone = True
             if self.objects[name].deleted and self.objects[name].resting == "dry-run":
                 waiting = deepcopy(self)
                 for each in waiting.objects.values():

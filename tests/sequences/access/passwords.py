@@ -69,7 +69,7 @@ class PasswordPromises(State):
             self.released -= {name} if policy in GENERATING else set()
             account.follows, account.trusted_by = self._source(user), obj.uid
             account.lacks_password, account.has_lost_key, obj.wants_reset = "", False, False
-        elif self.dates == "none" and not self.is_owed_password(user):
+        elif (self.dates == "none" or account.is_undated) and not self.is_owed_password(user):
             account.lacks_password = ""
 
     def give_up_first_passwords(self):
@@ -83,7 +83,7 @@ class PasswordPromises(State):
     def lock_out(self, user):
         account = self.entries[user]
         self.void |= set(self.generated_for(user).values())
-        account.password, account.follows = None, ()
+        account.password, account.follows, account.is_undated = None, (), self.dates == "none"
         account.lacks_password = account.lacks_password or "revoked"
 
     def lost_secrets(self, logins):

@@ -1009,3 +1009,27 @@ an account that waited for its password joins through a group that is being dele
     - [add_by_hand, cyd, red]
     - [delete_all, team-a, background]
     - [settle]
+a retained admin waits for the paused object of its built-in group:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [blue]}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_admin]
+    - [edit, blue, {exactMembers: true}]
+    - [rest, lldap_admin, paused]
+    - [delete, cyd, background]
+    - [settle]
+a lock-out without dates is not known after an upgrade of lldap:
+  settings: {dates: none}
+  steps:
+    - [create, cyd, {deletionPolicy: Retain}]
+    - [settle]
+    - [edit, cyd, {disabled: true}]
+    - [delete, cyd, background]
+    - [settle]
+    - [upgrade_lldap]
+    - [create, cyd, {}]
+    - [settle]
+    - [edit, cyd, {passwordPolicy: GenerateOnce}]
+    - [settle]

@@ -27,6 +27,7 @@ class Object:
     uid: int = 0
     resting: str = ""  # "paused" or "dry-run"
     deleted: bool = False
+    is_gone: bool = False  # as observed. A deletion that changes nothing waits for no outage.
     owns: bool = False  # its account or group
     is_new: bool = True  # the operator has not worked on it yet
     has_finalizer: bool = False
@@ -49,6 +50,7 @@ class Entry:
     follows: tuple = ()  # what made the Secret's password its password in this round
     has_lost_key: bool = False  # and no date in lldap or in a status shows a later password
     lacks_password: str = ""  # "never set" or "revoked"
+    is_undated: bool = False  # lldap had no dates at its last lock-out
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
     foreign: bool = False  # it came from another namespace without a hand-over
     binned: int = 0  # the year in which it went into the recycle bin
