@@ -23,7 +23,7 @@ class MembershipRules(State):
         self._members = set()  # when the last `settle` began
         self._inclusions = set()  # (user, group, included group)
         self._included = set()  # the same when the last `settle` began
-        self._refused = set()  # those of them whose namespace the group has refused since
+        self._refused = set()  # members whom the group has refused since, unless it includes them
 
     def _written(self, user, group):
         """Of two memberships for one pair, the one that still asks counts."""
@@ -225,6 +225,7 @@ class MembershipRules(State):
         before = {pair: self.reasons[pair] for pair in pairs}
         self.reasons |= {pair: set() for pair in pairs}
         self._members -= set(pairs)
+        self._refused |= set(pairs)
         self.follow_includes(user)
         for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
             self.reasons[pair] |= before[pair]

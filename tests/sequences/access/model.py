@@ -15,6 +15,7 @@ from tests.sequences.access.state import (
     OUTSIDER,
     RETAINED,
     SPEC,
+    UNSEEN,
     USERS,
     WRITTEN,
     Entry,
@@ -217,7 +218,7 @@ class Model(MembershipRules, RecycleBinRules):
         self.open, self._refused, self._orphans = set(), set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
-        self.claim_all()
+        self.claim_all(seen)
         self.end_remembered_reasons()
         self.empty_bin()
         users = list(filter(self.entries.get, USERS))
@@ -241,11 +242,11 @@ class Model(MembershipRules, RecycleBinRules):
         if not all(map(self.protectors, protected)):
             self.settle(seen)
 
-    def claim_all(self):
+    def claim_all(self, seen=frozenset()):
         """Create and adopt accounts and groups, which comes before any change of members."""
         self._look_at_bin()
         for name in GROUPS + USERS:
-            self._claim(name)
+            self._claim(name, seen)
             self._follow_attribute(name)
 
     def _look_at_bin(self):
@@ -270,7 +271,7 @@ class Model(MembershipRules, RecycleBinRules):
             entry.attribute = value
         entry.is_declared = bool(value)
 
-    def _claim(self, name):
+    def _claim(self, name, seen):
         obj = self.objects.get(name)
         if obj and not (obj.owns or obj.resting):
             obj.owns = True
@@ -283,7 +284,9 @@ class Model(MembershipRules, RecycleBinRules):
             self.entries[name].owned_by = obj.uid
         if (obj := self.acting(name)) and not self.protectors(name):
             entry = self.entries[name]
-            if entry.disabled and entry.lacks_password == "never set":
+            may_be_new = entry.disabled and entry.is_undated and self.awaits_password(name)
+            is_new = may_be_new and self.either(f"{UNSEEN}: {name} never had a password", seen)
+            if is_new or (entry.disabled and entry.lacks_password == "never set"):
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
             entry.disabled = self.locks_out(obj)
 

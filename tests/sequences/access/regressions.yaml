@@ -1033,3 +1033,24 @@ a lock-out without dates is not known after an upgrade of lldap:
     - [settle]
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
+without dates, an account that the operator gave no password returns like a new one:
+  settings: {dates: none, recycle_bin: true}
+  steps:
+    - [create, cyd, {}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {groups: [green], passwordPolicy: Manage}]
+    - [create, green, {allowedNamespaces: ['*']}]
+    - [settle]
+an inclusion keeps an account that waits for its password in an exact group:
+  steps:
+    - [make_by_hand, bob]
+    - [write_secret, bob-1]
+    - [create, green, {exactMembers: true, includeGroups: [red]}]
+    - [create, red, {}]
+    - [create, bob, {passwordPolicy: Generate}]
+    - [settle]
+    - [add_by_hand, bob, red]
+    - [add_by_hand, bob, green]
+    - [settle]
