@@ -208,10 +208,13 @@ class LoginFacts:
         """Return whether the annotation reset-password-at has a value that is new.
 
         The value that an object has when it first sees its account is not new: the object may be a
-        restored one, or one that adopts the account.
+        restored one, or one that adopts the account. And an account that is known to have no
+        password needs no reset: its first password answers the value.
         """
         value, status = self.reset_value, self.status
         if not value or status.state is None or value == status.reset_at:
+            return False
+        if self.has_dates and self.stage in {Stage.NONE, Stage.DUE}:
             return False
         return reset_digest(value) != self.observed_reset and not self.has_recorded_reset
 

@@ -1054,3 +1054,13 @@ an inclusion keeps an account that waits for its password in an exact group:
     - [add_by_hand, bob, red]
     - [add_by_hand, bob, green]
     - [settle]
+a withdrawn reset leaves a first password due:
+  steps:
+    - [create, red, {}]
+    - [create, bob, {}]
+    - [settle]
+    - [reset_password, bob]
+    - [edit, bob, {passwordPolicy: GenerateOnce}]
+    - [lose_lldap_at_write, 2]
+    - [withdraw_reset, bob]
+    - [settle]
