@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from controller.access.edge import Edge
-from controller.access.grants import Author, GrantRecord
+from controller.access.grants import Author, GrantRecord, stored_values
 from controller.access.recovery import GrantRecords
 from controller.access.specs import allows, disabled_reason, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
@@ -126,8 +126,16 @@ class Declarations:
                 disabled_reason(active, self.now) if active else has_disabled_address(user)
             ),
             group_ids=self.mirror.groups_of(user.id),
-            record=self.records.read(user, owner),
+            record=self._record(user, owner),
         )
+
+    def _record(self, user: User, owner: Resource | None) -> GrantRecord:
+        """Put back no record that is only another operator's, which may have erased it."""
+        record = self.records.read(user, owner)
+        if owner is not None or stored_values(user):
+            return record
+        authors = (each.author for each in record.all_reasons())
+        return record if any(not each or self.is_own(each) for each in authors) else GrantRecord()
 
     def groups(self, group_ids: Iterable[int]) -> list[Group]:
         """Return the groups with these ids that exist, sorted by id."""

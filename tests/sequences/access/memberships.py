@@ -141,8 +141,8 @@ class MembershipRules(State):
         if group not in person.admitted or not (why or self.may_join(user, group)):
             return set()
         # It was admitted once and is denied now: is its membership still there?
-        includes = not why and self.objects[group].spec.get("includeGroups")
-        if includes and self.either(f"{UNSEEN}: {user} is only included in {group}", seen):
+        is_hidden = SPEC not in why and (why or self.objects[group].spec.get("includeGroups"))
+        if is_hidden and self.either(f"{UNSEEN}: {user} has lost its admission to {group}", seen):
             person.admitted.discard(group)
             return set()
         return {SPEC} if why or self.either(f"{user} is in {group}", seen) else set()

@@ -1064,3 +1064,29 @@ a withdrawn reset leaves a first password due:
     - [lose_lldap_at_write, 2]
     - [withdraw_reset, bob]
     - [settle]
+a name that admission denies after a restore leaves a member by hand alone:
+  steps:
+    - [create, red, {}]
+    - [create, ann, {disabled: true, groups: [red]}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [restore, []]
+    - [deny, red, 400]
+    - [edit, ann, {disabled: null}]
+    - [settle]
+    - [edit, ann, {groups: []}]
+    - [settle]
+a second cluster does not put back a record that the first has erased:
+  settings: {dates: none}
+  steps:
+    - [write_secret, cyd-1]
+    - [create, cyd, {groups: [lldap_strict_readonly], passwordPolicy: Manage}]
+    - [create, ann, {}]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [claim_in_second_cluster, ann]
+    - [change_password, cyd]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: []}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_strict_readonly]
+    - [settle]
