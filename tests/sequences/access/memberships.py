@@ -229,6 +229,7 @@ class MembershipRules(State):
         self.follow_includes(user)
         for pair in filter(self.reasons.get, pairs):  # an included group keeps it in
             self.reasons[pair] |= before[pair]
+            self.follow_includes(user)
 
     def join_through_going_groups(self, seen):
         """Such a grant, too, may or may not come before the deletion."""

@@ -1090,3 +1090,14 @@ a second cluster does not put back a record that the first has erased:
     - [settle]
     - [add_by_hand, cyd, lldap_strict_readonly]
     - [settle]
+a member that an exact group keeps through a cycle is included in turn:
+  steps:
+    - [create, green, {includeGroups: [red]}]
+    - [create, red, {exactMembers: true, includeGroups: [green]}]
+    - [create, ann, {deletionPolicy: Retain, groups: [green, red]}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [rest, green, dry-run]
+    - [create, ann, {}]
+    - [settle]
