@@ -50,6 +50,7 @@ class ObjectClient:
         self._manager = field_manager
         self._query = [("fieldManager", field_manager)]
         self._versions: deque[str] = deque(maxlen=KEPT)  # of our last writes, newest first
+        self._replaced: deque[str] = deque(maxlen=KEPT)  # by our last writes of a status
         self._lock = threading.Lock()  # guards _unanswered
         # By the uid of each object that is being written: what `unless_wrote` was given meanwhile.
         self._unanswered: dict[str, list[tuple[Object, Callable[[], None]]]] = {}
@@ -103,7 +104,14 @@ class ObjectClient:
             body["status"] = status
         path = self.path(resource.kind, resource.namespace, resource.name) + "/status"
         with self._writing(resource):
-            return self._apply(path, body)
+            answer = self._apply(path, body)
+        if answer["metadata"]["resourceVersion"] != resource.resource_version:
+            self._replaced.appendleft(resource.resource_version)
+        return answer
+
+    def has_replaced(self, resource: Resource) -> bool:
+        """Tell whether one of our last writes has replaced the status of this version."""
+        return resource.resource_version in self._replaced
 
     def json_patch(self, resource: Resource, operations: list[Object]) -> Object:
         """Patch metadata or spec. `operations` should test the values they depend on."""

@@ -66,13 +66,14 @@ class StatusWriter:
         After a conflict the object is read and the status sent once more, if the spec is still the
         same. Raises ObjectGone, StaleObject and what the REST client raises.
         """
-        if resource.status == resource.recorded:  # most passes find nothing to do
-            return False
-        wanted = ours(resource.status, self._kube.condition_types)
-        if wanted == ours(resource.recorded, self._kube.condition_types):
-            return False
-        self._apply_and_report(resource, wanted)
-        return True
+        if resource.status != resource.recorded:  # Most passes find nothing to do.
+            wanted = ours(resource.status, self._kube.condition_types)
+            if wanted != ours(resource.recorded, self._kube.condition_types):
+                self._apply_and_report(resource, wanted)
+                return True
+        if self._kube.has_replaced(resource):
+            raise StaleObject  # The cache lacks our last write, whose event queues nothing.
+        return False
 
     def clear(self, resource: Resource) -> None:
         """Remove our part of the status. Fields that others own stay."""

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from controller.access.declarations import Declarations
 from controller.access.plan import decide_one
-from controller.access.specs import allows, is_exact
+from controller.access.specs import allows, is_exact, says_retain
 from controller.access.verdict import Cause
 from controller.ownership.binned import Binned, Remembered, binned, is_past_delay
 from controller.ownership.entries import Entry, is_reserved
@@ -92,5 +92,8 @@ def _is_retained(declared: Declarations, user: User, group: Group) -> bool | Non
         return False
     # The names in spec.groups of an account in the bin come back with its manifest.
     causes = {Cause.RETAINED} if binned(user) else {Cause.RETAINED, Cause.LEFT_BEHIND}
+    owner = account.owner
+    if owner is not None and owner.deleting and says_retain(owner):
+        causes.add(Cause.GROUPS)  # The account is about to be left behind.
     answers = decide_one(declared, account, group).answers
     return True if any(each.cause in causes for each in answers) else None

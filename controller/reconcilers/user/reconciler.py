@@ -236,8 +236,8 @@ class UserReconciler:
         task.declarations = self.memberships.create(
             task.declarations, task.resource, changes, failures
         )
-        if failures.first is not None:  # Admission denied one: revoke what was kept meanwhile.
-            self._revoke(task, self._plan_revocations(task))
+        if due := self._plan_revocations(task):  # They have waited for admission's answer.
+            self._revoke(task, due)
         failures.raise_first()
 
     def _update_memberships(

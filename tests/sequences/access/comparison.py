@@ -29,8 +29,8 @@ class Comparison:
         self.played = []
         self._statuses = {}  # at the last `settle`
         self._logins = self.observer.logins()  # the same
-        self._early = None  # the statuses of this round before its hours of waiting
-        self.player.before_resync = self._note_statuses
+        self._early = {}  # the statuses of this round before its minutes of waiting
+        self.player.after_retries = self._note_statuses
         self._round = []  # the steps since the last `settle`
         self._wanted = [self.models[0].facts()]  # before them, and after each
 
@@ -52,7 +52,8 @@ class Comparison:
         return sorted(self._lost_secrets(logins))
 
     def _note_statuses(self):
-        self._early = self.observer.statuses()
+        if [each[0] for each in self._round] == ["rest"]:
+            self._early = self.observer.statuses()
 
     def _lost_secrets(self, logins):
         return set.intersection(*(set(model.lost_secrets(logins)) for model in self.models))
@@ -86,7 +87,7 @@ class Comparison:
         self.counts["rounds"] += 1
         self.counts["open"] += certain != possible or any(model.open for model in self.models)
         self.counts["ended early"] += not (fitting or wrong)
-        self._statuses, self._logins, self._early = statuses, logins, None
+        self._statuses, self._logins = statuses, logins
         self._go_on_with(fitting, seen)
         return sorted(wrong)
 
@@ -95,10 +96,11 @@ class Comparison:
         match self._round:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
                 self.counts["previews"] += 1
-                said, now = self._statuses[name], (self._early or statuses).get(name, claims.NONE)
+                said = self._statuses[name].message
                 was = self._wanted[0] | self._logins.facts()
                 change = claims.Change(was, seen, reasons, model.reasons)
-                return claims.false_preview(name, said.message, change, now)
+                shown = (each.get(name, claims.NONE) for each in (statuses, self._early))
+                return min((claims.false_preview(name, said, change, s) for s in shown), key=len)
         return []
 
     def _interrupted(self, seen):

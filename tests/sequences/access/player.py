@@ -74,7 +74,7 @@ class Player:
         self.directory.make_attribute("phone")
         self.directory.make_attribute("room", group=True)
         self.other_groups = set()  # the uuids of groups that the model does not know
-        self.on_write = self.before_resync = lambda: None
+        self.on_write = self.after_retries = lambda: None
         self.called = {name: name for name in GROUPS + BUILT_IN}  # the names in lldap
         self._places = State(settings)
         self._home = self._places.home
@@ -430,9 +430,10 @@ class Player:
         self._lldap_down = False
         operators = [bed, self._second] if self._second else [bed]
         beds.settle(*operators)
-        self._wait(WAITS, operators)
+        self._advance(WAITS[0], operators)
+        self.after_retries()
+        self._wait(WAITS[1:], operators)
         if self._needs_resync:
-            self.before_resync()
             self._wait((1.2 * RESYNC_SECONDS, *WAITS[:2]), operators)
         self._needs_resync = False
         for name in NAMESPACES:

@@ -13,6 +13,7 @@ from tests.sequences.access.state import (
 )
 
 OUTAGES = ("stop_operator", "stop_lldap")
+LLDAP_OUTAGES = ("stop_lldap", "lose_lldap_at_write")
 INTERRUPTIONS = ("crash_at_write", "lose_lldap_at_write", "reconcile")
 # These let the operator work between their parts, so nothing may be left to do before them.
 BEGIN_A_ROUND = (
@@ -40,11 +41,19 @@ def is_possible(model, step, earlier):
     verbs = {each[0] for each in earlier}
     if step == ["settle"]:
         return True
+    if _erases_all_copies(verbs | {step[0]}):
+        return False
     if step[0] in OUTAGES + INTERRUPTIONS:
         return not verbs & set(INTERRUPTIONS)
     if verbs & END_A_ROUND or (earlier and step[0] in BEGIN_A_ROUND):
         return False
     return bool(_fits(model, step, verbs))
+
+
+def _erases_all_copies(verbs):
+    """An object with Retain goes while lldap is down, and its status with it."""
+    deletes = verbs & {"delete", "delete_all", "delete_namespace"}
+    return "erase_grants" in verbs and deletes and verbs & set(LLDAP_OUTAGES)
 
 
 def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
@@ -99,6 +108,8 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return "erase_grants" not in verbs and not unfinished
         case ["erase_grants", user]:
             return is_active(user) and not verbs & {"force_delete", "restore", *INTERRUPTIONS}
+        case ["deny", *_]:  # The operator may have asked admission while lldap was down.
+            return not verbs & set(LLDAP_OUTAGES)
         case ["reset_password", user]:
             return is_served(user)
         case ["withdraw_reset", user]:

@@ -1101,3 +1101,43 @@ a member that an exact group keeps through a cycle is included in turn:
     - [rest, green, dry-run]
     - [create, ann, {}]
     - [settle]
+a group in the recycle bin remembers an account that is retained in the same step:
+  settings: {namespaces: [team-b, team-a], recycle_bin: true}
+  steps:
+    - [create, red, {}]
+    - [create, ann, {deletionPolicy: Retain, groups: [red]}]
+    - [settle]
+    - [delete_all, team-b, background]
+    - [settle]
+    - [create, red, {}]
+    - [settle]
+a group that was kept for a name is left once admission has answered:
+  steps:
+    - [write_secret, ann-1]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
+    - [create, green, {}]
+    - [create, ann, {groups: [blue]}]
+    - [settle]
+    - [force_delete, ann]
+    - [lose_lldap_at_write, 1]
+    - [create, ann, {groups: [green], passwordPolicy: Generate}]
+    - [settle]
+without dates, a first password that a dry run saw fail lapses:
+  settings: {dates: none}
+  steps:
+    - [create, bob, {passwordPolicy: InitialOnly}]
+    - [rest, bob, dry-run]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
+a status goes back to the one that the cache still has:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, red, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, bob, {disabled: true}]
+    - [settle]
+    - [stop_operator]
+    - [add_by_hand, bob, red]
+    - [edit, blue, {allowedNamespaces: []}]
+    - [settle]
