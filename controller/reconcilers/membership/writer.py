@@ -24,13 +24,11 @@ from controller.access.grants import (
 from controller.access.plan import AccessPlan, lost_groups, plan_access
 from controller.access.privileges import gives_rights
 from controller.access.recovery import GrantRecords, next_revision
-from controller.access.specs import is_exact
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, StaleObject, fail
-from controller.ownership.entries import name_of
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -152,7 +150,11 @@ class Members:
         failures.raise_first()
 
     def set_timer(self, declared: Declarations, plan: AccessPlan) -> None:
-        """Have the object reconciled when a verdict of the plan changes by itself."""
+        """Have the object reconciled when a verdict of the plan changes by itself.
+
+        A group's object that has to name the member for removal first is reconciled too.
+        """
+        self.recount(declared, (each.group for each in plan.decisions if each.leaves_soon))
         for decision in plan.decisions:
             if decision.valid_seconds is not None:
                 self.queues.set_timer(_subject(declared), decision.valid_seconds)
@@ -192,8 +194,6 @@ class Members:
         user, group = account.user.id, decision.group
         self._remove_member(declared, account.user, group.id)
         self._enqueue_others(declared, account, decision)
-        for each in filter(is_exact, declared.cache.groups_above([name_of(group)])):
-            queue_recount(self.queues, each)  # Only the inclusion may have kept the member there.
         source, events = decision.source or _subject(declared), self.publisher.events
         if decision.cause is Cause.NOT_EXACT:
             note = (

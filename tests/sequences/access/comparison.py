@@ -14,7 +14,7 @@ from tests.sequences.access.model import Model
 from tests.sequences.access.observer import Observer
 from tests.sequences.access.player import Player
 from tests.sequences.access.possible import INTERRUPTIONS, is_possible
-from tests.sequences.access.state import UNSEEN
+from tests.sequences.access.state import BUILT_IN, GROUPS, UNSEEN
 
 
 class Comparison:
@@ -139,6 +139,12 @@ def _outcomes(model):
     halfway.claim_all()
     halfway.give_up_first_passwords()
     yield halfway
+    if any(each.spec.get("groups") for each in model.objects.values()):
+        unadmitted = deepcopy(model)  # Revocations come before admission is asked.
+        unadmitted.denied = {*GROUPS, *BUILT_IN}
+        unadmitted.settle()
+        unadmitted.denied = set(model.denied)
+        yield unadmitted
     seen = set()
     while True:
         yield (settled := _settled(model, seen))

@@ -1141,3 +1141,24 @@ a status goes back to the one that the cache still has:
     - [add_by_hand, bob, red]
     - [edit, blue, {allowedNamespaces: []}]
     - [settle]
+an expired membership leaves an account without an object in an exact group:
+  steps:
+    - [create, green, {allowedNamespaces: ['*'], exactMembers: true}]
+    - [create, cyd, {groups: [green]}]
+    - [settle]
+    - [force_delete, cyd]
+    - [create, cyd-green, {}]
+    - [edit, cyd-green, {expiresAt: '2031-01-01'}]
+    - [settle]
+    - [new_year]
+    - [settle]
+a user is paused between leaving one group and naming another:
+  steps:
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [edit, cyd, {groups: [green]}]
+    - [lose_lldap_at_write, 1]
+    - [rest, cyd, paused]
+    - [settle]
