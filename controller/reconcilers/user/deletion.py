@@ -263,7 +263,7 @@ class UserDeletion:
     def warn_of_remaining_access(self, resource: Resource) -> None:
         """Warn if the login stays without a written Retain, outlasts spec.expiresAt, or is lost."""
         declared, user = self.declarations(), self.entries.entry_of(resource)
-        if user is None or disabled_reason(resource, declared.now):
+        if not isinstance(user, User) or disabled_reason(resource, declared.now):
             return
         if has_disabled_address(user):
             self._warn_of_lock_out(declared, resource)
