@@ -60,6 +60,8 @@ class GroupFacts:
     owner: Resource | None = None
     is_active: bool = False
     """The group has an LldapGroup that is neither paused nor in dry-run."""
+    is_returning: bool = False
+    """A restored LldapGroup is about to take the group back."""
     is_built_in: bool = False
     is_open_to_all: bool = False
     """No object manages the group, and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
@@ -107,7 +109,7 @@ class GroupFacts:
         That is its own, or an inclusion whose LldapGroup is gone and so could never end it.
         """
         granted = self.granted_to(namespace)
-        if granted is None and self.owner is None and self.is_member:
+        if granted is None and self.owner is None and self.is_member and not self.is_returning:
             included = self.reason_of(Source.INCLUDE)
             return included and replace(
                 included, namespace=namespace, shared=included.namespace != namespace

@@ -29,7 +29,7 @@ from controller.access.specs import (
     says_retain,
 )
 from controller.access.verdict import Cause
-from controller.api import LLDAP_USER
+from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
@@ -138,6 +138,7 @@ def _group_facts(
         is_member=is_member,
         owner=owner,
         is_active=is_active,
+        is_returning=owner is None and _is_returning(declared, group),
         is_built_in=is_built_in(name),
         is_open_to_all=owner is None and declared.is_open_to_all(group),
         joinable_name=name if name in names and (coming == name or not is_active) else None,
@@ -153,6 +154,11 @@ def _group_facts(
         keeps_old_members=owner is not None and _keeps_old_members(owner),
         is_overdue=is_overdue,
     )
+
+
+def _is_returning(declared: Declarations, group: Group) -> bool:
+    rivals = filter(declared.is_active, declared.cache.rivals(LLDAP_GROUP, name_of(group)))
+    return any(declared.ownership.is_restored(each, group) for each in rivals)
 
 
 def _new_for_seconds(declared: Declarations, owner: Resource | None) -> float:
