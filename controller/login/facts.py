@@ -165,7 +165,8 @@ class LoginFacts:
         if record.stage in DESCRIBING_ONE_DATE and record.is_outdated(user):
             return None if self.have_dates_appeared else Stage.OWN
         # During a rollback an earlier release sets passwords, and notes that in the status alone.
-        is_noted = status.hash is not None or status.date is not None
+        is_of_other_password = self.has_dates and status.date not in {None, self.date}
+        is_noted = (status.hash is not None or status.date is not None) and not is_of_other_password
         is_contradicted = is_noted and not record.date and not has_exact_date(user)
         if record.stage in {Stage.NONE, Stage.DUE} and is_contradicted:
             return None
