@@ -158,13 +158,15 @@ class BinLockOut:
     def _erase_reasons(
         self, declared: Declarations, user_id: str, group: Group, retained: set[str]
     ) -> None:
+        """A retained member's reason stays, and is written again if somebody has erased it."""
         user = declared.mirror.user(user_id)
-        if user is None or user.uuid in retained:
+        if user is None:
             return
         if declared.account(user).record.reasons_for(group) and (
             user := self.directory.read_user(user_id)
         ):
-            self.members.erase_reasons(declared, user, {group.id})
+            ended = set() if user.uuid in retained else {group.id}
+            self.members.erase_reasons(declared, user, ended)
 
     def _enqueue_dependents(self, declared: Declarations, name: str) -> None:
         """Queue the objects that name the group, and the users whose status counts on it."""
