@@ -14,7 +14,7 @@ from tests.sequences.access.model import Model
 from tests.sequences.access.observer import Observer
 from tests.sequences.access.player import Player
 from tests.sequences.access.possible import INTERRUPTIONS, is_possible
-from tests.sequences.access.state import BUILT_IN, GROUPS, UNSEEN
+from tests.sequences.access.state import BUILT_IN, GROUPS, UNSEEN, USERS
 
 
 class Comparison:
@@ -139,6 +139,11 @@ def _outcomes(model):
     halfway.claim_all()
     halfway.give_up_first_passwords()
     yield halfway
+    leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
+    for user in USERS:
+        leaving.leave_if_disabled(user)
+    if leaving.reasons != halfway.reasons:
+        yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
         unadmitted = deepcopy(model)  # Revocations come before admission is asked.
         unadmitted.denied = {*GROUPS, *BUILT_IN}

@@ -217,6 +217,9 @@ class MembershipRules(State):
         listed = written and written.resting != "dry-run" and not self.expired(written)
         asked = WRITTEN in why or (SPEC in why and user in self.objects)
         spared = listed and self.home(user) == self.home(group)
+        if self.protectors(user) and self.is_disabled(user) and self.may_join(user, group):
+            # Such an account is given no reason, but a manifest that names it still counts.
+            spared = listed or group in self.objects[user].admitted
         others = why if self.is_disabled(user) else why - {INCLUDED}
         return others and obj and obj.spec.get("exactMembers") and not (asked or spared)
 

@@ -82,6 +82,8 @@ class Model(MembershipRules, RecycleBinRules):
         if name in self.entries:
             self.entries[name].owned_by = self.objects[name].uid
 
+    revert = rename_object  # The manifest that comes back is a new object too.
+
     def rename_group(self, group, *_how):
         for name, each in self.objects.items():
             named = each.spec.get("groups") or each.spec.get("includeGroups") or pair_of(name)[1:]
@@ -288,6 +290,13 @@ class Model(MembershipRules, RecycleBinRules):
             is_new = may_be_new and self.either(f"{UNSEEN}: {name} never had a password", seen)
             if is_new or (entry.disabled and entry.lacks_password == "never set"):
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
+            if (
+                entry.disabled
+                and entry.is_undated
+                and self.dates != "none"
+                and not self.locks_out(obj)
+            ):
+                entry.lacks_password = "revoked"  # The upgrade has given it a newer date.
             entry.disabled = self.locks_out(obj)
 
     def _adopt(self, name):

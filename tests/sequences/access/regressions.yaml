@@ -1162,3 +1162,76 @@ a user is paused between leaving one group and naming another:
     - [lose_lldap_at_write, 1]
     - [rest, cyd, paused]
     - [settle]
+an exact group keeps a disabled, protected account that spec.groups names:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, green, {exactMembers: true}]
+    - [create, ann, {disabled: true, groups: [green]}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [add_by_hand, ann, lldap_admin]
+    - [settle]
+a group in the recycle bin remembers a retained member whose record was erased:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {}]
+    - [create, bob, {}]
+    - [create, cyd, {deletionPolicy: Retain}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [adopt_elsewhere, cyd, {deletionPolicy: Retain, groups: [green, red]}]
+    - [settle]
+    - [erase_grants, cyd]
+    - [delete_all, lldap-system, background]
+    - [settle]
+    - [create, red, {}]
+    - [settle]
+a refused membership does not take over an inclusion while the objects are restored:
+  steps:
+    - [create, red, {allowedNamespaces: ['*']}]
+    - [create, green, {includeGroups: [red]}]
+    - [create, cyd, {groups: [red]}]
+    - [settle]
+    - [restore, []]
+    - [reconcile, 3]
+    - [create, cyd-green, {}]
+    - [settle]
+an account that is enabled while lldap gains dates may have a password:
+  settings: {dates: none}
+  steps:
+    - [create, ann, {disabled: true, passwordPolicy: InitialOnly}]
+    - [settle]
+    - [edit, ann, {disabled: null}]
+    - [upgrade_lldap]
+    - [settle]
+an older database without a password is not taken for a rollback:
+  steps:
+    - [create, ann, {passwordPolicy: InitialOnly}]
+    - [settle]
+    - [back_up_lldap]
+    - [change_password, ann]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+a lock-out is withdrawn after it has taken the groups:
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [blue]}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {disabled: true, groups: [blue], passwordPolicy: Manage}]
+    - [lose_lldap_at_write, 2]
+    - [edit, cyd, {disabled: null}]
+    - [settle]
+a reverted LldapUser is a new object that has to set the password:
+  settings: {deletion_delay: 30, recycle_bin: true}
+  steps:
+    - [write_secret, ann-1]
+    - [create, blue, {}]
+    - [create, ann, {groups: [blue], passwordPolicy: Generate}]
+    - [settle]
+    - [revert, ann]
+    - [edit, blue, {allowedNamespaces: ['*']}]
+    - [settle]
