@@ -63,8 +63,11 @@ class PendingStatuses:
         return self._made.get(resource.uid)
 
     def note(self, resource: Resource, error: BaseException | None = None) -> None:
-        """Learn from a status that was just written, unless the write failed."""
+        """Learn from a status that was just written, or whose write has failed."""
         if error is not None:
+            if resource.status.get("server") != self._servers.get(resource.uid):
+                # The new value may be stored all the same, and must not pass for a rival's.
+                self._servers.pop(resource.uid, None)
             return
         status = resource.recorded
         fact = self.get(resource)
