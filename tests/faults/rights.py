@@ -328,8 +328,6 @@ class Rights:
             yield from _living(obj)
             return
         target = mark_of({MARK_ATTRIBUTE: new})
-        if target == mark(row) and RECYCLE_BIN_ATTRIBUTE in sent["removeAttributes"]:
-            return  # A restore has arrived twice. It was judged when the entry was in the bin.
         if inserted or fields or set(sent["removeAttributes"]) - set(DELETION_ATTRIBUTES):
             yield "the mark is not the first write"
         if target == mark(row):

@@ -51,6 +51,7 @@ class Safety:
         self._bed = bed
         self._rights = Rights(bed, self.stores)
         self._landing = False
+        self._last_judged = None
         self._disturbed = False  # since the operator has read all of lldap
 
     # --- who writes --------------------------------------------------------------------------
@@ -110,8 +111,9 @@ class Safety:
             return forward(call)
         write = _write(call)
         self._rights.note(write)
-        if self._landing:
+        if self._landing or call is self._last_judged:  # The network may send a call twice.
             return forward(call)
+        self._last_judged = call
         wrongs = self._rights.wrongs(write, self.current)
         who = "/".join(self.current_key)
         self.violations += [f"{who}: {write}: {wrong}" for wrong in wrongs]

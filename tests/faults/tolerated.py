@@ -20,7 +20,13 @@ _UNSEEN = {
 """By the workload, what is so when an object or an edit of it was not seen in time."""
 
 # The password itself is compared all the same.
-_PASSWORD_STATE = r"LldapUser .*: status: passwordState: '(Changed|Unknown)' instead of 'Initial'"
+_PASSWORD_STATE = (
+    r"LldapUser .*: status: passwordState: '(Changed|Unknown)' instead of 'Initial'",
+    (
+        r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password.*"
+        r" instead of \('True', 'Verified', '\1', True\)"
+    ),
+)
 
 _LANDED = {
     "createUser": (r"lldap user .*: \{.*'uid of nobody'.*\} instead of None",),
@@ -30,11 +36,7 @@ _LANDED = {
         # An older record replaced it: the grant is recorded anew, for an account that is a member.
         r"(?:lldap user|LldapUser) .*grants: (\[.*) found (.*\]) instead of \1 given \2",
         # An older record of the password replaced the present one.
-        _PASSWORD_STATE,
-        (
-            r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password.*"
-            r" instead of \('True', 'Verified', '\1', True\)"
-        ),
+        *_PASSWORD_STATE,
         r"lldap user .*: unfinished password: 'revoking' instead of None",
     ),
     "updateGroup": (r"lldap group .*: attributes: (?!kubernetes-owner).* instead of None",),
@@ -42,7 +44,7 @@ _LANDED = {
     "addUserToGroup": (r"lldap (user|group) .*: links: .*", r"LldapGroup .*: memberCount: .*"),
     "/auth/opaque/register/finish": (
         r"LldapUser .*: status: passwordModifiedDate: 'another' instead of 'as in lldap'",
-        _PASSWORD_STATE,
+        *_PASSWORD_STATE,
     ),
     "addUserAttribute": (r"lldap user attribute .*: .* instead of None",),
     "addGroupAttribute": (r"lldap group attribute .*: .* instead of None",),
@@ -51,13 +53,18 @@ _LANDED = {
 }
 """By the operation that landed late, what stays of it."""
 
-# No date or record tells a lock-out's password that lands late from one that the person has set.
+# Nothing tells a lock-out that lands late from what a person or an admin has done in lldap.
 _REVOKED_LATE = {
     ("disabled-until-the-first-day", "lldap /auth/opaque/register/finish#1"): (
         r"lldap user .*: password: None instead of 'first-password'",
     ),
+    ("group-emptied-and-restored", "lldap removeUserFromGroup bob 5#1"): (
+        r"LldapGroup team-a/staff: status: memberCount: 1 instead of 2",
+        r"lldap group staff: links: \['alice'\] instead of \['alice', 'bob'\]",
+        r"lldap user bob: links: \[\] instead of \['staff'\]",
+    ),
 }
-"""By the workload that enables the account again, and the call that locks it out."""
+"""By the workload that gives access back, and the call that takes it away."""
 
 _ORPHANED_SECRET = (r"Secret .*: \{.*'logs in': False\} instead of None",)
 # Without the right to delete it, its password is revoked and the event SecretLeft says so.
