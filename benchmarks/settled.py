@@ -114,6 +114,8 @@ def wait_until_settled(bed: Bed, process: Process, size: int) -> tuple[Sample, d
             found = contestants.metrics(bed)
         except OSError:  # it does not serve yet
             continue
+        if any(CALLS in name and '"directory"' in name and '"ok"' not in name for name in found):
+            raise TimeoutError(f"lldap did not answer the list: see {process.log}")
         succeeded = contestants.total(found, RECONCILES, '"error"', '"requeue')
         if succeeded >= size and _directories(found):
             return idle, found
