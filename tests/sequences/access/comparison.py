@@ -140,8 +140,9 @@ def _outcomes(model):
     halfway.give_up_first_passwords()
     yield halfway
     leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
-    for user in USERS:
+    for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
         leaving.leave_if_disabled(user)
+        leaving.entries[user].disabled &= model.entries[user].disabled
     if leaving.reasons != halfway.reasons:
         yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
