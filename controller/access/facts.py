@@ -61,7 +61,7 @@ class GroupFacts:
     is_active: bool = False
     """The group has an LldapGroup that is neither paused nor in dry-run."""
     is_returning: bool = False
-    """A restored LldapGroup is about to take the group back."""
+    """The account is a member, and a restored LldapGroup is about to take the group back."""
     is_built_in: bool = False
     is_open_to_all: bool = False
     """No object manages the group, and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""

@@ -70,7 +70,7 @@ def gather_facts(
             account.disabled and owner and not may_write(declared, owner.namespace, user)
         ),
         is_finalizing=declared.retaining and declared.is_subject(owner),
-        is_returning=not owner and any(declared.ownership.is_restored(r, user) for r in rivals),
+        is_returning=not owner and _is_returning(declared, user, rivals),
         is_own_account=user.id == rules.own_user,
         is_managed_elsewhere=isinstance(mark, Mark)
         and (
@@ -133,12 +133,13 @@ def _group_facts(
         for each in memberships
         if not is_generated(each)
     )
+    rivals = declared.cache.rivals(LLDAP_GROUP, name) if is_member and not owner else ()
     return GroupFacts(
         group=group,
         is_member=is_member,
         owner=owner,
         is_active=is_active,
-        is_returning=owner is None and _is_returning(declared, group),
+        is_returning=_is_returning(declared, group, filter(declared.is_active, rivals)),
         is_built_in=is_built_in(name),
         is_open_to_all=owner is None and declared.is_open_to_all(group),
         joinable_name=name if name in names and (coming == name or not is_active) else None,
@@ -156,9 +157,8 @@ def _group_facts(
     )
 
 
-def _is_returning(declared: Declarations, group: Group) -> bool:
-    rivals = filter(declared.is_active, declared.cache.rivals(LLDAP_GROUP, name_of(group)))
-    return any(declared.ownership.is_restored(each, group) for each in rivals)
+def _is_returning(declared: Declarations, entry: Entry, rivals: Iterable[Resource]) -> bool:
+    return any(declared.ownership.is_restored(each, entry) for each in rivals)
 
 
 def _new_for_seconds(declared: Declarations, owner: Resource | None) -> float:
