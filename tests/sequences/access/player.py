@@ -155,8 +155,9 @@ class Player:
         self.bed.annotate(kind, called, RESET, None, namespace)
 
     def rest(self, name, annotation):
+        """A dry run may have let a deleted object go by now."""
         kind, called, namespace = self.address(name)
-        for each in ("paused", "dry-run"):
+        for each in ("paused", "dry-run") if self.bed.exists(kind, called, namespace) else ():
             self.bed.annotate(kind, called, each, "true" if each == annotation else None, namespace)
 
     def delete(self, name, cascade):

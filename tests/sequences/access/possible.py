@@ -78,8 +78,6 @@ def _fits(model, step, verbs):  # noqa: C901, PLR0911, PLR0912  a table
             return there and _is_permitted(model, name, spec)
         case ["rest", name, annotation]:
             there = name in objects and objects[name].resting != annotation
-            if there and objects[name].deleted and verbs & set(INTERRUPTIONS):
-                return False  # A dry run may have let the object go.
             return there and not (annotation and (objects[name].deleted or _has_twin(model, name)))
         case ["delete", name, _]:
             return is_served(name) and name not in BUILT_IN

@@ -1235,3 +1235,13 @@ a reverted LldapUser is a new object that has to set the password:
     - [revert, ann]
     - [edit, blue, {allowedNamespaces: ['*']}]
     - [settle]
+a dry run lets a retained user go while lldap is down:
+  steps:
+    - [create, bob, {deletionPolicy: Retain}]
+    - [settle]
+    - [rest, bob, dry-run]
+    - [settle]
+    - [stop_lldap]
+    - [delete, bob, orphan]
+    - [rest, bob, '']
+    - [settle]
