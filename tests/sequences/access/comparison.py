@@ -6,6 +6,7 @@ import traceback
 from collections import Counter
 from copy import deepcopy
 from dataclasses import replace
+from itertools import product
 from logging.handlers import BufferingHandler
 
 from tests.sequences.access import claims
@@ -14,7 +15,7 @@ from tests.sequences.access.model import Model
 from tests.sequences.access.observer import Observer
 from tests.sequences.access.player import Player
 from tests.sequences.access.possible import INTERRUPTIONS, is_possible
-from tests.sequences.access.state import BUILT_IN, GROUPS, UNSEEN, USERS
+from tests.sequences.access.state import BUILT_IN, GROUPS, USERS
 
 
 class Comparison:
@@ -48,7 +49,7 @@ class Comparison:
             self.models += [each for model in self.models for each in _outcomes(model)]
         for model in self.models:
             tell(model, step)
-            self._wanted.append(_settled(model).facts())
+            self._wanted.append(next(_orders(model)).facts())
         return sorted(self._lost_secrets(logins))
 
     def _note_statuses(self):
@@ -65,10 +66,10 @@ class Comparison:
 
     def _compare(self, logins):
         seen, statuses = self.observer.facts(), self.observer.statuses()
-        before = deepcopy(self.models[0].reasons)
+        before = [model.reasons for model in self.models]
         for model in self.models:
             model.let_go([name for name in model.objects if name not in statuses])
-        self.models = [each for model in self.models for each in _orders(model, seen)]
+        self.models = [each for model in self.models for each in _orders(model)]
         allowed = [model.facts() for model in self.models]
         certain, possible = set.intersection(*allowed), set.union(*allowed)
         wrong = [f"missing: {fact}" for fact in certain - seen]
@@ -83,24 +84,25 @@ class Comparison:
             model.remember(logins)
         if fitting and not wrong:
             wrong = min((claims.false_statuses(m, statuses) for m in fitting), key=len)
-            wrong += self._false_preview(fitting[0], before, seen | logins.facts(), statuses)
+            wrong += self._false_preview(product(before, fitting), seen | logins.facts(), statuses)
         self.counts["rounds"] += 1
-        self.counts["open"] += certain != possible or any(model.open for model in self.models)
+        self.counts["open"] += certain != possible or len(self.models) > len(before)
         self.counts["ended early"] += not (fitting or wrong)
         self._statuses, self._logins = statuses, logins
         self._go_on_with(fitting, seen)
         return sorted(wrong)
 
-    def _false_preview(self, model, reasons, seen, statuses):
+    def _false_preview(self, outcomes, seen, statuses):
         """If the round only ended a dry-run, compare what that had said with what happened."""
         match self._round:
             case [["rest", name, ""]] if self._statuses.get(name, claims.NONE).reason == "DryRun":
                 self.counts["previews"] += 1
                 said = self._statuses[name].message
                 was = self._wanted[0] | self._logins.facts()
-                change = claims.Change(was, seen, reasons, model.reasons)
+                changes = (claims.Change(was, seen, why, model.reasons) for why, model in outcomes)
                 shown = (each.get(name, claims.NONE) for each in (statuses, self._early))
-                return min((claims.false_preview(name, said, change, s) for s in shown), key=len)
+                pairs = product(changes, shown)
+                return min((claims.false_preview(name, said, *each) for each in pairs), key=len)
         return []
 
     def _interrupted(self, seen):
@@ -120,21 +122,20 @@ class Comparison:
         self.observer.moments.clear()
 
 
-def _settled(model, seen=frozenset()):
-    copy = deepcopy(model)
-    copy.settle(seen)
-    return copy
-
-
-def _orders(model, seen):
-    """Settle it for each order of events that the facts do not tell from the other."""
-    yield (settled := _settled(model, seen))
-    if unseen := {each for each in settled.open if each.startswith(UNSEEN)}:
-        yield _settled(model, seen | unseen)
+def _orders(model, answers=None):
+    """Yield it settled, once for each way in which what the manual leaves open can turn out."""
+    settled, answers = deepcopy(model), dict(answers or {})
+    asked = settled.open = dict(answers)
+    settled.settle()
+    settled.open = {}
+    yield settled
+    for fact in [each for each in asked if each not in answers]:
+        yield from _orders(model, answers | {fact: True})
+        answers[fact] = False
 
 
 def _outcomes(model):
-    """Halfway; without the facts that the manual leaves open; with them and those that follow."""
+    """Yield it halfway, at each point where the operator may have stopped, and settled."""
     halfway = deepcopy(model)
     halfway.claim_all()
     halfway.give_up_first_passwords()
@@ -151,12 +152,7 @@ def _outcomes(model):
         unadmitted.settle()
         unadmitted.denied = set(model.denied)
         yield unadmitted
-    seen = set()
-    while True:
-        yield (settled := _settled(model, seen))
-        if settled.open <= seen:
-            return
-        seen |= settled.open
+    yield from _orders(model)
 
 
 def compare(history):

@@ -10,7 +10,6 @@ from tests.sequences.access.state import (
     NAMED,
     RETAINED,
     SPEC,
-    UNSEEN,
     USERS,
     WRITTEN,
     State,
@@ -48,7 +47,7 @@ class MembershipRules(State):
             return False
         return not target.resting or self.home(user) == self.home(group)
 
-    def follow_former_name(self, user, group, seen):
+    def follow_former_name(self, user, group):
         """A member by hand may pass for one that spec.groups has put there."""
         person, why = self.owner(user), self.reasons[user, group]
         if not person:
@@ -59,21 +58,21 @@ class MembershipRules(State):
             # The group may be heard to open before the name is heard to go.
             is_dropped = group in person.admitted - set(person.spec.get("groups") or ())
             is_open |= is_dropped and self.may_join(user, group)
-        if why == {HAND} and is_open and not self.either(f"{user} is in {group}", seen):
+        if why == {HAND} and is_open and not self.either(f"{user} is in {group}"):
             why.clear()
 
-    def follow_names(self, user, group, seen):
+    def follow_names(self, user, group):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
         was_named, was_direct = why & NAMED, bool(why - {INCLUDED})
         self.inherited -= set() if was_direct else {(user, group)}
         is_own = (was_named or RETAINED in why) and (user, group) not in self.inherited
-        asking = self._follow_spec(user, group, seen) | self._follow_membership(user, group)
+        asking = self._follow_spec(user, group) | self._follow_membership(user, group)
         asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
         if asking and self.may_join(user, group):
             # A grant may or may not come before a deletion.
             going = self.objects[user].deleted or self.objects[group].deleted
-            if was_direct or not going or self.either(f"{user} is in {group}", seen):
+            if why - {INCLUDED, HAND} or not going or self.either(f"{user} is in {group}"):
                 why |= asking
                 self.inherited.discard((user, group))
         elif is_own or (why == {INCLUDED} and not self.owner(group)):
@@ -91,15 +90,15 @@ class MembershipRules(State):
         elif was_named:
             why.discard(HAND)
 
-    def take_over_inclusions(self, group, seen):
+    def take_over_inclusions(self, group):
         """The group has just lost its object. An object that goes too may not see that."""
         for user in USERS:
             going = (each.deleted for each in self.memberships(user, group))
             races = any(going) or (user in self.objects and self.objects[user].deleted)
             if self.reasons[user, group] != {INCLUDED}:
                 continue
-            if not races or self.either(f"{UNSEEN}: {group} went before {user}", seen):
-                self.follow_names(user, group, seen)
+            if not races or self.either(f"{group} went before {user}"):
+                self.follow_names(user, group)
 
     def _take_namespace_off(self, user, group, was_named):
         why = self.reasons[user, group]
@@ -116,7 +115,7 @@ class MembershipRules(State):
         asks = written and not (written.resting or written.deleted or self.expired(written))
         return person and asks and written.misnamed[group] == person.misnamed[group]
 
-    def _follow_spec(self, user, group, seen):
+    def _follow_spec(self, user, group):
         """Take away what the LldapUser no longer asks for; return what it asks for."""
         why, person = self.reasons[user, group], self.owner(user)
         written = self._written(user, group)
@@ -140,12 +139,10 @@ class MembershipRules(State):
             return {SPEC}
         if group not in person.admitted or not (why or self.may_join(user, group)):
             return set()
-        # It was admitted once and is denied now: is its membership still there?
-        is_hidden = SPEC not in why and (why or self.objects[group].spec.get("includeGroups"))
-        if is_hidden and self.either(f"{UNSEEN}: {user} has lost its admission to {group}", seen):
-            person.admitted.discard(group)
-            return set()
-        return {SPEC} if why or self.either(f"{user} is in {group}", seen) else set()
+        if SPEC in why or self.either(f"{user} still has its generated membership in {group}"):
+            return {SPEC}
+        person.admitted.discard(group)
+        return set()
 
     def _follow_membership(self, user, group):
         """The same for an LldapMembership."""
@@ -234,7 +231,7 @@ class MembershipRules(State):
             self.reasons[pair] |= before[pair]
             self.follow_includes(user)
 
-    def join_through_going_groups(self, seen):
+    def join_through_going_groups(self):
         """Such a grant, too, may or may not come before the deletion."""
         if not any(obj.deleted for obj in filter(None, map(self.acting, GROUPS))):
             return
@@ -244,5 +241,5 @@ class MembershipRules(State):
                 self.follow_includes(user)
         for (user, group), why in self.reasons.items():
             is_new = INCLUDED in why and (user, group) not in self._members
-            if is_new and self.either(f"{user} is in {group}", seen):
+            if is_new and self.either(f"{user} is in {group}"):
                 self._members.add((user, group))

@@ -15,7 +15,6 @@ from tests.sequences.access.state import (
     OUTSIDER,
     RETAINED,
     SPEC,
-    UNSEEN,
     USERS,
     WRITTEN,
     Entry,
@@ -215,12 +214,12 @@ class Model(MembershipRules, RecycleBinRules):
         self._former = {name: each.uuid for name, each in self.entries.items()}
         self.note_passwords(logins)
 
-    def settle(self, seen=frozenset()):
-        """Do what the operator has to. Where the manual allows both, the facts `seen` decide."""
-        self.open, self._refused, self._orphans = set(), set(), {}
+    def settle(self):
+        """Do what the operator has to."""
+        self._refused, self._orphans = set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
-        self.claim_all(seen)
+        self.claim_all()
         self.end_remembered_reasons()
         self.empty_bin()
         users = list(filter(self.entries.get, USERS))
@@ -228,13 +227,13 @@ class Model(MembershipRules, RecycleBinRules):
         for user in filter(self.acting, users):
             self.expect_password(user)
         for user, group in self.reasons:
-            self.follow_former_name(user, group, seen)
-            self.follow_names(user, group, seen)
+            self.follow_former_name(user, group)
+            self.follow_names(user, group)
         for user in users:
             self.leave_if_disabled(user)
             self.follow_includes(user)
-        self.join_through_going_groups(seen)
-        self._finalize_all(named, seen)
+        self.join_through_going_groups()
+        self._finalize_all(named)
         protected = list(filter(self.protectors, users))
         for user in filter(self.entries.get, USERS):
             self.keep_exact_members(user)
@@ -242,13 +241,13 @@ class Model(MembershipRules, RecycleBinRules):
             each.is_new &= bool(each.resting)
             each.has_finalizer |= not each.resting
         if not all(map(self.protectors, protected)):
-            self.settle(seen)
+            self.settle()
 
-    def claim_all(self, seen=frozenset()):
+    def claim_all(self):
         """Create and adopt accounts and groups, which comes before any change of members."""
         self._look_at_bin()
         for name in GROUPS + USERS:
-            self._claim(name, seen)
+            self._claim(name)
             self._follow_attribute(name)
 
     def _look_at_bin(self):
@@ -273,7 +272,7 @@ class Model(MembershipRules, RecycleBinRules):
             entry.attribute = value
         entry.is_declared = bool(value)
 
-    def _claim(self, name, seen):
+    def _claim(self, name):
         obj = self.objects.get(name)
         if obj and not (obj.owns or obj.resting):
             obj.owns = True
@@ -287,15 +286,12 @@ class Model(MembershipRules, RecycleBinRules):
         if (obj := self.acting(name)) and not self.protectors(name):
             entry = self.entries[name]
             may_be_new = entry.disabled and entry.is_undated and self.awaits_password(name)
-            is_new = may_be_new and self.either(f"{UNSEEN}: {name} never had a password", seen)
+            is_new = may_be_new and self.either(f"{name} never had a password")
             if is_new or (entry.disabled and entry.lacks_password == "never set"):
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
-            if (
-                entry.disabled
-                and entry.is_undated
-                and self.dates != "none"
-                and not self.locks_out(obj)
-            ):
+            is_enabled = entry.disabled and not self.locks_out(obj)
+            is_upgraded = is_enabled and entry.is_undated and self.dates != "none"
+            if is_upgraded and not self.either(f"{name} was locked out again since the upgrade"):
                 entry.lacks_password = "revoked"  # The upgrade has given it a newer date.
             entry.disabled = self.locks_out(obj)
 
@@ -339,13 +335,13 @@ class Model(MembershipRules, RecycleBinRules):
                 if waiting.facts() == finished.facts():
                     self.rest(name, "")
 
-    def _finalize_all(self, named, seen):
+    def _finalize_all(self, named):
         going = [name for name in self.objects if self._may_go(name)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
         staying = [n for n in going if n in GROUPS and self.owner(n) and not self._deletes(n)]
         for name in staying:
             self._finalize(name)
-            self.take_over_inclusions(name, seen)
+            self.take_over_inclusions(name)
         for name in sorted(set(going) - set(staying), key=lambda name: (name in GROUPS, name)):
             self._finalize(name)
         leavers = {user for user, group in self._members if not self.reasons[user, group]}
@@ -355,13 +351,13 @@ class Model(MembershipRules, RecycleBinRules):
             why = self.reasons[user, group]
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
             if user in leavers and group in going and group in self.entries and is_open:
-                (why.add if self.either(f"{user} is in {group}", seen) else why.discard)(INCLUDED)
+                (why.add if self.either(f"{user} is in {group}") else why.discard)(INCLUDED)
         for user, group in named:
             # Without its object an included group keeps members, unless the user went first.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
             races = user in going and not why and any(self.reasons[user, each] for each in below)
-            if races and not self.either(f"{user} is in {group}", seen):
+            if races and not self.either(f"{user} is in {group}"):
                 self._members.discard((user, group))
 
     def _finalize(self, name):

@@ -1245,3 +1245,39 @@ a dry run lets a retained user go while lldap is down:
     - [delete, bob, orphan]
     - [rest, bob, '']
     - [settle]
+a retained user goes before its name counts, and is only included:
+  steps:
+    - [create, red, {includeGroups: [blue]}]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [red]}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [red, blue]}]
+    - [settle]
+    - [stop_lldap]
+    - [delete, cyd, background]
+    - [edit, red, {allowedNamespaces: ['*']}]
+    - [settle]
+    - [edit, blue, {exactMembers: true}]
+    - [settle]
+a retained user goes before its name counts, and stays a member by hand:
+  steps:
+    - [create, red, {}]
+    - [create, cyd, {deletionPolicy: Retain, groups: [red]}]
+    - [settle]
+    - [add_by_hand, cyd, red]
+    - [settle]
+    - [stop_lldap]
+    - [delete, cyd, background]
+    - [edit, red, {allowedNamespaces: ['*']}]
+    - [settle]
+    - [create, cyd, {}]
+    - [settle]
+the recycle bin locks an account out again after an upgrade of lldap:
+  settings: {dates: none, recycle_bin: true}
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [stop_operator]
+    - [upgrade_lldap]
+    - [create, ann, {passwordPolicy: InitialOnly}]
+    - [settle]

@@ -17,7 +17,6 @@ ENFORCING = ("Manage", "Generate")
 # Why somebody is in a group. LOST is a membership that went without its finalizer.
 HAND, SPEC, WRITTEN, LOST, INCLUDED = "hand", "spec", "written", "lost", "included"
 RETAINED = "retained"  # It is like HAND, but ends with allowedNamespaces.
-UNSEEN = "unseen"  # It marks an order of events that only later rounds may show.
 NAMED = frozenset({SPEC, WRITTEN, LOST})
 
 
@@ -82,7 +81,7 @@ class State:
         self.void = set()  # passwords that the operator must not generate again
         self.released = set()  # generated Secrets that a change of policy has left to people
         self.denied = set()
-        self.open = set()  # facts that the manual left open in the last `settle`
+        self.open = {}  # what the manual leaves open, and whether it is so in this outcome
         self.numbers = 0
 
     def new_number(self):
@@ -104,10 +103,9 @@ class State:
         names = (f"{user}-{group}", f"{user}-{group}-2")
         return [self.objects[name] for name in names if name in self.objects]
 
-    def either(self, fact, seen):
-        """Take the operator's answer, where the manual allows both."""
-        self.open.add(fact)
-        return fact in seen
+    def either(self, fact):
+        """The manual allows both. The comparison settles the model once for each answer."""
+        return self.open.setdefault(fact, False)
 
     def owner(self, name):
         found = self.objects.get(name)
