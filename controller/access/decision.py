@@ -48,7 +48,11 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
 
 def _join(account: AccountFacts, group: GroupFacts, included: list[Answer]) -> Decision:
     """The account joins if one reason asks, and leaves when the last reason has ended."""
-    direct = (*membership.answers(account, group), spec_groups.answer(account, group))
+    written = membership.answers(account, group)
+    if any(each.cause is Cause.RETAINED for each in written):
+        # A name that takes over at once must find the member as a later one would.
+        group = replace(group, reasons=tuple(replace(r, given=False) for r in group.reasons))
+    direct = (*written, spec_groups.answer(account, group))
     answers = [_ask_group_owner(account, group, each) for each in direct if each is not None]
     answers += [Answer(State.HOLDS, Cause.FOREIGN, None, each) for each in group.foreign_reasons]
     answers += [_weigh_inclusion(group, each, answers) for each in included]

@@ -58,7 +58,7 @@ def _answer_for_name(
         return None
     granted = group.replaceable_by(namespace)
     # In a namespace that is being deleted, admission cannot be asked before the LldapUser goes.
-    if granted and (is_admitted or (is_retained and account.is_finalizing)):
+    if granted and (is_admitted or (admission is Admission.PENDING and account.is_finalizing)):
         reason = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)
         return Answer(State.HOLDS, Cause.GROUPS, user, reason, namespace)
     if granted or group.accepts(namespace):

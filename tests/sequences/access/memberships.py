@@ -85,9 +85,10 @@ class MembershipRules(State):
             why.discard(INCLUDED)
         if SPEC in why and self.acting(user):
             why.discard(LOST)
-        if why & NAMED:
-            why.discard(RETAINED)
-        elif was_named:
+        if why & NAMED and RETAINED in why:
+            why.remove(RETAINED)
+            why.add(HAND)
+        elif was_named and not why & NAMED:
             why.discard(HAND)
 
     def take_over_inclusions(self, group):

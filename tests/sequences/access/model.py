@@ -285,14 +285,14 @@ class Model(MembershipRules, RecycleBinRules):
             self.entries[name].owned_by = obj.uid
         if (obj := self.acting(name)) and not self.protectors(name):
             entry = self.entries[name]
-            may_be_new = entry.disabled and entry.is_undated and self.awaits_password(name)
-            is_new = may_be_new and self.either(f"{name} never had a password")
-            if is_new or (entry.disabled and entry.lacks_password == "never set"):
+            is_new = entry.lacks_password == "never set"
+            if entry.disabled and entry.is_undated and not self.locks_out(obj):
+                is_known = self.either(f"{name} is known never to have had a password")
+                is_new |= is_known
+                if self.dates != "none":  # The upgrade has given it a newer date.
+                    entry.lacks_password = "never set" if is_known else "revoked"
+            if entry.disabled and is_new:
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
-            is_enabled = entry.disabled and not self.locks_out(obj)
-            is_upgraded = is_enabled and entry.is_undated and self.dates != "none"
-            if is_upgraded and not self.either(f"{name} was locked out again since the upgrade"):
-                entry.lacks_password = "revoked"  # The upgrade has given it a newer date.
             entry.disabled = self.locks_out(obj)
 
     def _adopt(self, name):

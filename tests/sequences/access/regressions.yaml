@@ -1281,3 +1281,37 @@ the recycle bin locks an account out again after an upgrade of lldap:
     - [upgrade_lldap]
     - [create, ann, {passwordPolicy: InitialOnly}]
     - [settle]
+an adopted account keeps the group of a membership that is retained with it:
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {groups: [green]}]
+    - [create, cyd-green, {deletionPolicy: Retain}]
+    - [settle]
+    - [delete_all, team-a, background]
+    - [settle]
+    - [create, cyd, {}]
+    - [settle]
+an adopted account keeps the group of a membership that was retained before:
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {groups: [green]}]
+    - [create, cyd-green, {deletionPolicy: Retain}]
+    - [settle]
+    - [delete, cyd-green, background]
+    - [settle]
+    - [delete_all, team-a, background]
+    - [settle]
+an adopted account and its retained membership go with their namespace:
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {allowedNamespaces: [team-a]}]
+    - [create, cyd, {groups: [green]}]
+    - [create, cyd-green, {deletionPolicy: Retain}]
+    - [settle]
+    - [stop_operator]
+    - [delete_namespace, team-a]
+    - [settle]
+    - [create, cyd, {}]
+    - [settle]
