@@ -58,21 +58,20 @@ class MembershipRules(State):
             # The group may be heard to open before the name is heard to go.
             is_dropped = group in person.admitted - set(person.spec.get("groups") or ())
             is_open |= is_dropped and self.may_join(user, group)
-        if why == {HAND} and is_open and not self.either(f"{user} is in {group}"):
+        if why == {HAND} and is_open and not self.either(f"{user} stays in {group} by hand"):
             why.clear()
 
     def follow_names(self, user, group):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
-        was_named, was_direct = why & NAMED, bool(why - {INCLUDED})
-        self.inherited -= set() if was_direct else {(user, group)}
-        is_own = (was_named or RETAINED in why) and (user, group) not in self.inherited
+        was_named, was_recorded = why & NAMED, bool(why - {INCLUDED, HAND})
+        self.inherited -= set() if why - {INCLUDED} else {(user, group)}
+        is_own = was_recorded and (user, group) not in self.inherited
         asking = self._follow_spec(user, group) | self._follow_membership(user, group)
         asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
         if asking and self.may_join(user, group):
-            # A grant may or may not come before a deletion.
             going = self.objects[user].deleted or self.objects[group].deleted
-            if why - {INCLUDED, HAND} or not going or self.either(f"{user} is in {group}"):
+            if was_recorded or not going or self.either(f"{user} got {group} before a deletion"):
                 why |= asking
                 self.inherited.discard((user, group))
         elif is_own or (why == {INCLUDED} and not self.owner(group)):
@@ -242,5 +241,5 @@ class MembershipRules(State):
                 self.follow_includes(user)
         for (user, group), why in self.reasons.items():
             is_new = INCLUDED in why and (user, group) not in self._members
-            if is_new and self.either(f"{user} is in {group}"):
+            if is_new and self.either(f"{group} included {user} before a deletion"):
                 self._members.add((user, group))

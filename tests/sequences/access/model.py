@@ -350,14 +350,14 @@ class Model(MembershipRules, RecycleBinRules):
             # An including group that stays follows the others only until its object is gone.
             why = self.reasons[user, group]
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
-            if user in leavers and group in going and group in self.entries and is_open:
-                (why.add if self.either(f"{user} is in {group}") else why.discard)(INCLUDED)
+            if user in leavers and group in staying and is_open:
+                (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
         for user, group in named:
             # Without its object an included group keeps members, unless the user went first.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
             races = user in going and not why and any(self.reasons[user, each] for each in below)
-            if races and not self.either(f"{user} is in {group}"):
+            if races and not self.either(f"{group} kept {user}, who went last"):
                 self._members.discard((user, group))
 
     def _finalize(self, name):

@@ -1315,3 +1315,14 @@ an adopted account and its retained membership go with their namespace:
     - [settle]
     - [create, cyd, {}]
     - [settle]
+a group in the recycle bin remembers a retained name that took over from a membership:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {}]
+    - [create, bob, {deletionPolicy: Retain, groups: [red]}]
+    - [create, bob-red, {}]
+    - [settle]
+    - [delete_all, lldap-system, background]
+    - [settle]
+    - [create, red, {}]
+    - [settle]
