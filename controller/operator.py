@@ -37,9 +37,8 @@ from controller.kubernetes.cache import (
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import service
 from controller.kubernetes.secrets import Secrets
-from controller.login.record import awaits_new_password
 from controller.ownership.binned import index_key
-from controller.ownership.entries import claim_of, virtual_groups
+from controller.ownership.entries import virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.pending import PendingStatuses
@@ -55,7 +54,7 @@ from controller.reconcilers.login.binding import strong_password
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.differences import DifferenceHandler
-from controller.watching.handlers import KindHandler, SecretHandler, queue_waiting_groups
+from controller.watching.handlers import IncludedUserHandler, KindHandler, SecretHandler
 from controller.watching.polling import LldapPoller
 from controller.watching.queues import (
     PRIORITY_LISTED,
@@ -323,14 +322,13 @@ class Operator:
                 gone=partial(self._forget, kind.kind),
             )
             self.informers[kind.kind].add_handler(handler)
+        included = IncludedUserHandler(cache, self.queues, self.directory.mirror)
+        self.informers[LLDAP_USER.kind].add_handler(included)
         self.secrets.add_handler(SecretHandler(cache, self.queues))
 
     def _forget(self, kind: str, obj: Object) -> None:
-        """Drop what is kept in memory for an object that is gone, and end the wait for it."""
-        gone, mirror = Resource(obj), self.directory.mirror
-        account = mirror.user(claim_of(gone)) if kind == LLDAP_USER.kind else None
-        if account is not None and awaits_new_password(gone, account):
-            queue_waiting_groups(self.queues, self.cache, mirror, account.id)
+        """Drop what is kept in memory for an object that is gone."""
+        gone = Resource(obj)
         self.rate_limiter.forget(gone.namespace, gone.uid)
         self.reconcilers.forget(gone.uid)
         self.gate.forget((kind, gone.key))

@@ -32,6 +32,8 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     if account.is_own_account:
         return Decision(group.group, Verdict.IGNORE, reasons=recorded)
     if account.is_disabled and account.is_active and (recorded or not account.is_protected):
+        if later := _inclusion_without_owner(account, group):
+            return later
         decision = Decision(group.group, Verdict.LEAVE, Cause.DISABLED, account.owner)
     else:
         included = include.answers(account, group, partial(_passes_up, account))
@@ -206,6 +208,16 @@ def _is_included_once_admitted(account: AccountFacts, group: GroupFacts) -> bool
     admitted = account.once_admitted()
     included = include.answers(admitted, group, partial(_passes_up, admitted))
     return any(each.state is State.ASKS for each in included)
+
+
+def _inclusion_without_owner(account: AccountFacts, group: GroupFacts) -> Decision | None:
+    """Keep a protected member that would be added again as soon as its LldapUser is gone."""
+    if not (account.is_protected and account.is_finalizing and group.is_member):
+        return None
+    recorded = [key for key, each in account.groups.items() if each.reasons or each.foreign_reasons]
+    released = account.after_leaving(recorded).without_owner()
+    later = decide(released, released.groups[group.group.id])
+    return later if later.verdict is Verdict.JOIN and later.cause is Cause.INCLUDED else None
 
 
 def _is_out_of_reach(account: AccountFacts, group: GroupFacts) -> bool:

@@ -159,6 +159,7 @@ class AccountFacts:
     is_active: bool = False
     """The account has an LldapUser that is neither paused nor in dry-run."""
     is_disabled: bool = False
+    has_disabled_address: bool = False
     is_protected: bool = False
     """It has rights from elsewhere, so its LldapUser may not disable it."""
     is_finalizing: bool = False
@@ -213,6 +214,7 @@ class AccountFacts:
             groups=groups,
             owner=None,
             is_active=False,
+            is_disabled=self.has_disabled_address if self.is_protected else self.is_disabled,
             is_finalizing=False,
             joining_blocked=None,
         )

@@ -66,6 +66,7 @@ def gather_facts(
         owner=owner,
         is_active=account.active_owner is not None,
         is_disabled=account.disabled,
+        has_disabled_address=has_disabled_address(user),
         is_protected=bool(
             account.disabled and owner and not may_write(declared, owner.namespace, user)
         ),

@@ -14,7 +14,7 @@ from controller.access.grants import (
     parse_record,
     stored_values,
 )
-from controller.access.privileges import gives_rights
+from controller.access.privileges import gives_rights, may_write
 from controller.access.verdict import Cause, Decision, State, Verdict
 from controller.ownership.entries import claim_of, name_of
 from lldap import Group, User
@@ -84,7 +84,7 @@ class AccessPlan:
     @property
     def joins_without_owner(self) -> list[Decision]:
         """Return the including groups that wait only for the LldapUser, which is about to go."""
-        if self.facts.joining_blocked is None:
+        if self.facts.joining_blocked is None and not self.facts.is_protected:
             return []
         facts = self.facts.after_leaving([each.group.id for each in self.leave]).without_owner()
         decisions = decide_all(facts, (each.group.id for each in self.decisions))
@@ -152,9 +152,11 @@ def lost_groups(declared: Declarations, user: User) -> list[str]:
     """Return the groups of the account that no manifest would bring back once it has left them."""
     account = declared.account(user)
     groups = declared.groups(account.group_ids)
-    facts = gather_facts(declared, replace(account, disabled=False, group_ids=frozenset()), groups)
+    is_protected = account.owner and not may_write(declared, account.owner.namespace, user)
+    kept = frozenset(g.id for g in groups if is_protected and not account.record.reasons_for(g))
+    facts = gather_facts(declared, replace(account, disabled=False, group_ids=kept), groups)
     facts = replace(facts, joining_blocked=None)  # That wait ends when the account is enabled.
-    decisions = (decide(facts, facts.groups[group.id]) for group in groups)
+    decisions = (decide(facts, facts.groups[group.id]) for group in groups if group.id not in kept)
     return [
         e.group.display_name for e in decisions if e.verdict not in {Verdict.JOIN, Verdict.KEEP}
     ]

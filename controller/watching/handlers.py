@@ -26,6 +26,7 @@ from controller.kubernetes.cache import (
     user_owners,
 )
 from controller.kubernetes.resource import instance_of, is_suspended, service_of
+from controller.ownership.entries import claim_of
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
 from lldap import Mirror
 from lldap.names import group_key
@@ -44,10 +45,12 @@ def queue_recount(queues: Queues, group: Resource) -> None:
 
 
 def queue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
-    """Queue the including groups, which may have waited for the account's new password."""
+    """Queue the including groups that lack the account, which its LldapUser may have held back."""
     groups = filter(None, map(mirror.group, sorted(mirror.groups_of(user_id))))
-    for each in cache.groups_above(group_key(group.display_name) for group in groups):
-        queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+    names = dict.fromkeys(group_key(group.display_name) for group in groups)
+    for each in cache.groups_above(names):
+        if claim_of(each) not in names:
+            queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
 
 class KindHandler:
@@ -223,6 +226,26 @@ class KindHandler:
         if self._kind is LLDAP_ATTRIBUTE_SCHEMA:
             return self._cache.naming(claim)
         return self._cache.rivals(LLDAP_USER, claim.partition("\n")[0])
+
+
+class IncludedUserHandler:
+    """Handler of the LldapUsers' informer: one that goes or is paused holds no account back."""
+
+    def __init__(self, cache: Cache, queues: Queues, mirror: Mirror) -> None:
+        self._queue_groups = partial(queue_waiting_groups, queues, cache, mirror)
+
+    def on_add(self, obj: Object, initial: bool) -> None:
+        """Do nothing, since the object's own pass adds the account to groups."""
+
+    def on_update(self, old: Object, new: Object) -> None:
+        """Queue the including groups when the object is paused or put into dry-run."""
+        if is_suspended(Resource(new)) and not is_suspended(Resource(old)):
+            self._queue_groups(claim_of(Resource(new)))
+
+    def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
+        """Queue the including groups of an account that stays in lldap."""
+        del final_state_unknown
+        self._queue_groups(claim_of(Resource(obj)))
 
 
 class SecretHandler:

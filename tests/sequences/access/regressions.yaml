@@ -1326,3 +1326,44 @@ a group in the recycle bin remembers a retained name that took over from a membe
     - [settle]
     - [create, red, {}]
     - [settle]
+a protected account joins an including group when its disabled object is gone:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
+    - [create, bob, {}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [edit, bob, {disabled: true}]
+    - [delete, bob, background]
+    - [add_by_hand, bob, lldap_admin]
+    - [stop_operator]
+    - [settle]
+a protected account joins an including group when its disabled object is in dry-run:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
+    - [create, bob, {}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [add_by_hand, bob, lldap_admin]
+    - [edit, bob, {disabled: true}]
+    - [settle]
+    - [rest, bob, dry-run]
+    - [delete, bob, background]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
+a protected account stays in an including group while its disabled object goes:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [lldap_admin]}]
+    - [create, bob, {}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [rest, bob, paused]
+    - [edit, bob, {disabled: true}]
+    - [delete, bob, background]
+    - [add_by_hand, bob, lldap_admin]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
