@@ -204,6 +204,22 @@ def test_the_preview_of_a_protected_account_says_what_disabling_does_and_what_fa
     assert "would do: take alice out of family; report ProtectedAccount" in message
 
 
+def test_a_group_that_includes_a_protected_account_again_is_not_called_lost():
+    bed, directory = alice()
+    bed.group("club")
+    bed.run(2)
+    directory.add("alice", "club")
+    bed.group("wiki", includeGroups=["club"])
+    directory.add("alice", "lldap_admin")
+    bed.start()
+    bed.run(2)
+    assert directory.members("wiki") == {"alice"}
+    edit(bed, disabled=True)
+    assert (directory.members("wiki"), notes(bed, "GroupsLost")) == (set(), [])
+    edit(bed, disabled=None)
+    assert directory.members("wiki") == {"alice"}
+
+
 def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in_them():
     bed, directory = alice()
     directory.make_group("club", "alice")
