@@ -29,6 +29,7 @@ from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, StaleObject, fail
+from controller.kubernetes.resource import in_dry_run
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -152,10 +153,13 @@ class Members:
     def set_timer(self, declared: Declarations, plan: AccessPlan) -> None:
         """Have the object reconciled when a verdict of the plan changes by itself.
 
-        A group's object that has to name the member for removal first is reconciled too.
+        A group's object is reconciled too if it has to name the member for removal first, or if
+        its dry run may have to say something else of the account.
         """
-        self.recount(declared, (each.group for each in plan.decisions if each.leaves_soon))
         for decision in plan.decisions:
+            owner = plan.facts.groups[decision.group.id].owner
+            if decision.leaves_soon or (owner and in_dry_run(owner)):
+                self.recount(declared, [decision.group])
             if decision.valid_seconds is not None:
                 self.queues.set_timer(_subject(declared), decision.valid_seconds)
 

@@ -148,7 +148,8 @@ def _is_guarded(model, name, reasons=None):
     """Whether the account is in a built-in group that may protect it from its own object."""
     if name not in USERS or model.is_trusted(name):
         return False
-    return any(HAND in (reasons or model.reasons)[name, group] for group in BUILT_IN)
+    by_hand = any(HAND in (reasons or model.reasons)[name, group] for group in BUILT_IN)
+    return by_hand or any((name, group) in model.inherited for group in BUILT_IN)
 
 
 def _gives_a_protected_account_a_new_object(model, step):

@@ -1367,3 +1367,13 @@ a protected account stays in an including group while its disabled object goes:
     - [settle]
     - [rest, bob, '']
     - [settle]
+an account that is handed over is protected while its built-in group rests:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, bob, {groups: [lldap_strict_readonly], passwordPolicy: Generate}]
+    - [rest, lldap_strict_readonly, dry-run]
+    - [settle]
+    - [hand_over, bob]
+    - [settle]
+    - [rest, lldap_strict_readonly, '']
+    - [settle]

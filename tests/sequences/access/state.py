@@ -143,5 +143,10 @@ class State:
         """The built-in groups that keep an account's object from changing the account."""
         if name not in USERS or self.is_trusted(name):
             return []
-        by_hand = [group for group in BUILT_IN if self.reasons[name, group] == {HAND}]
-        return [group for group in by_hand if not (self.acting(group) and self.allows(group, name))]
+        return [group for group in BUILT_IN if self._protects(group, name)]
+
+    def _protects(self, group, user):
+        why = self.reasons[user, group]
+        if self.acting(group):
+            return why == {HAND} and not self.allows(group, user)
+        return why == {HAND} or (why and (user, group) in self.inherited)
