@@ -352,12 +352,12 @@ class Model(MembershipRules, RecycleBinRules):
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
             if user in leavers and group in staying and is_open:
                 (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
-        for user, group in named:
-            # Without its object an included group keeps members, unless the user went first.
+        for user, group in sorted(named):
+            # Without its object an included group keeps members, unless the user left first.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()
-            races = user in going and not why and any(self.reasons[user, each] for each in below)
-            if races and not self.either(f"{group} kept {user}, who went last"):
+            races = not why and any(self.reasons[user, each] for each in below)
+            if races and not self.either(f"{group} kept {user}, who left last"):
                 self._members.discard((user, group))
 
     def _finalize(self, name):

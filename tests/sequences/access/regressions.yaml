@@ -1377,3 +1377,13 @@ an account that is handed over is protected while its built-in group rests:
     - [settle]
     - [rest, lldap_strict_readonly, '']
     - [settle]
+a name is removed while an included group of another namespace is retained:
+  steps:
+    - [create, blue, {allowedNamespaces: ['*'], deletionPolicy: Retain}]
+    - [create, red, {includeGroups: [blue]}]
+    - [create, bob, {groups: [blue, red]}]
+    - [settle]
+    - [force_delete, bob]
+    - [create, bob, {groups: [blue]}]
+    - [delete, blue, background]
+    - [settle]
