@@ -99,8 +99,8 @@ class FirstPasswords:
 
     def _has_lost_secret(self, task: LoginPass, record: PasswordRecord) -> bool:
         """Return whether the password may be set, and its Secret has been deleted since."""
-        if _is_unchanged(task, record):
-            return False
+        if _is_unchanged(task, record) or self.generated.password(task):
+            return False  # A generated Secret may still have its former name.
         name = task.secret.name
         return self.secret.secrets.read(task.resource.namespace, name) is None
 
