@@ -1387,3 +1387,24 @@ a name is removed while an included group of another namespace is retained:
     - [create, bob, {groups: [blue]}]
     - [delete, blue, background]
     - [settle]
+a Secret is renamed after a crash that followed its password:
+  steps:
+    - [create, red, {}]
+    - [create, cyd, {groups: [blue], passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [reset_password, cyd]
+    - [rest, red, paused]
+    - [crash_at_write, 6]
+    - [edit, cyd, {passwordSecretRef: {name: cyd-2}}]
+    - [settle]
+a group includes an account before its new object has taken it:
+  steps:
+    - [create, bob, {deletionPolicy: Retain}]
+    - [settle]
+    - [delete, bob, background]
+    - [add_by_hand, bob, lldap_admin]
+    - [settle]
+    - [stop_operator]
+    - [create, green, {includeGroups: [lldap_admin]}]
+    - [create, bob, {passwordPolicy: Manage}]
+    - [settle]
