@@ -48,6 +48,7 @@ GROUP = "group"  # memberships by the group that they name
 SECRET = "secret"  # noqa: S105 - users by the Secret that they name
 ATTRIBUTE = "attribute"  # users and groups by the attributes that they name
 INCLUDED = "included"  # groups by the groups that they include
+PREVIEWED = "previewed"  # users in dry-run by the groups that they name
 ENDS = "ends"  # users that are disabled or expire
 DELETING = "deleting"  # deleted objects that a finalizer still holds
 ACCOUNT = "account"  # generated Secrets by `namespace/instance/username`, or their owner's uid
@@ -87,6 +88,10 @@ class Cache:
     def memberships_of_group(self, group: str) -> list[Resource]:
         """Return the memberships that name the group key."""
         return [Resource(o) for o in self._listers[LLDAP_MEMBERSHIP.kind].by_index(GROUP, group)]
+
+    def dry_run_users_naming(self, group: str) -> list[Resource]:
+        """Return the users in dry-run whose spec.groups names the group key."""
+        return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(PREVIEWED, group)]
 
     def groups_including(self, group: str) -> list[Resource]:
         """Return the groups whose spec.includeGroups names the group key."""
@@ -306,6 +311,10 @@ def _included(obj: Object) -> Iterable[str]:
     return set(map(group_key, names_in(_spec(obj), "includeGroups")))
 
 
+def _previewed(obj: Object) -> Iterable[str]:
+    return set(map(group_key, names_in(_spec(obj), "groups"))) if in_dry_run(Resource(obj)) else ()
+
+
 def _ends(obj: Object) -> Iterable[str]:
     return (ENDS,) if _spec(obj).get("disabled") or _spec(obj).get("expiresAt") else ()
 
@@ -348,6 +357,7 @@ _FUNCTIONS: dict[str, dict[str, IndexFunction]] = {
     LLDAP_USER.kind: {
         TARGET: _field("username", user_key),
         SECRET: _secret,
+        PREVIEWED: _previewed,
         ENDS: _ends,
         ATTRIBUTE: _attributes(Target.USER),
     },

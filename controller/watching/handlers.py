@@ -211,6 +211,15 @@ class KindHandler:
             for other in (*self._rivals(claim), *self._dependents(claim)):
                 if (other.kind, other.key) != me and not (in_groups and _only_confirms(other)):
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
+        for state in states if self._kind is LLDAP_GROUP else ():
+            self._tell_dry_runs(state)
+
+    def _tell_dry_runs(self, group: Object) -> None:
+        """Queue the users in dry-run, which have no generated membership to pass the news on."""
+        included = map(group_key, names_in(group.get("spec") or {}, "includeGroups"))
+        for name in (*self._targets(group), *included):
+            for user in self._cache.dry_run_users_naming(name):
+                self._queues.add(user.kind, user.key, PRIORITY_LISTED)
 
     def _rivals(self, claim: str) -> Iterable[Resource]:
         yield from self._cache.rivals(self._kind, claim)
