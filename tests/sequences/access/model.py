@@ -325,15 +325,19 @@ class Model(MembershipRules, RecycleBinRules):
         for name in gone:
             self.objects[name].is_gone = True
             if self.objects[name].deleted and self.objects[name].resting == "dry-run":
-                waiting = deepcopy(self)
-                for each in waiting.objects.values():
-                    each.spec.pop("exactMembers", None)  # What that removes is the group's doing.
-                finished = deepcopy(waiting)
-                finished.rest(name, "")
-                waiting.settle()
-                finished.settle()
-                if waiting.facts() == finished.facts():
+                later = deepcopy(self)
+                later.settle()
+                if deepcopy(self).goes_without_change(name) or later.goes_without_change(name):
                     self.rest(name, "")
+
+    def goes_without_change(self, name):
+        for each in self.objects.values():
+            each.spec.pop("exactMembers", None)  # What that removes is the group's doing.
+        finished = deepcopy(self)
+        finished.rest(name, "")
+        self.settle()
+        finished.settle()
+        return self.facts() == finished.facts()
 
     def _finalize_all(self, named):
         going = [name for name in self.objects if self._may_go(name)]

@@ -1424,3 +1424,12 @@ the dry run of a user follows the deletion of a group that it names:
     - [settle]
     - [rest, cyd, '']
     - [settle]
+a deletion in dry-run ends once an exact group has done its work:
+  steps:
+    - [create, green, {exactMembers: true}]
+    - [create, ann, {deletionPolicy: Retain, expiresAt: '2030-01-01'}]
+    - [settle]
+    - [rest, ann, dry-run]
+    - [add_by_hand, ann, green]
+    - [delete, ann, background]
+    - [settle]
