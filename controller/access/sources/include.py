@@ -25,11 +25,12 @@ def answers(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> li
     """Return an answer for each inclusion that has a say, and for each reason without one."""
     owner = group.owner
     recorded = {each.by: each for each in group.reasons if each.source is Source.INCLUDE}
-    if owner is None and len(recorded) < len(group.reasons):
+    is_orphaned = owner is None and not group.is_returning
+    if is_orphaned and len(recorded) < len(group.reasons):
         return []  # No object could end these reasons, so they must not outlast the other ones.
     if owner is None or not group.is_active:
         held = recorded.values()
-        return [Answer(State.HOLDS, Cause.INCLUDED, owner, r, gives_way=not owner) for r in held]
+        return [Answer(State.HOLDS, Cause.INCLUDED, owner, r, gives_way=is_orphaned) for r in held]
     found: dict[str, Answer] = {}
     for inclusion in sorted(group.inclusions, key=lambda each: (not each.adds, each.is_outdated)):
         by = str(inclusion.group.id)

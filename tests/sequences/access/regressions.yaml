@@ -1433,3 +1433,16 @@ a deletion in dry-run ends once an exact group has done its work:
     - [add_by_hand, ann, green]
     - [delete, ann, background]
     - [settle]
+an inclusion by a former name outlasts a restore beside a name:
+  steps:
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, cyd, {groups: [green, blue, lldap_strict_readonly]}]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [rename_group, blue, onto a name that was deleted]
+    - [settle]
+    - [force_delete, cyd]
+    - [restore, []]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
