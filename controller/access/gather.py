@@ -337,7 +337,7 @@ def _implied_reasons(
         and not (is_current and (each.deleting or has_expired(each, declared.now)))
         and declared.sealed_edge(each) == edge
     ]
-    if wants_name:
+    if wants_name and not account.disabled:  # Its memberships are generated without a grant.
         generated = declared.memberships(user.id, group.display_name)
         proofs += (each for each in generated if _was_generated(declared, account, group, each))
     found: dict[object, Grant] = {}

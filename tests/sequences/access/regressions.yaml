@@ -1446,3 +1446,14 @@ an inclusion by a former name outlasts a restore beside a name:
     - [restore, []]
     - [create, cyd, {groups: [blue]}]
     - [settle]
+a protected account keeps a group by hand that is named while it is disabled:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, green, {}]
+    - [create, bob, {}]
+    - [settle]
+    - [add_by_hand, bob, green]
+    - [add_by_hand, bob, lldap_strict_readonly]
+    - [edit, bob, {disabled: true}]
+    - [edit, bob, {groups: [green]}]
+    - [settle]
