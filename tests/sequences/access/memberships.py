@@ -65,6 +65,7 @@ class MembershipRules(State):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
         was_named, was_recorded = why & NAMED, bool(why - {INCLUDED, HAND})
+        was_found = why & {HAND, RETAINED}
         self.inherited -= set() if why - {INCLUDED} else {(user, group)}
         is_own = was_recorded and (user, group) not in self.inherited
         asking = self._follow_spec(user, group) | self._follow_membership(user, group)
@@ -84,8 +85,8 @@ class MembershipRules(State):
             why.discard(INCLUDED)
         if SPEC in why and self.acting(user):
             why.discard(LOST)
-        if why & NAMED and RETAINED in why:
-            why.remove(RETAINED)
+        if why & NAMED and (was_found or RETAINED in why):
+            why.discard(RETAINED)
             why.add(HAND)
         elif was_named and not why & NAMED:
             why.discard(HAND)

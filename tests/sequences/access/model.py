@@ -343,6 +343,8 @@ class Model(MembershipRules, RecycleBinRules):
         going = [name for name in self.objects if self._may_go(name)]
         named |= {pair for pair, why in self.reasons.items() if SPEC in why}
         staying = [n for n in going if n in GROUPS and self.owner(n) and not self._deletes(n)]
+        including = {name for name in staying if self.objects[name].spec.get("includeGroups")}
+        including |= {group for _, group, _ in self._included if group in staying}
         for name in staying:
             self._finalize(name)
             self.take_over_inclusions(name)
@@ -354,7 +356,7 @@ class Model(MembershipRules, RecycleBinRules):
             # An including group that stays follows the others only until its object is gone.
             why = self.reasons[user, group]
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
-            if user in leavers and group in staying and is_open:
+            if user in leavers and group in including and is_open:
                 (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
         for user, group in sorted(named):
             # Without its object an included group keeps members, unless the user left first.

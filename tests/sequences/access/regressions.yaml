@@ -1457,3 +1457,14 @@ a protected account keeps a group by hand that is named while it is disabled:
     - [edit, bob, {disabled: true}]
     - [edit, bob, {groups: [green]}]
     - [settle]
+an adopted account keeps the group that it had before its name and its membership:
+  steps:
+    - [make_by_hand, green]
+    - [make_by_hand, bob]
+    - [create, green, {}]
+    - [create, bob, {groups: [green]}]
+    - [add_by_hand, bob, green]
+    - [create, bob-green-2, {}]
+    - [settle]
+    - [delete_all, lldap-system, background]
+    - [settle]
