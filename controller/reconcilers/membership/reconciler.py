@@ -49,7 +49,7 @@ from controller.reconcilers.membership.generated import (
     plan_missing_memberships,
 )
 from controller.reconcilers.membership.resolver import resolve
-from controller.reconcilers.membership.writer import Members, ended_reasons, grants, revocations
+from controller.reconcilers.membership.writer import Members, changed_reasons, grants, revocations
 from controller.telemetry.events import EventReason
 from controller.watching.queues import Queues
 from lldap import Group, User
@@ -200,7 +200,7 @@ class MembershipReconciler:
         plan = None if is_generated(resource) else _plan(declared, resource)
         if plan is None:
             return []
-        return [*revocations(plan), *(() if says_retain(resource) else ended_reasons(plan))]
+        return [*revocations(plan), *(() if says_retain(resource) else changed_reasons(plan))]
 
     def finalize(self, resource: Resource) -> None:
         """Take the user out, unless the policy is Retain or something else asks for the group."""

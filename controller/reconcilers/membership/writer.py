@@ -60,19 +60,22 @@ def revocations(plan: AccessPlan) -> list[Leave]:
     ]
 
 
-def ended_reasons(plan: AccessPlan) -> list[Change]:
-    """Name the groups in which the account stays although one of its reasons ends.
+def changed_reasons(plan: AccessPlan) -> list[Change]:
+    """Name the groups in which the account stays, while a reason ends or spec.groups takes over.
 
-    A deletion in dry-run must wait for these too. Else the reason would outlive its object, and
-    keep the member when the other reasons have ended.
+    A deletion in dry-run must wait for these too. Else an ended reason would outlive its object and
+    keep the member, or a retained account would leave with its last membership.
     """
     user, changes = plan.account.user.id, list[Change]()
     for each in plan.decisions:
-        before = {r.key for r in plan.facts.groups[each.group.id].reasons}
-        stays = each.group.id in plan.account.group_ids and each.verdict is not Verdict.LEAVE
-        if stays and before - {r.key for r in each.reasons}:
-            name = each.group.display_name
+        group, name = plan.facts.groups[each.group.id], each.group.display_name
+        if not group.is_member or each.verdict is Verdict.LEAVE:
+            continue
+        is_named = any(r.source is Source.GROUPS for r in each.reasons)
+        if {r.key for r in group.reasons} - {r.key for r in each.reasons}:
             changes.append(Change(f"keep {user} in {name} for its other reasons only"))
+        elif is_named and not group.reason_of(Source.GROUPS):
+            changes.append(Change(f"keep {user} in {name} for its spec.groups too"))
     return changes
 
 

@@ -44,7 +44,7 @@ from controller.reconcilers.membership.generated import (
 )
 from controller.reconcilers.membership.writer import (
     Members,
-    ended_reasons,
+    changed_reasons,
     grants,
     later_joins,
     revocations,
@@ -91,7 +91,7 @@ class UserDeletion:
             declared = self._declared(resource, user, retaining=True)
             declared, _ = self.memberships.ask_admission(declared, resource)
             plan = plan_access(declared, user)
-            later = [*ended_reasons(plan), *later_joins(plan)]
+            later = [*changed_reasons(plan), *later_joins(plan)]
             return [*self._plan_last_spec(declared, resource, user), *later, *changes]
         return changes
 

@@ -1468,3 +1468,16 @@ an adopted account keeps the group that it had before its name and its membershi
     - [settle]
     - [delete_all, lldap-system, background]
     - [settle]
+a retained user in dry-run waits until its name has taken a membership over:
+  steps:
+    - [create, green, {}]
+    - [create, bob, {deletionPolicy: Retain, groups: [green]}]
+    - [create, bob-green, {}]
+    - [settle]
+    - [rest, bob, dry-run]
+    - [delete, bob, background]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
+    - [delete, bob-green, background]
+    - [settle]
