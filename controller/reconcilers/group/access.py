@@ -71,6 +71,11 @@ class GroupMembers:
         _refuse_broken_includes(declared, resource, group)
         return note
 
+    def wake_including(self, names: Iterable[str]) -> None:
+        """Queue the groups that include these names. A renaming can come long after its edit."""
+        for each in self.declarations().cache.groups_above(names):
+            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+
     def _wake_protected(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""
         for member in declared.mirror.members(group.id):

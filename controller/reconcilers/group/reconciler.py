@@ -62,10 +62,13 @@ class GroupReconciler:
         """Change the group to match the spec. Members are removed whatever else fails."""
         self._warn_of_name(resource)
         failures, note = Failures(), ""
+        former = set(map(name_of, self.ownership.entries(resource)))
         with failures.deferred():
             task = self._begin(resource)
             self.entries.converge(task, self)
         owned = self.ownership.entries(resource)
+        if freed := former - set(map(name_of, owned)):
+            self.members.wake_including(freed)
         group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
         if isinstance(group, Group) and not is_built_in(group.display_name):
             note = self.members.converge(resource, group)
