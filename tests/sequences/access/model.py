@@ -358,7 +358,7 @@ class Model(MembershipRules, RecycleBinRules):
             is_open = why <= {INCLUDED} if len(going) > 1 else why == {INCLUDED}
             if user in leavers and group in including and is_open:
                 (why.add if self.either(f"{user} stayed in {group}") else why.discard)(INCLUDED)
-        for user, group in sorted(named):
+        for user, group in sorted(self._members):
             # Without its object an included group keeps members, unless the user left first.
             obj, why = self.acting(group), self.reasons[user, group]
             below = set(going) & set(obj.spec.get("includeGroups") or ()) if obj else ()

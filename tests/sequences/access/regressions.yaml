@@ -1481,3 +1481,22 @@ a retained user in dry-run waits until its name has taken a membership over:
     - [settle]
     - [delete, bob-green, background]
     - [settle]
+an inclusion moves to a group of another namespace that is retained:
+  steps:
+    - [create, green, {includeGroups: [lldap_admin]}]
+    - [create, blue, {allowedNamespaces: [lldap-system], deletionPolicy: Retain}]
+    - [create, ann, {groups: [blue, lldap_admin]}]
+    - [settle]
+    - [edit, green, {includeGroups: [blue]}]
+    - [delete, blue, background]
+    - [settle]
+an including group hears of a renaming that had to wait:
+  settings: {deletion_delay: 30, namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: [team-b], includeGroups: [red]}]
+    - [create, red, {}]
+    - [settle]
+    - [rename_group, red, onto a name that is being freed]
+    - [settle]
+    - [delete, red, background]
+    - [settle]
