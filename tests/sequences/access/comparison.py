@@ -15,7 +15,7 @@ from tests.sequences.access.model import Model
 from tests.sequences.access.observer import Observer
 from tests.sequences.access.player import Player
 from tests.sequences.access.possible import INTERRUPTIONS, is_possible
-from tests.sequences.access.state import BUILT_IN, GROUPS, USERS
+from tests.sequences.access.state import BUILT_IN, GROUPS, INCLUDED, USERS
 
 
 class Comparison:
@@ -74,7 +74,7 @@ class Comparison:
         certain, possible = set.intersection(*allowed), set.union(*allowed)
         wrong = [f"missing: {fact}" for fact in certain - seen]
         wrong += [f"unwanted: {fact}" for fact in seen - possible]
-        wrong += [f"not so for a while: {fact}" for fact in self._interrupted(seen)]
+        wrong += [f"not so for a while: {fact}" for fact in self._interrupted(seen, before[0])]
         wrong += self._lost_secrets(logins)
         broken = [set(model.broken_promises(logins)) for model in self.models]
         wrong += set.intersection(*broken)
@@ -105,11 +105,16 @@ class Comparison:
                 return min((claims.false_preview(name, said, *each) for each in pairs), key=len)
         return []
 
-    def _interrupted(self, seen):
+    def _interrupted(self, seen, reasons):
         """What was wanted after every step, and yet was taken away in between."""
         if ["restore_lldap"] in self._round:
             return set()
         throughout = seen.intersection(*self._wanted)
+        for (user, group), why in reasons.items():
+            # A revocation waits for no new LldapGroup that is going to include the user.
+            is_new = ["create", group] in (step[:2] for step in self._round)
+            if is_new and INCLUDED in self.models[0].reasons[user, group] - why:
+                throughout.discard(f"{user} is in {group}")
         in_lldap = {f for f in throughout if f.endswith(" exists") or " is in " in f}
         return in_lldap - in_lldap.intersection(*self.observer.moments)
 

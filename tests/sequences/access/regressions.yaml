@@ -1500,3 +1500,16 @@ an including group hears of a renaming that had to wait:
     - [settle]
     - [delete, red, background]
     - [settle]
+a name ends before the new object of its group includes the user:
+  steps:
+    - [create, blue, {allowedNamespaces: [lldap-system]}]
+    - [create, green, {}]
+    - [create, red, {}]
+    - [create, ann, {groups: [blue]}]
+    - [settle]
+    - [edit, green, {includeGroups: [blue]}]
+    - [force_delete, blue]
+    - [stop_lldap]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green, red]}]
+    - [edit, ann, {groups: [red]}]
+    - [settle]
