@@ -30,7 +30,7 @@ class GrantRecords:
         self._signer = signer
         self._instance = instance
         self._last_seen: dict[str, tuple[str, ...]] = {}  # The key is the account's uuid.
-        self._lock = threading.Lock()  # It guards the next two.
+        self._lock = threading.Lock()  # It guards the next two, and replacing a copy.
         self._holders: dict[int, set[str]] = {}  # These are user ids, by the id of the group.
         self._generation = 0  # This is the generation of the cache that they are from.
 
@@ -50,9 +50,19 @@ class GrantRecords:
 
     def remember(self, user: User) -> None:
         """Note that the operator has written the attribute as `user` has it."""
-        self._last_seen[user.uuid] = stored_values(user)
         with self._lock:
+            self._last_seen[user.uuid] = stored_values(user)
             self._index_locked(user)
+
+    def follow(self, mirror: Mirror, user_id: str) -> None:
+        """Copy a record that another operator or an older database has brought, if it is valid."""
+        with self._lock:  # A write that the cache does not show yet is remembered after this.
+            user = mirror.user(user_id)
+            if user is None or not (values := stored_values(user)):
+                return
+            seen = self._last_seen.get(user.uuid, values)
+            if seen != values and parse_record(seen).revision <= parse_record(values).revision:
+                self._last_seen[user.uuid] = values
 
     def forget(self, user: User) -> None:
         """Drop the copy of an account that is deleted."""

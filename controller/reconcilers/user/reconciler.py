@@ -254,6 +254,7 @@ class UserReconciler:
         plan = plan_for(declared, self.directory.latest(task.user))
         task.live = plan.account.user
         self.members.set_timer(declared, plan)
+        declared.records.follow(declared.mirror, plan.account.user.id)
         declared.records.copy_to_status(plan.account.user, task.resource)
         return compare_user(task, plan, self.logins.observer.facts(task))
 

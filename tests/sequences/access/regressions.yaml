@@ -1513,3 +1513,16 @@ a name ends before the new object of its group includes the user:
     - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green, red]}]
     - [edit, ann, {groups: [red]}]
     - [settle]
+a record from an older database is put back when somebody erases it:
+  steps:
+    - [create, green, {allowedNamespaces: [team-a], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete, blue, background]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+    - [erase_grants, cyd]
+    - [settle]
