@@ -32,6 +32,7 @@ def test_a_user_is_found_by_its_id_its_secret_and_its_attributes():
     assert found_under(LLDAP_USER, spec) == {
         "target": ["alice.smith"],
         "secret": ["a/s"],
+        "previewed": [],
         "ends": ["ends"],
         "deleting": [],
         "attribute": ["User/costcenter", "User/phone"],
