@@ -33,6 +33,7 @@ class Model(MembershipRules, RecycleBinRules):
         self._were_binned = {}  # entries that an older database shows outside the recycle bin
         self._outsiders_groups = []
         self._orphans = {}  # generated memberships that the garbage collector may not have seen
+        self._erased = set()  # users whose record of grants was erased in this round
         self._former = {}  # the uuids at the last comparison
 
     # --- what people do in Kubernetes ----------------------------------------------------------
@@ -155,6 +156,9 @@ class Model(MembershipRules, RecycleBinRules):
     def set_by_hand(self, name):
         self.entries[name].attribute = "by hand"
 
+    def erase_grants(self, user):
+        self._erased.add(user)
+
     def change_password(self, user):
         account = self.entries[user]
         account.password, account.follows, account.lacks_password = OWN, (), ""
@@ -216,7 +220,12 @@ class Model(MembershipRules, RecycleBinRules):
 
     def settle(self):
         """Do what the operator has to."""
-        self._refused, self._orphans = set(), {}
+        for (user, group), why in self.reasons.items():
+            # The status of a membership does not say whether it found the member there.
+            is_unknown = self._restarts and user in self._erased and WRITTEN in why
+            if is_unknown and self.either(f"{user} seems found in {group}"):
+                why.add(HAND)
+        self._refused, self._orphans, self._erased = set(), {}, set()
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
         self.claim_all()
@@ -288,9 +297,9 @@ class Model(MembershipRules, RecycleBinRules):
             is_new = entry.lacks_password == "never set"
             if entry.disabled and entry.is_undated and not self.locks_out(obj):
                 is_known = self.either(f"{name} is known never to have had a password")
-                is_new |= is_known
+                is_new = is_known or (is_new and self.dates == "none")
                 if self.dates != "none":  # The upgrade has given it a newer date.
-                    entry.lacks_password = "never set" if is_known else "revoked"
+                    entry.lacks_password = "never set" if is_new else "revoked"
             if entry.disabled and is_new:
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
             entry.disabled = self.locks_out(obj)

@@ -1526,3 +1526,26 @@ a record from an older database is put back when somebody erases it:
     - [settle]
     - [erase_grants, cyd]
     - [settle]
+an account that was disabled without dates waits for its password after an upgrade:
+  settings: {dates: none}
+  steps:
+    - [create, green, {}]
+    - [create, ann, {disabled: true}]
+    - [settle]
+    - [upgrade_lldap]
+    - [force_delete, ann]
+    - [create, ann, {passwordPolicy: Manage}]
+    - [edit, ann, {groups: [green]}]
+    - [settle]
+a membership counts as found once record and memory are lost:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, red, {deletionPolicy: Retain}]
+    - [create, bob, {groups: [red, blue], passwordPolicy: GenerateOnce}]
+    - [create, bob-red, {}]
+    - [settle]
+    - [add_by_hand, bob, lldap_admin]
+    - [erase_grants, bob]
+    - [delete_all, team-b, background]
+    - [crash_at_write, 2]
+    - [settle]
