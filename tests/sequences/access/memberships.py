@@ -225,7 +225,12 @@ class MembershipRules(State):
             # Such an account is given no reason, but a manifest that names it still counts.
             spared = listed or group in self.objects[user].admitted
         others = why if self.is_disabled(user) else why - {INCLUDED}
-        return others and obj and obj.spec.get("exactMembers") and not (asked or spared)
+        if not (others and obj and obj.spec.get("exactMembers")) or spared:
+            return False
+        if asked and WRITTEN not in why and not self.entries[user].origin:
+            # A deletion that did not need lldap has left the owner attribute there.
+            asked = self.either(f"{user} was retained with its owner attribute")
+        return not asked
 
     def keep_exact_members(self, user):
         pairs = [(user, group) for group in GROUPS + BUILT_IN if self._is_stranger(user, group)]

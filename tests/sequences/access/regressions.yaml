@@ -1549,3 +1549,15 @@ a membership counts as found once record and memory are lost:
     - [delete_all, team-b, background]
     - [crash_at_write, 2]
     - [settle]
+an exact group removes a retained account whose new object is paused:
+  steps:
+    - [create, green, {allowedNamespaces: ['*']}]
+    - [create, cyd, {groups: [green]}]
+    - [settle]
+    - [edit, cyd, {deletionPolicy: Retain}]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {}]
+    - [rest, cyd, paused]
+    - [edit, green, {exactMembers: true}]
+    - [settle]
