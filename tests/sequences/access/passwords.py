@@ -54,11 +54,11 @@ class PasswordPromises(State):
         policy, name = self.policy(user), self.secret_of(user)
         if policy not in GENERATING:
             self.released |= self.generated_for(user).keys()
+        if obj.wants_reset:
+            obj.ignores_reset = policy not in FOR_PEOPLE or self.locks_out(obj)
+            obj.wants_reset = not (obj.ignores_reset or obj.is_new)
         if self.protectors(user):
             return
-        if obj.wants_reset:
-            obj.ignores_reset = policy not in FOR_PEOPLE or account.disabled
-            obj.wants_reset = not (obj.ignores_reset or obj.is_new)
         if account.disabled:
             account.trusted_by = obj.uid
             self.lock_out(user)

@@ -1561,3 +1561,15 @@ an exact group removes a retained account whose new object is paused:
     - [rest, cyd, paused]
     - [edit, green, {exactMembers: true}]
     - [settle]
+a reset that the policy ignores stays ignored for a protected account:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [make_by_hand, cyd]
+    - [create, cyd, {}]
+    - [settle]
+    - [write_secret, cyd-1]
+    - [add_by_hand, cyd, lldap_admin]
+    - [reset_password, cyd]
+    - [settle]
+    - [edit, cyd, {passwordPolicy: GenerateOnce}]
+    - [settle]
