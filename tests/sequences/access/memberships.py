@@ -200,16 +200,22 @@ class MembershipRules(State):
             return False
         adds = consents and self.owner(other) and other not in obj.misnamed and not obj.deleted
         stays = (user, group) in self._refused and not self.is_disabled(user)
-        adds = adds and (stays or self._takes_new(user, group) or self._was_unowned(user))
+        adds = adds and (stays or self._takes_new(user, group))
         # A former name means the renamed group only for whom it has included before.
         is_meant = other not in obj.misnamed or (user, group, other) in self._included
         return adds or (is_meant and (user, group) in self._members)
 
-    def _was_unowned(self, user):
+    def include_before_claim(self, user):
         """Only an object that has taken the account makes it wait for its password."""
-        has_groups = any(member == user for member, _ in self._members)
-        is_new = has_groups and self.awaits_password(user) and self.objects[user].is_new
-        return is_new and self.either(f"{user} was included before its object came")
+        obj = self.objects.get(user)
+        if not obj or obj.owns or obj.resting or self.policy(user) not in ENFORCING:
+            return
+        acting = filter(None, map(self.acting, GROUPS))
+        included = [other for each in acting for other in each.spec.get("includeGroups") or ()]
+        is_included = any(self.reasons[user, other] for other in included)
+        if is_included and self.either(f"{user} was included before its object came"):
+            self.follow_includes(user)
+            self._members |= {(user, group) for group in GROUPS if self.reasons[user, group]}
 
     def _takes_namespace_of(self, group, other):
         is_local = self.home(group) == self.home(other)

@@ -256,6 +256,8 @@ class Model(MembershipRules, RecycleBinRules):
         """Create and adopt accounts and groups, which comes before any change of members."""
         self._look_at_bin()
         for name in GROUPS + USERS:
+            if name in USERS:
+                self.include_before_claim(name)
             self._claim(name)
             self._follow_attribute(name)
 

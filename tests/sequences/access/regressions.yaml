@@ -1573,3 +1573,19 @@ a reset that the policy ignores stays ignored for a protected account:
     - [settle]
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
+a name keeps a group that included the account before its object came:
+  settings: {deletion_delay: 30}
+  steps:
+    - [write_secret, bob-1]
+    - [create, green, {}]
+    - [create, blue, {allowedNamespaces: ['*'], exactMembers: true}]
+    - [create, bob, {expiresAt: '2031-01-01', groups: [green], passwordPolicy: InitialOnly}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete, bob, background]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+    - [create, bob, {groups: [blue], passwordPolicy: Generate}]
+    - [edit, blue, {includeGroups: [green]}]
+    - [settle]
