@@ -127,30 +127,29 @@ class Comparison:
         self.observer.moments.clear()
 
 
-def _orders(model, answers=None):
-    """Yield it settled, once for each way in which what the manual leaves open can turn out."""
+def _orders(model, work=Model.settle, answers=None):
+    """Yield it after the work, once for each outcome that the manual leaves open."""
     settled, answers = deepcopy(model), dict(answers or {})
     asked = settled.open = dict(answers)
-    settled.settle()
+    work(settled)
     settled.open = {}
     yield settled
     for fact in [each for each in asked if each not in answers]:
-        yield from _orders(model, answers | {fact: True})
+        yield from _orders(model, work, answers | {fact: True})
         answers[fact] = False
 
 
 def _outcomes(model):
     """Yield it halfway, at each point where the operator may have stopped, and settled."""
-    halfway = deepcopy(model)
-    halfway.claim_all()
-    halfway.give_up_first_passwords()
-    yield halfway
-    leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
-    for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
-        leaving.leave_if_disabled(user)
-        leaving.entries[user].disabled &= model.entries[user].disabled
-    if leaving.reasons != halfway.reasons:
-        yield leaving
+    for halfway in _orders(model, Model.claim_all):
+        halfway.give_up_first_passwords()
+        yield halfway
+        leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
+        for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
+            leaving.leave_if_disabled(user)
+            leaving.entries[user].disabled &= model.entries[user].disabled
+        if leaving.reasons != halfway.reasons:
+            yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
         unadmitted = deepcopy(model)  # Revocations come before admission is asked.
         unadmitted.denied = {*GROUPS, *BUILT_IN}

@@ -1589,3 +1589,17 @@ a name keeps a group that included the account before its object came:
     - [create, bob, {groups: [blue], passwordPolicy: Generate}]
     - [edit, blue, {includeGroups: [green]}]
     - [settle]
+an account from the recycle bin is enabled before a crash and a pause:
+  settings: {dates: none, recycle_bin: true}
+  steps:
+    - [create, red, {allowedNamespaces: ['*']}]
+    - [create, cyd, {}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {passwordPolicy: Generate}]
+    - [crash_at_write, 6]
+    - [rest, cyd, paused]
+    - [settle]
+    - [create, cyd-red, {}]
+    - [settle]
