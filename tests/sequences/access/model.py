@@ -186,7 +186,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.find_overdue([] if now and now.binned == entry.binned else [name])
             if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
                 self._were_binned[name] = now, remembered
-            elif not entry.binned:
+            if not entry.binned:
                 entry.is_declared = bool(now and now.is_declared and name in self.objects)
         for name in self.objects.keys() & {*USERS, *GROUPS}:
             self.objects[name].owns = False

@@ -1603,3 +1603,16 @@ an account from the recycle bin is enabled before a crash and a pause:
     - [settle]
     - [create, cyd-red, {}]
     - [settle]
+an older database takes a group out of the recycle bin, and a crash forgets that:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, green, {attribute: '1'}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete, green, background]
+    - [settle]
+    - [restore_lldap]
+    - [crash_at_write, 8]
+    - [settle]
+    - [create, green, {}]
+    - [settle]
