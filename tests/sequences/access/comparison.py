@@ -46,11 +46,16 @@ class Comparison:
             return self._compare(logins)
         self._round.append(step)
         if step[0] in INTERRUPTIONS:
+            self._let_go(self.observer.statuses())
             self.models += [each for model in self.models for each in _outcomes(model)]
         for model in self.models:
             tell(model, step)
             self._wanted.append(next(_orders(model)).facts())
         return sorted(self._lost_secrets(logins))
+
+    def _let_go(self, statuses):
+        for model in self.models:
+            model.let_go([name for name in model.objects if name not in statuses])
 
     def _note_statuses(self):
         if [each[0] for each in self._round] == ["rest"]:
@@ -67,8 +72,7 @@ class Comparison:
     def _compare(self, logins):
         seen, statuses = self.observer.facts(), self.observer.statuses()
         before = [model.reasons for model in self.models]
-        for model in self.models:
-            model.let_go([name for name in model.objects if name not in statuses])
+        self._let_go(statuses)
         self.models = [each for model in self.models for each in _orders(model)]
         allowed = [model.facts() for model in self.models]
         certain, possible = set.intersection(*allowed), set.union(*allowed)

@@ -1616,3 +1616,14 @@ an older database takes a group out of the recycle bin, and a crash forgets that
     - [settle]
     - [create, green, {}]
     - [settle]
+a deletion in dry-run ends before its built-in group is paused:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, cyd, {deletionPolicy: Retain, disabled: true}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_admin]
+    - [rest, cyd, dry-run]
+    - [delete, cyd, background]
+    - [lose_lldap_at_write, 3]
+    - [rest, lldap_admin, paused]
+    - [settle]
