@@ -56,13 +56,16 @@ class GrantRecords:
 
     def follow(self, mirror: Mirror, user_id: str) -> None:
         """Copy a record that another operator or an older database has brought, if it is valid."""
-        with self._lock:  # A write that the cache does not show yet is remembered after this.
-            user = mirror.user(user_id)
-            if user is None or not (values := stored_values(user)):
-                return
-            seen = self._last_seen.get(user.uuid, values)
-            if seen != values and parse_record(seen).revision <= parse_record(values).revision:
-                self._last_seen[user.uuid] = values
+        if self._has_newer_record(mirror.user(user_id)):
+            with self._lock:  # A write that the cache does not show yet is remembered after this.
+                if (user := mirror.user(user_id)) and self._has_newer_record(user):
+                    self._last_seen[user.uuid] = stored_values(user)
+
+    def _has_newer_record(self, user: User | None) -> bool:
+        if user is None or not (values := stored_values(user)):
+            return False
+        seen = self._last_seen.get(user.uuid, values)
+        return seen != values and parse_record(seen).revision <= parse_record(values).revision
 
     def forget(self, user: User) -> None:
         """Drop the copy of an account that is deleted."""

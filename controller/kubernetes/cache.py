@@ -307,7 +307,8 @@ def names_in(spec: Object, field: str) -> list[str]:
     return [name for name in names if isinstance(name, str)] if isinstance(names, list) else []
 
 
-def _included(obj: Object) -> Iterable[str]:
+def included_names(obj: Object) -> Iterable[str]:
+    """Return the group keys in spec.includeGroups."""
     return set(map(group_key, names_in(_spec(obj), "includeGroups")))
 
 
@@ -364,7 +365,7 @@ _FUNCTIONS: dict[str, dict[str, IndexFunction]] = {
     LLDAP_GROUP.kind: {
         TARGET: _field("displayName", group_key),
         ATTRIBUTE: _attributes(Target.GROUP),
-        INCLUDED: _included,
+        INCLUDED: included_names,
     },
     LLDAP_MEMBERSHIP.kind: {
         TARGET: _membership,

@@ -20,6 +20,7 @@ from controller.harness.conditions import find, is_ready, ready_of
 from controller.kubernetes.cache import (
     OUR_ANNOTATIONS,
     Cache,
+    included_names,
     names_in,
     on_other_target,
     targets_of,
@@ -47,7 +48,12 @@ def queue_recount(queues: Queues, group: Resource) -> None:
 def queue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
     """Queue the including groups that lack the account, which its LldapUser may have held back."""
     groups = filter(None, map(mirror.group, sorted(mirror.groups_of(user_id))))
-    names = dict.fromkeys(group_key(group.display_name) for group in groups)
+    queue_groups_above(queues, cache, [group_key(group.display_name) for group in groups])
+
+
+def queue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
+    """Queue the groups that include one of these group keys, and are not among them."""
+    names = dict.fromkeys(groups)
     for each in cache.groups_above(names):
         if claim_of(each) not in names:
             queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
@@ -216,8 +222,7 @@ class KindHandler:
 
     def _tell_dry_runs(self, group: Object) -> None:
         """Queue the users in dry-run, which have no generated membership to pass the news on."""
-        included = map(group_key, names_in(group.get("spec") or {}, "includeGroups"))
-        for name in (*self._targets(group), *included):
+        for name in (*self._targets(group), *sorted(included_names(group))):
             for user in self._cache.dry_run_users_naming(name):
                 self._queues.add(user.kind, user.key, PRIORITY_LISTED)
 

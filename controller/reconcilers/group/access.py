@@ -28,6 +28,7 @@ from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.membership.resolver import allow_namespace_advice
 from controller.reconcilers.membership.writer import Members, grants, revocations
 from controller.telemetry.events import EventReason, EventRecorder
+from controller.watching.handlers import queue_groups_above
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, User
 from lldap.names import group_key
@@ -73,8 +74,7 @@ class GroupMembers:
 
     def wake_including(self, names: Iterable[str]) -> None:
         """Queue the groups that include these names. A renaming can come long after its edit."""
-        for each in self.declarations().cache.groups_above(names):
-            self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+        queue_groups_above(self.queues, self.declarations().cache, names)
 
     def _wake_protected(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""
