@@ -7,6 +7,7 @@ from controller.harness import Object
 from lldap import Group, User
 
 EDGE_FIELDS = ("userId", "userUuid", "groupId", "groupUuid")
+ADDED = "addedByOperator"
 
 
 @dataclass(frozen=True, slots=True)

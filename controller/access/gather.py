@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import cache, partial
 
 from controller.access.declarations import Account, Declarations, is_finalized
-from controller.access.edge import Edge
+from controller.access.edge import ADDED, Edge
 from controller.access.facts import (
     AccountFacts,
     Admission,
@@ -16,7 +16,7 @@ from controller.access.facts import (
 )
 from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Author, Grant, Source
-from controller.access.privileges import may_write
+from controller.access.privileges import is_protected
 from controller.access.reach import names_in_reach
 from controller.access.specs import (
     KEPT_AT_GENERATION,
@@ -67,9 +67,7 @@ def gather_facts(
         is_active=account.active_owner is not None,
         is_disabled=account.disabled,
         has_disabled_address=has_disabled_address(user),
-        is_protected=bool(
-            account.disabled and owner and not may_write(declared, owner.namespace, user)
-        ),
+        is_protected=account.disabled and is_protected(declared, account),
         is_finalizing=declared.retaining and declared.is_subject(owner),
         is_returning=not owner and _is_returning(declared, user, rivals),
         is_own_account=user.id == rules.own_user,
@@ -349,7 +347,7 @@ def _implied_reasons(
             source=Source.GROUPS,
             group_id=group.id,
             group_uuid=group.uuid,
-            given=bool(recorded) and all(r.given for r in recorded),
+            given=each.recorded.get(ADDED, bool(recorded)) and all(r.given for r in recorded),
             shared=like.shared if like else bool(home and home.namespace != each.namespace),
             namespace=each.namespace,
             name=group_name_of(each),

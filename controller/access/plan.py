@@ -14,7 +14,7 @@ from controller.access.grants import (
     parse_record,
     stored_values,
 )
-from controller.access.privileges import gives_rights, may_write
+from controller.access.privileges import gives_rights, is_protected
 from controller.access.verdict import Cause, Decision, State, Verdict
 from controller.ownership.entries import claim_of, name_of
 from lldap import Group, User
@@ -152,8 +152,8 @@ def lost_groups(declared: Declarations, user: User) -> list[str]:
     """Return the groups of the account that no manifest would bring back once it has left them."""
     account = declared.account(user)
     groups = declared.groups(account.group_ids)
-    is_protected = account.owner and not may_write(declared, account.owner.namespace, user)
-    kept = frozenset(g.id for g in groups if is_protected and not account.record.reasons_for(g))
+    unrecorded = (group.id for group in groups if not account.record.reasons_for(group))
+    kept = frozenset(unrecorded if is_protected(declared, account) else ())
     facts = gather_facts(declared, replace(account, disabled=False, group_ids=kept), groups)
     facts = replace(facts, joining_blocked=None)  # That wait ends when the account is enabled.
     decisions = (decide(facts, facts.groups[group.id]) for group in groups if group.id not in kept)

@@ -42,6 +42,12 @@ def may_write(declared: Declarations, namespace: str, entry: Entry) -> bool:
     return not protecting_groups(declared, namespace, entry)
 
 
+def is_protected(declared: Declarations, account: Account) -> bool:
+    """Tell whether the account has an LldapUser that may not change it."""
+    owner = account.owner
+    return owner is not None and not may_write(declared, owner.namespace, account.user)
+
+
 def protecting_groups(declared: Declarations, namespace: str, entry: Entry) -> list[str]:
     """Return the built-in groups that keep objects of the namespace from changing the account."""
     if isinstance(entry, Group) or declared.rules.may_write_privileged(namespace):

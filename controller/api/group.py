@@ -213,6 +213,14 @@ _MEMBERSHIP_STATUS: Final = status(
     Field(name="userUuid", type=String(), description="The uuid that lldap gave the user."),
     GROUP_ID,
     Field(name="groupUuid", type=String(), description="The uuid that lldap gave the group."),
+    Field(
+        name="addedByOperator",
+        type=Boolean(),
+        description=(
+            "True if the operator added the user to the group, false if the user was a member "
+            "before. A generated membership does not have this field."
+        ),
+    ),
 )
 
 LLDAP_MEMBERSHIP: Final = Kind(

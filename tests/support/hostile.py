@@ -315,6 +315,7 @@ ATTEMPTS = {
         "status.userUuid": ("uuid of victim", "uuid of ceo", ""),
         "status.groupId": (1, 2, 3, 4, 5, 6, 7, -1),
         "status.groupUuid": ("uuid of victims", "uuid of board", ""),
+        "status.addedByOperator": (True, False),
         "status.seal": _SEALS,
     },
     "LldapAttributeSchema": {

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
-from controller.access.edge import EDGE_FIELDS, Edge
+from controller.access.edge import ADDED, EDGE_FIELDS, Edge
 from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, decide_one, plan_access
@@ -136,6 +136,9 @@ class MembershipReconciler:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, declared.rules)
             )
+        if not is_generated(resource):  # The LldapUser's copy of the record omits this membership.
+            reasons = declared.account(user).record.reasons_for(group)
+            resource.status[ADDED] = bool(reasons) and all(each.given for each in reasons)
         return _verified(declared, resource, Edge.between(user, group))
 
     def _with_expiry_warning(
@@ -167,7 +170,7 @@ class MembershipReconciler:
         if edge is None:
             return
         if not declared.mirror.member(edge.user_id, edge.group_id):
-            for name in (*EDGE_FIELDS, "seal"):
+            for name in (*EDGE_FIELDS, ADDED, "seal"):
                 resource.status.pop(name, None)
         elif resource.recorded.get("server") == declared.mirror.server_uuid and (
             edge.user_id != user_id_of(resource)

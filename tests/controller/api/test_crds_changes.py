@@ -132,6 +132,7 @@ STATUS = {
         "userUuid": "1-2",
         "groupId": 4,
         "groupUuid": "3-4",
+        "addedByOperator": True,
         "seal": "aa",
     },
     LLDAP_ATTRIBUTE_SCHEMA: COMMON,

@@ -33,7 +33,6 @@ class Model(MembershipRules, RecycleBinRules):
         self._were_binned = {}  # entries that an older database shows outside the recycle bin
         self._outsiders_groups = []
         self._orphans = {}  # generated memberships that the garbage collector may not have seen
-        self._erased = set()  # users whose record of grants was erased in this round
         self._former = {}  # the uuids at the last comparison
 
     # --- what people do in Kubernetes ----------------------------------------------------------
@@ -148,7 +147,7 @@ class Model(MembershipRules, RecycleBinRules):
     crash_at_write = stop_operator
 
     def make_by_hand(self, name):
-        self.entries[name] = Entry(self.new_number(), password=OWN)
+        self.entries[name] = Entry(self.new_number(), password=OWN, had_password=True)
 
     def add_by_hand(self, user, group):
         self.reasons[user, group].add(HAND)
@@ -156,12 +155,13 @@ class Model(MembershipRules, RecycleBinRules):
     def set_by_hand(self, name):
         self.entries[name].attribute = "by hand"
 
-    def erase_grants(self, user):
-        self._erased.add(user)
+    def erase_grants(self, _user):
+        """The operator puts the record back."""
 
     def change_password(self, user):
         account = self.entries[user]
         account.password, account.follows, account.lacks_password = OWN, (), ""
+        account.had_password = True
 
     def change_key(self):
         self.backup = None
@@ -220,12 +220,7 @@ class Model(MembershipRules, RecycleBinRules):
 
     def settle(self):
         """Do what the operator has to."""
-        for (user, group), why in self.reasons.items():
-            # The status of a membership does not say whether it found the member there.
-            is_unknown = self._restarts and user in self._erased and WRITTEN in why
-            if is_unknown and self.either(f"{user} seems found in {group}"):
-                why.add(HAND)
-        self._refused, self._orphans, self._erased = set(), {}, set()
+        self._refused, self._orphans = set(), {}
         self._members = {pair for pair, why in self.reasons.items() if why}
         self._included = {each for each in self._inclusions if INCLUDED in self.reasons[each[:2]]}
         self.claim_all()
@@ -298,7 +293,7 @@ class Model(MembershipRules, RecycleBinRules):
             entry = self.entries[name]
             is_new = entry.lacks_password == "never set"
             if entry.disabled and entry.is_undated and not self.locks_out(obj):
-                is_known = self.either(f"{name} is known never to have had a password")
+                is_known = not entry.had_password and self.either(f"{name} is known to be new")
                 is_new = is_known or (is_new and self.dates == "none")
                 if self.dates != "none":  # The upgrade has given it a newer date.
                     entry.lacks_password = "never set" if is_new else "revoked"

@@ -126,5 +126,6 @@ class PasswordPromises(State):
         for user in filter(self.entries.get, USERS):
             account = self.entries[user]
             account.password, account.follows = logins.passwords.get(user), ()
+            account.had_password |= bool(account.password)
             if self.dates == "none" and not account.disabled:
                 account.lacks_password = ""  # From now on nobody can tell.

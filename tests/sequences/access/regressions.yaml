@@ -1537,7 +1537,7 @@ an account that was disabled without dates waits for its password after an upgra
     - [create, ann, {passwordPolicy: Manage}]
     - [edit, ann, {groups: [green]}]
     - [settle]
-a membership counts as found once record and memory are lost:
+a membership's status says that it gave the group once record and memory are lost:
   settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
   steps:
     - [create, red, {deletionPolicy: Retain}]
@@ -1626,4 +1626,25 @@ a deletion in dry-run ends before its built-in group is paused:
     - [delete, cyd, background]
     - [lose_lldap_at_write, 3]
     - [rest, lldap_admin, paused]
+    - [settle]
+an adopted account gives back only what a membership gave, though its record was erased:
+  steps:
+    - [make_by_hand, ann]
+    - [create, red, {}]
+    - [create, green, {}]
+    - [create, ann, {}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [settle]
+    - [create, ann-red, {}]
+    - [create, ann-green, {}]
+    - [settle]
+    - [stop_operator]
+    - [erase_grants, ann]
+    - [settle]
+    - [edit, ann, {groups: [red, green]}]
+    - [delete, ann-red, background]
+    - [delete, ann-green, background]
+    - [settle]
+    - [delete, ann, background]
     - [settle]

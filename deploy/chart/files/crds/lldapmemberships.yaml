@@ -148,6 +148,10 @@ spec:
               groupUuid:
                 description: The uuid that lldap gave the group.
                 type: string
+              addedByOperator:
+                description: True if the operator added the user to the group, false if the user was a
+                  member before. A generated membership does not have this field.
+                type: boolean
               reconcileAt:
                 description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string
