@@ -62,7 +62,7 @@ def test_nothing_is_written_but_the_record_of_grants_and_new_status_fields(bed):
         assert new["spec"] == old["spec"]
         assert {name: new["status"][name] for name in old["status"]} == old["status"]
         added |= new["status"].keys() - old["status"].keys()
-    assert added == {"memberCount", "passwordState", "passwordServerKey"}
+    assert added == {"addedByOperator", "memberCount", "passwordState", "passwordServerKey"}
     assert all(path.endswith("/status") for _, path in bed.api_writes())
     assert bed.events.seen == []
     assert bed.mutations() == ["addUserAttribute", "updateUser"]
