@@ -206,7 +206,7 @@ def _reasons(plan: AccessPlan, decision: Decision) -> Iterator[str]:
         return
     standing = [each for each in decision.answers if each.cause is not Cause.UNADMITTED]
     is_about_to_be_recorded = decision.reasons and decision.verdict is Verdict.JOIN
-    is_recorded = plan.account.record.reasons_for(decision.group) or is_about_to_be_recorded
+    is_recorded = facts.reasons or facts.foreign_reasons or is_about_to_be_recorded
     if facts.is_member and not is_recorded:
         yield "the operator's own account" if plan.facts.is_own_account else BY_HAND
     yield from (_describe(plan, each) for each in standing)

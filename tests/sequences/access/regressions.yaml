@@ -1648,3 +1648,12 @@ an adopted account gives back only what a membership gave, though its record was
     - [settle]
     - [delete, ann, background]
     - [settle]
+access names a membership in dry-run whose record was erased:
+  steps:
+    - [create, ann, {}]
+    - [create, ann-lldap_admin, {}]
+    - [settle]
+    - [rest, ann-lldap_admin, dry-run]
+    - [erase_grants, ann]
+    - [rest, ann, paused]
+    - [settle]
