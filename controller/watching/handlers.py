@@ -30,7 +30,7 @@ from controller.kubernetes.resource import instance_of, is_suspended, service_of
 from controller.ownership.entries import claim_of
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
 from lldap import Mirror
-from lldap.names import group_key
+from lldap.names import group_key, user_key
 
 _ACCESS_FIELDS = ("allowedNamespaces", "includeGroups", "exactMembers", "disabled", "expiresAt")
 
@@ -141,9 +141,9 @@ class KindHandler:
         """Queue the group's users: a membership that was unready before passes no news on."""
         for claim in self._targets(group):
             for membership in self._cache.memberships_of_group(claim):
-                for owner in user_owners(membership.metadata):
-                    key = f"{membership.namespace}/{owner['name']}"
-                    self._queues.add(LLDAP_USER.kind, key, PRIORITY_LISTED)
+                username = user_key(str(membership.spec.get("userName")))
+                for user in self._cache.rivals(LLDAP_USER, username):
+                    self._queues.add(user.kind, user.key, PRIORITY_LISTED)
 
     def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Queue the user's rivals, and written memberships, whose messages may name its spec."""
