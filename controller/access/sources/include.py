@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from controller.access.facts import AccountFacts, GroupFacts, Inclusion
 from controller.access.grants import Source
+from controller.access.specs import is_exact
 from controller.access.verdict import Answer, Cause, State
 from controller.api.group import MAX_INCLUDE_DEPTH
 
@@ -75,7 +76,7 @@ def _find_path(
                 return path._replace(last=path.above, adds=True)
             if state is not None:
                 keeping = keeping or path._replace(adds=False)
-            above = group if path.adds and group.is_member else path.above
+            above = group if path.adds and _keeps_member(group) else path.above
             below += [
                 _Path(account.groups[each.group.id], each.adds and path.adds, above)
                 for each in group.inclusions
@@ -86,3 +87,9 @@ def _find_path(
             break
         level = below
     return keeping
+
+
+def _keeps_member(group: GroupFacts) -> bool:
+    """Tell whether an inclusion that adds nobody is enough for the account to stay in the group."""
+    is_strict = group.owner is not None and is_exact(group.owner)
+    return group.is_member and not (is_strict and group.reason_of(Source.INCLUDE) is None)
