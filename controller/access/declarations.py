@@ -65,7 +65,7 @@ class Declarations:
     subject_entry: Entry | None = None
     """The account or group that the subject has, or would get."""
     retaining: bool = False
-    """The subject, an LldapUser, is about to go and leave its account."""
+    """The subject, an LldapUser, is about to go and leave its account. An LldapGroup has gone."""
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
     """Generated memberships that the API server has just admitted, or refused (None), by `pair`."""
 
@@ -100,7 +100,7 @@ class Declarations:
         """Return the object of an account or group; that of a built-in group has it by its name."""
         own = self.subject_entry
         if own is not None and (own.id, own.uuid) == (entry.id, entry.uuid):
-            return self.subject
+            return None if self.retaining and isinstance(entry, Group) else self.subject
         if isinstance(entry, User) or not is_built_in(entry.display_name):
             return self.ownership.owner(entry)
         if name_of(entry) not in BUILT_IN_GROUPS:

@@ -1,7 +1,7 @@
 """Applies allowedNamespaces, includeGroups and exactMembers of an LldapGroup to its members."""
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
 from controller.access.grants import ENDED, Source
@@ -24,9 +24,9 @@ from controller.ownership.returning import restore_advice
 from controller.reconcilers.common.changes import Change, report_of
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.publisher import list_names
-from controller.reconcilers.group.exactmembers import ExactMembers
+from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS, ExactMembers
 from controller.reconcilers.membership.resolver import allow_namespace_advice
-from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.reconcilers.membership.writer import Members, grants, later_leaves, revocations
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.handlers import queue_groups_above
 from controller.watching.queues import PRIORITY_CHANGED, Queues
@@ -122,6 +122,19 @@ class GroupMembers:
             _refuse_broken_includes(declared, resource, group)
         except ReasonedError as error:
             changes.append(report_of(error))
+        return changes
+
+    def leaves_above(self, resource: Resource, group: Group) -> list[Change]:
+        """Return who loses an including group with exactMembers once the object is gone."""
+        declared = replace(self.declarations().of(resource, group), retaining=True)
+        mirror, above = declared.mirror, declared.cache.groups_above([name_of(group)])
+        if declared.rules.allow_unmanaged_references or not any(map(is_exact, above)):
+            return []
+        users = filter(None, map(mirror.user, sorted(mirror.members(group.id))))
+        plans = (plan_access(declared, user, [group]) for user in users)
+        changes = [each for plan in plans for each in later_leaves(plan)]
+        if changes:  # Changes of the including groups do not wake an included one.
+            self.queues.set_timer(resource, PATIENCE_SECONDS)
         return changes
 
     def _report_kept_members(

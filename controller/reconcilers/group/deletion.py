@@ -37,8 +37,11 @@ class GroupDeletion:
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List who would leave the group, and what would become of it."""
-        deletion = self.entries.preview(resource)
-        return [*self._revocations(resource), *([Change(deletion.words)] if deletion else [])]
+        deletion, group = self.entries.preview(resource), self._group_of(resource)
+        changes = self._revocations(resource)
+        if group and deletion and deletion.action is Action.RETAIN:
+            changes += self.members.leaves_above(resource, group)
+        return [*changes, *([Change(deletion.words)] if deletion else [])]
 
     def finalize(self, resource: Resource) -> None:
         """Revoke first, because the group may stay or may have to wait for its turn."""

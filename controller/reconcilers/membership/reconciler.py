@@ -49,7 +49,13 @@ from controller.reconcilers.membership.generated import (
     plan_missing_memberships,
 )
 from controller.reconcilers.membership.resolver import resolve
-from controller.reconcilers.membership.writer import Members, changed_reasons, grants, revocations
+from controller.reconcilers.membership.writer import (
+    Members,
+    changed_reasons,
+    grants,
+    later_leaves,
+    revocations,
+)
 from controller.telemetry.events import EventReason
 from controller.watching.queues import Queues
 from lldap import Group, User
@@ -203,7 +209,8 @@ class MembershipReconciler:
         plan = None if is_generated(resource) else _plan(declared, resource)
         if plan is None:
             return []
-        return [*revocations(plan), *(() if says_retain(resource) else changed_reasons(plan))]
+        changed = [] if says_retain(resource) else changed_reasons(plan)
+        return [*revocations(plan), *changed, *later_leaves(plan)]
 
     def finalize(self, resource: Resource) -> None:
         """Take the user out, unless the policy is Retain or something else asks for the group."""

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
+from controller.access.exactloss import leaves_after_deletion
 from controller.access.generated import is_generated
 from controller.access.grants import (
     GRANTS_SHAPE,
@@ -83,6 +84,15 @@ def later_joins(plan: AccessPlan) -> list[Change]:
     """Name the groups that their own objects add the account to once its LldapUser is gone."""
     user = plan.account.user.id
     return [Change(f"add {user} to {each.group.display_name}") for each in plan.joins_without_owner]
+
+
+def later_leaves(plan: AccessPlan) -> list[Change]:
+    """Name the groups that a member loses after a deletion, although the deletion retains it."""
+    user = plan.account.user.id
+    return [
+        Change(f"take {user} out of {each.group.display_name} afterwards, since {each.cause}")
+        for each in leaves_after_deletion(plan)
+    ]
 
 
 def grants(plan: AccessPlan) -> list[Change]:

@@ -47,6 +47,7 @@ from controller.reconcilers.membership.writer import (
     changed_reasons,
     grants,
     later_joins,
+    later_leaves,
     revocations,
 )
 from controller.telemetry.events import EventReason, EventRecorder
@@ -91,7 +92,7 @@ class UserDeletion:
             declared = self._declared(resource, user, retaining=True)
             declared, _ = self.memberships.ask_admission(declared, resource)
             plan = plan_access(declared, user)
-            later = [*changed_reasons(plan), *later_joins(plan)]
+            later = [*changed_reasons(plan), *later_joins(plan), *later_leaves(plan)]
             return [*self._plan_last_spec(declared, resource, user), *later, *changes]
         return changes
 

@@ -160,7 +160,8 @@ def false_preview(name, message, change, status):
         for fact, wanted in _effects(name, change)
         if fact in happened and not words & wanted
     ]
-    for user, verb, group in re.findall(r"(?:add|take) (\w+) (to|out of) (\w+)", message):
+    said = re.findall(r"(?:add|take) (\w+) (to|out of) (\w+)", message)
+    for (user, group), verb in {(user, group): verb for user, verb, group in said}.items():
         fact = f"{user} is in {group.rstrip('x')}"
         if user in USERS and (fact in change.after) != (verb == "to"):
             wrong.append(f"is wrong about: {fact}")

@@ -331,14 +331,16 @@ class Model(MembershipRules, RecycleBinRules):
         for name in gone:
             self.objects[name].is_gone = True
             if self.objects[name].deleted and self.objects[name].resting == "dry-run":
-                later = deepcopy(self)
-                later.settle()
-                if deepcopy(self).goes_without_change(name) or later.goes_without_change(name):
+                first, now, last = (deepcopy(self) for _ in range(3))
+                for other, obj in first.objects.items():  # Deletions have no order.
+                    obj.deleted &= other == name
+                last.settle()
+                if any(each.goes_without_change(name) for each in (first, now, last)):
                     self.rest(name, "")
 
     def goes_without_change(self, name):
-        for each in self.objects.values():
-            each.spec.pop("exactMembers", None)  # What that removes is the group's doing.
+        for each in self.objects.values() if self._outage else ():
+            each.spec.pop("exactMembers", None)  # The operator may not know the members.
         finished = deepcopy(self)
         finished.rest(name, "")
         self.settle()

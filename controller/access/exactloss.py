@@ -1,0 +1,49 @@
+"""Foresees whom exactMembers takes out once an object is gone, for the dry run of a deletion."""
+
+from dataclasses import replace
+
+from controller.access.decision import decide_all
+from controller.access.facts import AccountFacts, GroupFacts
+from controller.access.plan import AccessPlan
+from controller.access.specs import is_exact, says_retain
+from controller.access.verdict import Cause, Decision, Verdict
+
+
+def leaves_after_deletion(plan: AccessPlan) -> list[Decision]:
+    """Return the exact groups that the account then leaves, and those that include them."""
+    facts = _once_applied(plan)
+    if facts.is_finalizing:
+        facts = facts.without_owner()
+    decisions = decide_all(facts, (each.group.id for each in plan.decisions))
+    leaves = [
+        each
+        for each in decisions
+        if each.verdict is Verdict.LEAVE and facts.groups[each.group.id].is_member
+    ]
+    return leaves if any(each.cause is Cause.NOT_EXACT for each in leaves) else []
+
+
+def _once_applied(plan: AccessPlan) -> AccountFacts:
+    """Return the facts after the plan, and after the minute that exactMembers waits."""
+    groups = {key: _overdue(each) for key, each in plan.facts.groups.items()}
+    joined = {each.group.id for each in plan.join}
+    for each in plan.decisions:
+        key, group = each.group.id, groups[each.group.id]
+        groups[key] = replace(
+            group,
+            is_member=key in joined or (group.is_member and each.verdict is not Verdict.LEAVE),
+            reasons=tuple(r for r in each.reasons if r not in group.foreign_reasons),
+        )
+    return replace(plan.facts, groups=groups)
+
+
+def _overdue(group: GroupFacts) -> GroupFacts:
+    """A membership that is deleted with Retain spares its member only until it is gone."""
+    if group.owner is None or not is_exact(group.owner):
+        return group
+    staying = (
+        each
+        for each in group.memberships
+        if not (each.is_active and each.resource.deleting and says_retain(each.resource))
+    )
+    return replace(group, is_overdue=True, memberships=tuple(staying))
