@@ -1,6 +1,6 @@
 """Builds the facts about one account from the caches, and recovers what the record lacks."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from functools import cache, partial
 
@@ -122,6 +122,8 @@ def _group_facts(
     names += [group_key(r.name) for r in former if _keeps_its_name(declared, group, r)]
     looked_up = dict.fromkeys((*names, *(group_key(each.name) for each in former)))
     memberships = [m for each in looked_up for m in declared.memberships(account.user.id, each)]
+    if is_member and not reasons and owner and is_exact(owner):
+        memberships += _under_former_names(declared, account, group, looked_up)
     written = tuple(
         Written(
             each,
@@ -251,6 +253,16 @@ def _may_take_name(declared: Declarations, namesake: Group, renamed: Group, reas
     if successor is None:  # Any namespace can leave a group behind by deleting its object.
         return declared.is_open_to_all(namesake)
     return successor.namespace in {reason.namespace, owner and owner.namespace}
+
+
+def _under_former_names(
+    declared: Declarations, account: Account, group: Group, known: Collection[str]
+) -> Iterator[Resource]:
+    """Yield the memberships that have protected the member from exactMembers before a renaming."""
+    for each in declared.cache.memberships_of_user(account.user.id):
+        is_meant = each.recorded.get("groupUuid") == group.uuid and "userId" not in each.recorded
+        if is_meant and group_key(group_name_of(each)) not in known and not is_finalized(each):
+            yield each
 
 
 def _keeps_its_name(declared: Declarations, group: Group, reason: Grant) -> bool:

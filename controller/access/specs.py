@@ -66,8 +66,9 @@ def spares(membership: Resource, owner: Resource, group: Group) -> bool:
 
 def would_spare(membership: Resource, owner: Resource, group: Group) -> bool:
     """Tell the same for a membership that is not in dry-run, or no longer."""
-    is_same_group = group_key(group_name_of(membership)) == name_of(group)
-    return is_same_group and membership.namespace == owner.namespace
+    is_named = group_key(group_name_of(membership)) == name_of(group)
+    was_named = membership.recorded.get("groupUuid") == group.uuid
+    return (is_named or was_named) and membership.namespace == owner.namespace
 
 
 def user_id_of(membership: Resource) -> str:

@@ -11,11 +11,9 @@ from controller.access.plan import AccessPlan, decide_one, plan_access
 from controller.access.specs import (
     group_name_of,
     has_expired,
-    is_exact,
     named_groups,
     says_retain,
     user_id_of,
-    would_spare,
 )
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
@@ -49,6 +47,7 @@ from controller.reconcilers.membership.generated import (
     plan_missing_memberships,
 )
 from controller.reconcilers.membership.resolver import resolve
+from controller.reconcilers.membership.sparing import record_spared_group, sparing_outcome
 from controller.reconcilers.membership.writer import (
     Members,
     changed_reasons,
@@ -88,6 +87,7 @@ class MembershipReconciler:
                 self.generated.delete(resource)
                 raise ObjectGone
             self._check_recorded_edge(declared, resource)
+            record_spared_group(declared, resource)
             outcome = _resting(declared, resource) or self._verify(declared, resource)
         self.publisher.record_pass(resource)
         return self._with_expiry_warning(declared, resource, outcome)
@@ -419,7 +419,7 @@ def _resting(declared: Declarations, resource: Resource) -> Outcome | None:
         words = f"{_words(resource)} is suspended while the user is disabled or expired"
         return converged(Reason.DISABLED, words)
     if account and not declared.may_name(resource.namespace, account):
-        return _sparing(declared, resource, account.user)
+        return sparing_outcome(declared, resource, _words(resource))
     return None
 
 
@@ -438,21 +438,6 @@ def _outlasting_cause(declared: Declarations, resource: Resource) -> Cause | Non
         if stays and decision.cause is not Cause.NONE and (resolves or is_own):
             return decision.cause
     return None
-
-
-def _sparing(declared: Declarations, resource: Resource, user: User) -> Outcome | None:
-    """Return the outcome of a membership that only protects a member from exactMembers."""
-    group = declared.mirror.group_by_name(group_name_of(resource))
-    if group is None or is_generated(resource) or not declared.mirror.member(user.id, group.id):
-        return None
-    owner = declared.owner(group)
-    if owner is None or not is_exact(owner) or not would_spare(resource, owner, group):
-        return None
-    return converged(
-        Reason.VERIFIED,
-        f"{_words(resource)}: lldap has the membership, and exactMembers leaves it. The user has "
-        "no LldapUser in this namespace, so the operator would not add it again",
-    )
 
 
 def _users_beside(declared: Declarations, membership: Resource) -> list[Resource]:

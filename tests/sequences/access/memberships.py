@@ -222,16 +222,18 @@ class MembershipRules(State):
         return self.allows(group, other) if self.acting(group) else is_local
 
     def _is_stranger(self, user, group):
-        why, obj = self.reasons[user, group], self.acting(group)
-        written = self._written(user, group)
+        why, written = self.reasons[user, group], self._written(user, group)
         listed = written and written.resting != "dry-run" and not self.expired(written)
         asked = WRITTEN in why or (SPEC in why and user in self.objects)
         spared = listed and self.home(user) == self.home(group)
+        if listed:  # A former name means the renamed group only for whom it has spared before.
+            spared &= written.has_spared or not written.misnamed[group]
+            written.has_spared = bool(spared and why and self.is_exact(group))
         if self.protectors(user) and self.is_disabled(user) and self.may_join(user, group):
             # Such an account is given no reason, but a manifest that names it still counts.
             spared = listed or group in self.objects[user].admitted
         others = why if self.is_disabled(user) else why - {INCLUDED}
-        if not (others and obj and obj.spec.get("exactMembers")) or spared:
+        if not (others and self.acting(group) and self.is_exact(group)) or spared:
             return False
         if asked and WRITTEN not in why and not self.entries[user].origin:
             # A deletion that did not need lldap has left the owner attribute there.

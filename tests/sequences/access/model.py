@@ -107,6 +107,7 @@ class Model(MembershipRules, RecycleBinRules):
         for name, each in self.objects.items():
             each.is_new, each.owns, each.uid = True, name in BUILT_IN, self.new_number()
             each.has_finalizer &= "finalizers" in keeps
+            each.has_spared = False
             self._lose_status(name)
 
     def _lose_status(self, name):

@@ -26,8 +26,7 @@ class RecycleBinRules(PasswordPromises):
         for (user, group), why in self.remembered.items():
             ends = (self.entries[each] for each in (user, group))
             if name in {user, group} and why and not any(each.binned for each in ends):
-                is_exact = self.owner(group) and self.owner(group).spec.get("exactMembers")
-                if not (is_exact or group in BUILT_IN or self.is_disabled(user)):
+                if not (self.is_exact(group) or group in BUILT_IN or self.is_disabled(user)):
                     self.reasons[user, group] |= why
                 why.clear()
 

@@ -32,6 +32,7 @@ class Object:
     has_finalizer: bool = False
     wants_reset: bool = False  # reset-password-at has a value that was not acted on
     ignores_reset: bool = False  # its last value could not be acted on
+    has_spared: bool = False  # its member from exactMembers, as its status says
     admitted: set = field(default_factory=set)  # names of spec.groups, at some time
     outdated: set = field(default_factory=set)  # groups that were revoked while it rested
     misnamed: Counter = field(default_factory=Counter)  # renamings since it named each group
@@ -135,6 +136,9 @@ class State:
     def allows(self, group, other):
         allowed = {self.home(group), *(self.objects[group].spec.get("allowedNamespaces") or ())}
         return bool(allowed & {"*", self.home(other)})
+
+    def is_exact(self, group):
+        return bool(self.owner(group) and self.objects[group].spec.get("exactMembers"))
 
     def is_trusted(self, name):
         """Whether its object may adopt and change anything."""
