@@ -59,6 +59,14 @@ def queue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) -> N
             queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
 
+def queue_users_naming(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
+    """Queue the users of these group keys: a membership that was unready passes no news on."""
+    for group in groups:
+        for membership in cache.memberships_of_group(group):
+            for user in cache.rivals(LLDAP_USER, user_key(str(membership.spec.get("userName")))):
+                queues.add(user.kind, user.key, PRIORITY_LISTED)
+
+
 class KindHandler:
     """Handler of one kind's informer: enqueues the object, its rivals and its dependents.
 
@@ -135,15 +143,7 @@ class KindHandler:
         if self._kind is LLDAP_GROUP:
             # The object of a built-in group is created again.
             self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
-            self._tell_users_naming(obj)
-
-    def _tell_users_naming(self, group: Object) -> None:
-        """Queue the group's users: a membership that was unready before passes no news on."""
-        for claim in self._targets(group):
-            for membership in self._cache.memberships_of_group(claim):
-                username = user_key(str(membership.spec.get("userName")))
-                for user in self._cache.rivals(LLDAP_USER, username):
-                    self._queues.add(user.kind, user.key, PRIORITY_LISTED)
+            queue_users_naming(self._queues, self._cache, self._targets(obj))
 
     def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Queue the user's rivals, and written memberships, whose messages may name its spec."""

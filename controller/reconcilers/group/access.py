@@ -1,6 +1,6 @@
 """Applies allowedNamespaces, includeGroups and exactMembers of an LldapGroup to its members."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
@@ -28,7 +28,7 @@ from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS, ExactMem
 from controller.reconcilers.membership.resolver import allow_namespace_advice
 from controller.reconcilers.membership.writer import Members, grants, later_leaves, revocations
 from controller.telemetry.events import EventReason, EventRecorder
-from controller.watching.handlers import queue_groups_above
+from controller.watching.handlers import queue_groups_above, queue_users_naming
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, User
 from lldap.names import group_key
@@ -72,9 +72,11 @@ class GroupMembers:
         _refuse_broken_includes(declared, resource, group)
         return note
 
-    def wake_including(self, names: Iterable[str]) -> None:
-        """Queue the groups that include these names. A renaming can come long after its edit."""
-        queue_groups_above(self.queues, self.declarations().cache, names)
+    def wake_naming(self, names: Collection[str]) -> None:
+        """Queue the objects that name these groups. A renaming can come long after its edit."""
+        cache = self.declarations().cache
+        queue_groups_above(self.queues, cache, names)
+        queue_users_naming(self.queues, cache, names)
 
     def _wake_protected(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""

@@ -1808,3 +1808,13 @@ renaming an exact group keeps a member that a membership only spares:
     - [settle]
     - [delete, ann-red, background]
     - [settle]
+a user hears of a renaming that comes late:
+  settings: {deletion_delay: 30}
+  steps:
+    - [create, red, {}]
+    - [create, ann, {groups: [red]}]
+    - [settle]
+    - [rename_group, red, onto a name that is being freed]
+    - [settle]
+    - [delete, red, background]
+    - [settle]
