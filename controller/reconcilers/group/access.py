@@ -114,6 +114,9 @@ class GroupMembers:
             strangers = set(self.exact.strangers(declared, resource, group))
             found = filter(None, map(declared.mirror.user, sorted(strangers)))
             users |= {each.id: each for each in found}
+        if is_built_in(group.display_name):  # Allowing a namespace lets its lock-outs go ahead.
+            found = filter(None, map(declared.mirror.user, declared.mirror.members(group.id)))
+            users |= {u.id: u for u in sorted(found, key=name_of) if declared.account(u).disabled}
         changes: list[Change] = []
         for user in users.values():
             plan = plan_access(

@@ -1818,3 +1818,14 @@ a user hears of a renaming that comes late:
     - [settle]
     - [delete, red, background]
     - [settle]
+a built-in group's dry run names the disabled member that it stops protecting:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, cyd, {disabled: true}]
+    - [edit, lldap_strict_readonly, {allowedNamespaces: [team-a]}]
+    - [settle]
+    - [add_by_hand, cyd, lldap_strict_readonly]
+    - [rest, lldap_strict_readonly, dry-run]
+    - [settle]
+    - [rest, lldap_strict_readonly, '']
+    - [settle]
