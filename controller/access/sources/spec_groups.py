@@ -56,7 +56,8 @@ def _answer_for_name(
         return Answer(State.HOLDS, Cause.GROUPS, user, reason, namespace, gives_way=is_replaced)
     if admission is Admission.DENIED:
         return None
-    granted = group.replaceable_by(namespace)
+    # A user that is going takes no inclusion over: its own pass may have finished already.
+    granted = (group.granted_to if account.is_going else group.replaceable_by)(namespace)
     # In a namespace that is being deleted, admission cannot be asked before the LldapUser goes.
     if granted and (is_admitted or (admission is Admission.PENDING and account.is_finalizing)):
         reason = replace(granted, source=Source.GROUPS, by="", owner_uid="", name=name)

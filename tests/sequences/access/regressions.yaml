@@ -1829,3 +1829,19 @@ a built-in group's dry run names the disabled member that it stops protecting:
     - [settle]
     - [rest, lldap_strict_readonly, '']
     - [settle]
+the name of a user that has gone takes no inclusion over:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {}]
+    - [create, green, {allowedNamespaces: ['*'], deletionPolicy: Retain, includeGroups: [blue]}]
+    - [create, ann, {groups: [green]}]
+    - [create, cyd, {}]
+    - [settle]
+    - [edit, cyd, {deletionPolicy: Retain}]
+    - [delete, cyd, background]
+    - [settle]
+    - [adopt_elsewhere, cyd, {groups: [green]}]
+    - [settle]
+    - [add_by_hand, cyd, blue]
+    - [delete_all, team-b, background]
+    - [settle]
