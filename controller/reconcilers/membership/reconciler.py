@@ -48,6 +48,7 @@ from controller.reconcilers.membership.generated import (
 )
 from controller.reconcilers.membership.resolver import resolve
 from controller.reconcilers.membership.sparing import record_spared_group, sparing_outcome
+from controller.reconcilers.membership.status import record_edge, record_who_added
 from controller.reconcilers.membership.writer import (
     Members,
     changed_reasons,
@@ -134,7 +135,12 @@ class MembershipReconciler:
     # --- the status ------------------------------------------------------------------------
 
     def _verify(self, declared: Declarations, resource: Resource) -> Outcome:
-        user, group = _claim(declared, resource)
+        try:
+            user, group = _claim(declared, resource)
+        except ReasonedError as error:
+            if error.reason is not Reason.CONFLICT:
+                _record_held_edge(declared, resource)
+            raise
         if not _is_granted(declared, resource, user, group):
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
             if plan:
@@ -142,9 +148,7 @@ class MembershipReconciler:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, declared.rules)
             )
-        if not is_generated(resource):  # The LldapUser's copy of the record omits this membership.
-            reasons = declared.account(user).record.reasons_for(group)
-            resource.status[ADDED] = bool(reasons) and all(each.given for each in reasons)
+        record_who_added(declared, resource, user, group)
         return _verified(declared, resource, Edge.between(user, group))
 
     def _with_expiry_warning(
@@ -306,10 +310,18 @@ def _is_granted(declared: Declarations, resource: Resource, user: User, group: G
     return not is_generated(resource) or bool(decide_one(declared, account, group).reasons)
 
 
+def _record_held_edge(declared: Declarations, resource: Resource) -> None:
+    """Record a grant whose user or group lost its object before the status was written."""
+    user = declared.mirror.user(user_id_of(resource))
+    if user is None or is_generated(resource) or Edge.recorded(resource.status):
+        return
+    for group in declared.groups(_held_groups(declared, resource)):
+        record_who_added(declared, resource, user, group)
+        record_edge(declared, resource, Edge.between(user, group))
+
+
 def _verified(declared: Declarations, resource: Resource, edge: Edge) -> Outcome:
-    edge.record(resource.status)
-    seal = declared.signer.sign(resource.uid, declared.rules.instance, edge.sealed_values)
-    resource.status["seal"] = seal  # None, without a key, is left out when it is written
+    record_edge(declared, resource, edge)
     return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
 
 

@@ -1845,3 +1845,17 @@ the name of a user that has gone takes no inclusion over:
     - [add_by_hand, cyd, blue]
     - [delete_all, team-b, background]
     - [settle]
+a membership that never was Ready expires though its record was erased:
+  steps:
+    - [make_by_hand, green]
+    - [create, green, {}]
+    - [create, bob, {}]
+    - [settle]
+    - [delete, green, background]
+    - [create, bob-green, {expiresAt: '2031-01-01'}]
+    - [settle]
+    - [stop_operator]
+    - [erase_grants, bob]
+    - [settle]
+    - [new_year]
+    - [settle]
