@@ -489,5 +489,5 @@ def test_a_group_that_the_account_leaves_passes_it_up_no_more():
         1: admins(is_member=True),
     }
     alice = AccountFacts(author=US, groups=groups)
-    assert outcome_of(alice, groups[7]) == "JOIN INCLUDED: include"
+    assert outcome_of(alice, groups[7]) == "KEEP INCLUDED: include"
     assert [each.verdict.name for each in decide_all(alice, [7, 8])] == ["LEAVE", "LEAVE"]

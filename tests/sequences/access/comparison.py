@@ -151,8 +151,10 @@ def _outcomes(model):
         leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
         for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
             leaving.leave_if_disabled(user)
-            leaving.entries[user].disabled &= model.entries[user].disabled
-        if leaving.reasons != halfway.reasons:
+            entry = leaving.entries[user]
+            if entry.disabled and not model.entries[user].disabled:
+                entry.disabled, entry.is_half_locked = False, True
+        if (leaving.reasons, leaving.entries) != (halfway.reasons, halfway.entries):
             yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
         unadmitted = deepcopy(model)  # Revocations come before admission is asked.

@@ -298,9 +298,10 @@ class Model(MembershipRules, RecycleBinRules):
                 is_new = is_known or (is_new and self.dates == "none")
                 if self.dates != "none":  # The upgrade has given it a newer date.
                     entry.lacks_password = "never set" if is_new else "revoked"
-            if entry.disabled and is_new:
+            is_begun = entry.is_half_locked and self.either(f"the lock-out of {name} had begun")
+            if (entry.disabled or is_begun) and is_new:
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.
-            entry.disabled = self.locks_out(obj)
+            entry.disabled, entry.is_half_locked = self.locks_out(obj), False
 
     def _adopt(self, name):
         entry = self.entries[name]

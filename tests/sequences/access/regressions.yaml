@@ -1859,3 +1859,15 @@ a membership that never was Ready expires though its record was erased:
     - [settle]
     - [new_year]
     - [settle]
+an account without a password is like a new one after half a lock-out:
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [edit, cyd, {expiresAt: '2030-01-01'}]
+    - [lose_lldap_at_write, 3]
+    - [force_delete, cyd]
+    - [settle]
+    - [write_secret, cyd-1]
+    - [create, cyd, {groups: [blue], passwordPolicy: Generate}]
+    - [settle]
