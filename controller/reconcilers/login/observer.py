@@ -26,6 +26,15 @@ def is_new_spec(resource: Resource) -> bool:
     return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
 
 
+def _assumed_proof(resource: Resource) -> int:
+    """Return the resync that a proof of an earlier process counts for.
+
+    That process kept the proof fresh only if it had verified the object as it is now.
+    """
+    is_verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
+    return _FIRST_READ if is_verified and not is_new_spec(resource) else 0
+
+
 @dataclass(frozen=True, kw_only=True)
 class LoginObserver:
     """Gathers LoginFacts without a call. It is thread-safe."""
@@ -44,6 +53,7 @@ class LoginObserver:
         if policy is not PasswordPolicy.IGNORE:
             version = self.cache.secret_version(resource.namespace, task.secret.name)
         generates, status = policy in GENERATING, PasswordStatus(resource.status)
+        proved_at = self._proved_at.get(resource.uid) or _assumed_proof(resource)
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
@@ -65,7 +75,7 @@ class LoginObserver:
             is_secret_renamed=generates and status.generated_secret != task.secret.name,
             is_secret_foreign=generates and self.generated.is_foreign(resource),
             is_secret_checked=not generates or self.generated.is_checked(resource),
-            is_proved_since_resync=resync <= self._proved_at.get(resource.uid, _FIRST_READ),
+            is_proved_since_resync=resync <= proved_at,
             is_locked_since_resync=resync <= self._locked_at.get(resource.uid, _FIRST_READ),
         )
 
