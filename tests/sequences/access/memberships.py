@@ -47,6 +47,9 @@ class MembershipRules(State):
             return False
         return not target.resting or self.home(user) == self.home(group)
 
+    def _is_going(self, *names):
+        return any(self.objects[name].deleted for name in names)
+
     def follow_former_name(self, user, group):
         """A member by hand may pass for one that spec.groups has put there."""
         person, why = self.owner(user), self.reasons[user, group]
@@ -71,7 +74,7 @@ class MembershipRules(State):
         asking = self._follow_spec(user, group) | self._follow_membership(user, group)
         asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
         if asking and self.may_join(user, group):
-            going = self.objects[user].deleted or self.objects[group].deleted
+            going = self._is_going(user, group)
             if was_recorded or not going or self.either(f"{user} got {group} before a deletion"):
                 why |= asking
                 self.inherited.discard((user, group))
@@ -157,7 +160,9 @@ class MembershipRules(State):
         if retains and WRITTEN in why:
             why.add(RETAINED)
         elif not retains and self.may_join(user, group):
-            why -= {HAND, RETAINED}
+            going = why & {HAND, RETAINED} and WRITTEN not in why and self._is_going(user, group)
+            if not (going and self.either(f"{user} or {group} went before their membership")):
+                why -= {HAND, RETAINED}
         why -= {WRITTEN, LOST}
         return set()
 

@@ -162,7 +162,7 @@ class Model(MembershipRules, RecycleBinRules):
     def change_password(self, user):
         account = self.entries[user]
         account.password, account.follows, account.lacks_password = OWN, (), ""
-        account.had_password = True
+        account.had_password |= self.dates != "none"
 
     def change_key(self):
         self.backup = None

@@ -126,6 +126,6 @@ class PasswordPromises(State):
         for user in filter(self.entries.get, USERS):
             account = self.entries[user]
             account.password, account.follows = logins.passwords.get(user), ()
-            account.had_password |= bool(account.password)
+            account.had_password |= account.password not in {None, OWN}
             if self.dates == "none" and not account.disabled:
                 account.lacks_password = ""  # From now on nobody can tell.

@@ -1871,3 +1871,51 @@ an account without a password is like a new one after half a lock-out:
     - [write_secret, cyd-1]
     - [create, cyd, {groups: [blue], passwordPolicy: Generate}]
     - [settle]
+a restart trusts no proof from before a pause:
+  settings: {dates: none}
+  steps:
+    - [create, cyd, {passwordPolicy: Generate}]
+    - [settle]
+    - [rest, cyd, paused]
+    - [change_password, cyd]
+    - [settle]
+    - [stop_operator]
+    - [rest, cyd, '']
+    - [settle]
+a restart trusts no proof from before a dry run:
+  settings: {dates: none}
+  steps:
+    - [create, cyd, {passwordPolicy: GenerateOnce}]
+    - [settle]
+    - [rest, cyd, dry-run]
+    - [change_password, cyd]
+    - [settle]
+    - [crash_at_write, 3]
+    - [edit, cyd, {passwordPolicy: Manage}]
+    - [rest, cyd, '']
+    - [settle]
+without dates nobody knows of a password from before a lock-out:
+  settings: {dates: none, recycle_bin: true}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {}]
+    - [settle]
+    - [change_password, cyd]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {groups: [blue], passwordPolicy: Manage}]
+    - [settle]
+an expired membership may come after its user has gone:
+  steps:
+    - [make_by_hand, bob]
+    - [create, blue, {}]
+    - [create, bob, {}]
+    - [settle]
+    - [add_by_hand, bob, blue]
+    - [settle]
+    - [hand_over, bob]
+    - [settle]
+    - [stop_lldap]
+    - [delete, bob, background]
+    - [create, bob-blue, {expiresAt: '2030-01-01'}]
+    - [settle]

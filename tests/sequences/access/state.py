@@ -50,7 +50,7 @@ class Entry:
     follows: tuple = ()  # what made the Secret's password its password in this round
     has_lost_key: bool = False  # and no date in lldap or in a status shows a later password
     lacks_password: str = ""  # "never set" or "revoked"
-    had_password: bool = False  # as observed. Without dates, the operator may not know.
+    had_password: bool = False  # and the operator can know it
     is_half_locked: bool = False  # its password record may already name a lock-out
     is_undated: bool = False  # lldap had no dates at its last lock-out
     trusted_by: int = 0  # the uid of the object that created it or last dealt with its password
