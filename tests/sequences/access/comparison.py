@@ -4,7 +4,6 @@ import logging
 import sys
 import traceback
 from collections import Counter
-from copy import deepcopy
 from dataclasses import replace
 from itertools import product
 from logging.handlers import BufferingHandler
@@ -133,7 +132,7 @@ class Comparison:
 
 def _orders(model, work=Model.settle, answers=None):
     """Yield it after the work, once for each outcome that the manual leaves open."""
-    settled, answers = deepcopy(model), dict(answers or {})
+    settled, answers = model.copy(), dict(answers or {})
     asked = settled.open = dict(answers)
     work(settled)
     settled.open = {}
@@ -148,7 +147,7 @@ def _outcomes(model):
     for halfway in _orders(model, Model.claim_all):
         halfway.give_up_first_passwords()
         yield halfway
-        leaving = deepcopy(halfway)  # A lock-out takes the groups before it replaces the password.
+        leaving = halfway.copy()  # A lock-out takes the groups before it replaces the password.
         for user in filter(model.entries.get, filter(leaving.entries.get, USERS)):
             leaving.leave_if_disabled(user)
             entry = leaving.entries[user]
@@ -157,7 +156,7 @@ def _outcomes(model):
         if (leaving.reasons, leaving.entries) != (halfway.reasons, halfway.entries):
             yield leaving
     if any(each.spec.get("groups") for each in model.objects.values()):
-        unadmitted = deepcopy(model)  # Revocations come before admission is asked.
+        unadmitted = model.copy()  # Revocations come before admission is asked.
         unadmitted.denied = {*GROUPS, *BUILT_IN}
         unadmitted.settle()
         unadmitted.denied = set(model.denied)

@@ -333,7 +333,7 @@ class Model(MembershipRules, RecycleBinRules):
         for name in gone:
             self.objects[name].is_gone = True
             if self.objects[name].deleted and self.objects[name].resting == "dry-run":
-                first, now, last = (deepcopy(self) for _ in range(3))
+                first, now, last = (self.copy() for _ in range(3))
                 for other, obj in first.objects.items():  # Deletions have no order.
                     obj.deleted &= other == name
                 last.settle()
@@ -343,7 +343,7 @@ class Model(MembershipRules, RecycleBinRules):
     def goes_without_change(self, name):
         for each in self.objects.values() if self._outage else ():
             each.spec.pop("exactMembers", None)  # The operator may not know the members.
-        finished = deepcopy(self)
+        finished = self.copy()
         finished.rest(name, "")
         self.settle()
         finished.settle()

@@ -3,6 +3,7 @@
 An object is known by what it is for: "ann", "red", and the memberships "ann-red" and "ann-red-2".
 """
 
+import pickle
 from collections import Counter
 from dataclasses import dataclass, field
 from itertools import product
@@ -86,6 +87,10 @@ class State:
         self.denied = set()
         self.open = {}  # what the manual leaves open, and whether it is so in this outcome
         self.numbers = 0
+
+    def copy(self):
+        """Pickling is several times as fast as deepcopy, and each step copies the model."""
+        return pickle.loads(pickle.dumps(self))
 
     def new_number(self):
         """Return a uid or uuid that nothing has had before."""
