@@ -11,7 +11,7 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
 from controller.ownership.binned import Binned, binned, binned_groups
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
-from controller.ownership.formerowner import TAKEN_FROM, taken_from
+from controller.ownership.formerowner import TAKEN_FROM, former_owner, taken_from
 from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
 from controller.ownership.signature import Signer
 from informers import StatusError, StatusKind
@@ -180,15 +180,19 @@ class Ownership:
         """Return what deleting the object does in lldap, unless the operator is uninstalled.
 
         Without deletionPolicy in the spec, what the operator created is deleted and what it adopted
-        stays. The mark says which. If it cannot be read, a status that says "adopted" is believed;
-        anything else means Delete, and the mark is read again before that.
+        stays. The mark says which, also to a restored object that has not taken its entry back yet.
+        If the mark cannot be read, a status that says "adopted" is believed; anything else means
+        Delete, and the mark is read again before that.
         """
         word = resource.spec.get("deletionPolicy")
         if word in set(DeletionPolicy):
             return DeletionPolicy(word)
         origin = self.origin(resource, entry) if entry else None
-        origin = origin or origin_in_status(resource)
-        return DeletionPolicy.RETAIN if origin is Origin.ADOPTED else DeletionPolicy.DELETE
+        origins = [origin or origin_in_status(resource)]
+        if origin is None and entry and self.is_restored(resource, entry):
+            former = former_owner(resource, entry)
+            origins.append(former.origin if former else None)
+        return DeletionPolicy.RETAIN if Origin.ADOPTED in origins else DeletionPolicy.DELETE
 
     # --- dead marks ----------------------------------------------------------------------------
 

@@ -188,3 +188,24 @@ def test_a_built_in_group_is_in_no_objects_hands(name, namespace):
     assert not bed.exists("LldapGroup", "mine", namespace)
     assert directory.dump() == before
     assert "LeftAlone" in bed.events.reasons()
+
+
+@pytest.mark.parametrize(("kind", "entry"), [("LldapUser", "user"), ("LldapGroup", "group")])
+@pytest.mark.parametrize("was_adopted", [True, False])
+def test_a_restored_objects_dry_run_says_what_its_deletion_does(kind, entry, was_adopted):
+    bed = Bed()
+    directory = Directory(bed)
+    if was_adopted:
+        getattr(directory, f"make_{entry}")("ops")
+    getattr(bed, entry)("ops", VIRTUAL)
+    bed.settle()
+    backups.restore(bed, [VIRTUAL], finalizers=True)
+    bed.annotate(kind, "ops", "dry-run", namespace=VIRTUAL)
+    bed.delete(kind, "ops", VIRTUAL)
+    bed.start()
+    bed.settle()
+    verb = "leave" if was_adopted else "delete"
+    assert f"would do: {verb} {entry} ops" in bed.message(kind, "ops", VIRTUAL)
+    bed.annotate(kind, "ops", "dry-run", None, namespace=VIRTUAL)
+    bed.settle()
+    assert getattr(directory, f"has_{entry}")("ops") == was_adopted

@@ -1919,3 +1919,15 @@ an expired membership may come after its user has gone:
     - [delete, bob, background]
     - [create, bob-blue, {expiresAt: '2030-01-01'}]
     - [settle]
+the dry run of a restored object knows that its account was adopted:
+  steps:
+    - [make_by_hand, ann]
+    - [create, green, {}]
+    - [create, ann, {groups: [green]}]
+    - [settle]
+    - [restore, [finalizers]]
+    - [rest, ann, dry-run]
+    - [delete, ann, background]
+    - [settle]
+    - [rest, ann, '']
+    - [settle]
