@@ -93,7 +93,8 @@ class UserDeletion:
             declared, _ = self.memberships.ask_admission(declared, resource)
             plan = plan_access(declared, user)
             later = [*changed_reasons(plan), *later_joins(plan), *later_leaves(plan)]
-            return [*self._plan_last_spec(declared, resource, user), *later, *changes]
+            repair = self._plan_repair(declared, resource, user)
+            return [*self._plan_last_spec(declared, resource, user), *repair, *later, *changes]
         return changes
 
     def finalize(self, resource: Resource) -> None:
@@ -140,6 +141,15 @@ class UserDeletion:
             *grants(plan),
             *(self.logins.plan_lock_out(task) if task else ()),
         ]
+
+    def _plan_repair(self, declared: Declarations, resource: Resource, user: User) -> list[Change]:
+        """Name the password that an account gets if it stays and its lock-out ends."""
+        is_due = self._enabling_task(declared, user) or _was_locked_out_for_deletion(user)
+        if not is_due or policy_of(resource) not in ENFORCING:
+            return []
+        if policy_of(resource) in GENERATING:
+            return [Change("make a new password and its Secret")]
+        return [Change("set the password from the Secret")]
 
     def _release_unused_secrets(self, resource: Resource) -> None:
         """Keep the Secrets if the password policy was changed together with the deletion."""
