@@ -149,7 +149,7 @@ def _group_facts(
         foreign_reasons=tuple(foreign),
         spec_name=_spec_name(declared, account, names, memberships, written),
         memberships=written,
-        inclusions=tuple(_inclusions(declared, owner, reasons, reach))
+        inclusions=tuple(_inclusions(declared, owner, reasons, reach, is_member=is_member))
         if owner and is_active
         else (),
         new_for_seconds=_new_for_seconds(declared, owner),
@@ -199,7 +199,12 @@ def _spec_name(
 
 
 def _inclusions(
-    declared: Declarations, owner: Resource, reasons: list[Grant], reach: Callable[[], set[str]]
+    declared: Declarations,
+    owner: Resource,
+    reasons: list[Grant],
+    reach: Callable[[], set[str]],
+    *,
+    is_member: bool,
 ) -> Iterator[Inclusion]:
     recorded = [each for each in reasons if each.source is Source.INCLUDE]
     # Only reasons that 0.2 stored have no author. It stored one for each group, of any source.
@@ -215,7 +220,8 @@ def _inclusions(
             continue
         child = declared.owner(group)
         if child is None:
-            yield Inclusion(group, name, adds and declared.is_open_to_all(group))
+            is_awaited = is_member and _returns_to_allowed_namespace(declared, owner, group)
+            yield Inclusion(group, name, adds and (is_awaited or declared.is_open_to_all(group)))
         elif not allows(owner, child.namespace):
             continue
         elif not is_built_in(name) or declared.may_join(owner.namespace, group):
@@ -225,6 +231,13 @@ def _inclusions(
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(declared, child)) or not declared.is_active(child):
             yield Inclusion(group, name, adds=False, valid_seconds=seconds or None)
+
+
+def _returns_to_allowed_namespace(declared: Declarations, owner: Resource, group: Group) -> bool:
+    """Tell whether a restored object is about to take back a group that `owner` may include."""
+    rivals = filter(declared.is_active, declared.cache.rivals(LLDAP_GROUP, name_of(group)))
+    allowed = (each for each in rivals if not each.deleting and allows(owner, each.namespace))
+    return _is_returning(declared, group, allowed)
 
 
 # --- renamed groups ----------------------------------------------------------------------------
