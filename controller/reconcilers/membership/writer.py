@@ -30,7 +30,7 @@ from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, StaleObject, fail
-from controller.kubernetes.resource import in_dry_run
+from controller.kubernetes.resource import in_dry_run, is_suspended
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -322,7 +322,11 @@ class Members:
     def _write_record(self, declared: Declarations, user: User, record: GrantRecord) -> None:
         stored = parse_record(stored_values(user))
         record = record.without({key for key in record.group_ids if not declared.mirror.group(key)})
-        record = replace(record, revision=next_revision(stored, record))
+        revision, owner = next_revision(stored, record), declared.owner(user)
+        if owner and is_suspended(owner) and owner.recorded.get("grants") and not record.group_ids:
+            # Without the attribute, the copy in a status that is not updated would count again.
+            revision = max(revision, 1)
+        record = replace(record, revision=revision)
         if not record.says_the_same(stored):
             user = self._send_record(user, format_record(record, stored_values(user)))
         self.records.remember(user)
