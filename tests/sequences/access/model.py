@@ -187,6 +187,8 @@ class Model(MembershipRules, RecycleBinRules):
             self.find_overdue([] if now and now.binned == entry.binned else [name])
             if now and now.binned and not entry.binned and now.owned_by == entry.owned_by:
                 self._were_binned[name] = now, remembered
+            if entry.disabled and name in USERS:  # Enabling it again makes a new password.
+                self.void |= set(self.generated_for(name).values())
             if not entry.binned:
                 entry.is_declared = bool(now and now.is_declared and name in self.objects)
         for name in self.objects.keys() & {*USERS, *GROUPS}:
@@ -298,6 +300,7 @@ class Model(MembershipRules, RecycleBinRules):
                 is_new = is_known or (is_new and self.dates == "none")
                 if self.dates != "none":  # The upgrade has given it a newer date.
                     entry.lacks_password = "never set" if is_new else "revoked"
+                    entry.is_undated = not self.either(f"{name} was locked out again since")
             is_begun = entry.is_half_locked and self.either(f"the lock-out of {name} had begun")
             if (entry.disabled or is_begun) and is_new:
                 entry.trusted_by = obj.uid  # Once enabled, it is like a new account.

@@ -1931,3 +1931,67 @@ the dry run of a restored object knows that its account was adopted:
     - [settle]
     - [rest, ann, '']
     - [settle]
+a lock-out in the recycle bin is repeated after an upgrade of lldap:
+  settings: {dates: none, recycle_bin: true}
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [stop_lldap]
+    - [upgrade_lldap]
+    - [create, ann, {}]
+    - [settle]
+    - [edit, ann, {passwordPolicy: InitialOnly}]
+    - [settle]
+the dry run of a deletion that enables an account names its new password:
+  steps:
+    - [create, bob, {deletionPolicy: Retain, passwordPolicy: Generate}]
+    - [edit, bob, {disabled: true}]
+    - [settle]
+    - [rest, bob, dry-run]
+    - [edit, bob, {disabled: null}]
+    - [delete, bob, background]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
+a member stays while the included group waits for its restored object:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: [team-b], includeGroups: [green]}]
+    - [create, green, {}]
+    - [create, ann, {groups: [blue]}]
+    - [settle]
+    - [edit, green, {deletionPolicy: Retain}]
+    - [delete, green, background]
+    - [settle]
+    - [adopt_elsewhere, green, {}]
+    - [settle]
+    - [add_by_hand, ann, green]
+    - [restore, []]
+    - [edit, blue, {allowedNamespaces: []}]
+    - [settle]
+a status in dry-run does not bring a revoked reason back:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [write_secret, ann-1]
+    - [create, ann, {groups: [lldap_admin], passwordPolicy: InitialOnly}]
+    - [edit, lldap_admin, {allowedNamespaces: [team-b]}]
+    - [settle]
+    - [edit, lldap_admin, {allowedNamespaces: []}]
+    - [rest, ann, dry-run]
+    - [settle]
+    - [add_by_hand, ann, lldap_admin]
+    - [settle]
+an older database with a lock-out leads to a new generated password:
+  steps:
+    - [create, ann, {deletionPolicy: Retain}]
+    - [settle]
+    - [edit, ann, {disabled: true}]
+    - [delete, ann, background]
+    - [settle]
+    - [back_up_lldap]
+    - [create, ann, {passwordPolicy: Generate}]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
