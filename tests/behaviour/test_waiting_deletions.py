@@ -8,6 +8,7 @@ from tests.behaviour.looks import VIRTUAL, becomes, goes
 from tests.support.directory import Directory
 
 ADMINS = "default--lldap-admin"
+NO_PASSWORD = "warn that user dana gets no new password"
 
 
 def allow(bed, group):
@@ -43,10 +44,16 @@ def test_a_withdrawn_deletion_repairs_the_password_or_says_that_it_cannot(bed, h
     bed.lldap.hooks.append(lose_deletions)
     bed.delete("LldapUser", "wiki")
     bed.until(lambda: bed.ready("LldapUser", "wiki") == ("False", "LldapUnavailable"))
+    before = has_secret and password_in(bed, "wiki")
+    bed.annotate("LldapUser", "wiki", "dry-run")
     bed.merge("LldapUser", "wiki", {"spec": {"deletionPolicy": "Retain"}})
     bed.lldap.hooks.clear()
+    words = "set the password from the Secret" if has_secret else "gets no new password"
+    bed.until(lambda: words in bed.message("LldapUser", "wiki"))
+    bed.annotate("LldapUser", "wiki", "dry-run", None)
     goes(bed, "LldapUser", "wiki")
     if has_secret:
+        assert password_in(bed, "wiki") == before
         assert bed.login("wiki", password_in(bed, "wiki")) == 200
     assert any("replaced its password" in each for each in warnings(bed, "Retained")) != has_secret
 
@@ -77,6 +84,35 @@ def test_an_account_that_is_enabled_and_retained_at_once_needs_its_address(bed, 
     assert (email in Directory(bed).user("dana").columns.values()) != is_taken
     said = " ".join(warnings(bed, "Retained"))
     assert ("still disabled, because user erin has its e-mail address" in said) == is_taken
+
+
+@pytest.mark.parametrize(
+    ("policy", "has_secret", "words"),
+    [
+        ("Generate", False, "make a new password and its Secret"),
+        ("Manage", True, "set the password from the Secret"),
+        ("Generate", True, NO_PASSWORD),
+        ("Manage", False, NO_PASSWORD),
+        ("GenerateOnce", False, NO_PASSWORD),
+    ],
+)
+def test_the_dry_run_of_a_deletion_that_enables_says_whether_a_password_is_set(
+    bed, policy, has_secret, words
+):
+    if has_secret:
+        bed.secret("dana", "a password in a Secret")
+    spec = {"passwordPolicy": policy, "passwordSecretRef": {"name": "dana"}}
+    bed.user("dana", disabled=True, deletionPolicy="Retain", **spec)
+    bed.until(lambda: bed.ready("LldapUser", "dana") == ("True", "Disabled"))
+    bed.annotate("LldapUser", "dana", "dry-run")
+    bed.merge("LldapUser", "dana", {"spec": {"disabled": False}})
+    bed.delete("LldapUser", "dana")
+    bed.until(lambda: words in bed.message("LldapUser", "dana"))
+    bed.annotate("LldapUser", "dana", "dry-run", None)
+    goes(bed, "LldapUser", "dana")
+    logs_in = bed.exists("Secret", "dana") and bed.login("dana", password_in(bed, "dana")) == 200
+    was_warned = any("replaced its password" in each for each in warnings(bed, "Retained"))
+    assert (logs_in, was_warned) == (words != NO_PASSWORD, words == NO_PASSWORD)
 
 
 def test_a_schema_waits_for_a_paused_object_that_declares_the_same(bed):

@@ -31,10 +31,8 @@ class LoginPreview:
         actions = [each.action for each in passwords]
         planned = [each for each in passwords if isinstance(each.action, Enforce | SetFirst)]
         try:
-            if planned and facts.policy in GENERATING:
-                self.generated.refuse_if_foreign(task.resource)
-            elif planned:
-                self.secret.read(task)
+            if planned:
+                self.check_secret(task)
             if Enforce() in actions and not task.created:
                 self._refuse_if_protected(task)
             is_replaced = any(isinstance(each, SetFirst) for each in actions)
@@ -47,6 +45,13 @@ class LoginPreview:
             joins = [each for each in changes if is_held and isinstance(each, Join)]
             return [*(each for each in changes if each not in (*planned, *joins)), report]
         return [*changes, *map(Change, upkeep)]
+
+    def check_secret(self, task: LoginPass) -> None:
+        """Raise ReasonedError if no password could be read from the Secret or written into it."""
+        if task.spec.password_policy in GENERATING:
+            self.generated.refuse_if_foreign(task.resource)
+        else:
+            self.secret.read(task)
 
     def _describe_secret(
         self, task: LoginPass, facts: LoginFacts, *, is_checked: bool

@@ -143,11 +143,18 @@ class UserDeletion:
         ]
 
     def _plan_repair(self, declared: Declarations, resource: Resource, user: User) -> list[Change]:
-        """Name the password that an account gets if it stays and its lock-out ends."""
-        is_due = self._enabling_task(declared, user) or _was_locked_out_for_deletion(user)
-        if not is_due or policy_of(resource) not in ENFORCING:
+        """Say whether an account gets a password if it stays and its lock-out ends."""
+        is_enabled = self._enabling_task(declared, user) is not None
+        if not (is_enabled or _was_locked_out_for_deletion(user)):
             return []
-        if policy_of(resource) in GENERATING:
+        warning = f"warn that user {user.id} gets no new password"
+        if policy_of(resource) not in ENFORCING:
+            return [Change(warning)]
+        try:
+            self.logins.preview.check_secret(replace(self.begin(resource), live=user))
+        except ReasonedError as error:
+            return [Change(f"{warning} ({error.message})")]
+        if is_enabled and policy_of(resource) in GENERATING:
             return [Change("make a new password and its Secret")]
         return [Change("set the password from the Secret")]
 
