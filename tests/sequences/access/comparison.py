@@ -53,8 +53,13 @@ class Comparison:
         return sorted(self._lost_secrets(logins))
 
     def _let_go(self, statuses):
+        """An object that is deleted in dry-run need not wait if its deletion changes nothing."""
         for model in self.models:
-            model.let_go([name for name in model.objects if name not in statuses])
+            for name in [each for each in model.objects if each not in statuses]:
+                obj = model.objects[name]
+                obj.is_gone = True
+                if obj.deleted and obj.resting == "dry-run" and _goes_without_change(model, name):
+                    model.rest(name, "")
 
     def _note_statuses(self):
         if [each[0] for each in self._round] == ["rest"]:
@@ -140,6 +145,21 @@ def _orders(model, work=Model.settle, answers=None):
     for fact in [each for each in asked if each not in answers]:
         yield from _orders(model, work, answers | {fact: True})
         answers[fact] = False
+
+
+def _goes_without_change(model, name):
+    """Whether the end of its dry-run makes no difference, in some order of the deletions."""
+    first = model.copy()
+    for other, obj in first.objects.items():
+        obj.deleted &= other == name
+    for state in (first, model.copy(), *_orders(model)):
+        for obj in state.objects.values() if state.outage else ():
+            obj.spec.pop("exactMembers", None)  # The operator may not know the members.
+        waiting = [each.facts() for each in _orders(state)]
+        state.rest(name, "")
+        if any(each.facts() in waiting for each in _orders(state)):
+            return True
+    return False
 
 
 def _outcomes(model):

@@ -29,7 +29,7 @@ class Model(MembershipRules, RecycleBinRules):
     def __init__(self, settings):
         super().__init__(settings)
         self.backup = None
-        self._outage = self._restarts = False
+        self.outage = self._restarts = False
         self._were_binned = {}  # entries that an older database shows outside the recycle bin
         self._outsiders_groups = []
         self._orphans = {}  # generated memberships that the garbage collector may not have seen
@@ -136,14 +136,14 @@ class Model(MembershipRules, RecycleBinRules):
 
     def new_year(self):
         self.year += 1
-        if not self._outage:
+        if not self.outage:
             self.empty_bin()
 
     def stop_lldap(self):
-        self._outage = True
+        self.outage = True
 
     def stop_operator(self, *_writes):
-        self._outage = self._restarts = True
+        self.outage = self._restarts = True
 
     crash_at_write = stop_operator
 
@@ -270,7 +270,7 @@ class Model(MembershipRules, RecycleBinRules):
             entry.is_declared = newer.is_declared
             for pair in (pair for pair in remembered if name in pair):
                 self.remembered[pair] = remembered[pair] & {HAND, *self.remembered[pair]}
-        self._outage, self._restarts, self._were_binned = False, False, {}
+        self.outage, self._restarts, self._were_binned = False, False, {}
 
     def _follow_attribute(self, name):
         """A value is set while it is declared, and cleared once it no longer is."""
@@ -330,27 +330,6 @@ class Model(MembershipRules, RecycleBinRules):
         if not (resting and all(resting) and obj.owns):
             return True
         return obj.is_gone and not (self._deletes(name) or self.locks_out(obj))
-
-    def let_go(self, gone):
-        """An object that is deleted in dry-run need not wait if its deletion changes nothing."""
-        for name in gone:
-            self.objects[name].is_gone = True
-            if self.objects[name].deleted and self.objects[name].resting == "dry-run":
-                first, now, last = (self.copy() for _ in range(3))
-                for other, obj in first.objects.items():  # Deletions have no order.
-                    obj.deleted &= other == name
-                last.settle()
-                if any(each.goes_without_change(name) for each in (first, now, last)):
-                    self.rest(name, "")
-
-    def goes_without_change(self, name):
-        for each in self.objects.values() if self._outage else ():
-            each.spec.pop("exactMembers", None)  # The operator may not know the members.
-        finished = self.copy()
-        finished.rest(name, "")
-        self.settle()
-        finished.settle()
-        return self.facts() == finished.facts()
 
     def _finalize_all(self, named):
         going = [name for name in self.objects if self._may_go(name)]

@@ -1995,3 +1995,13 @@ an older database with a lock-out leads to a new generated password:
     - [settle]
     - [restore_lldap]
     - [settle]
+a group that goes in dry-run lets no expired membership act:
+  steps:
+    - [create, red, {allowedNamespaces: [team-a], deletionPolicy: Retain}]
+    - [create, cyd, {}]
+    - [settle]
+    - [rest, red, dry-run]
+    - [create, cyd-red, {expiresAt: '2030-01-01'}]
+    - [add_by_hand, cyd, red]
+    - [delete, red, background]
+    - [settle]
