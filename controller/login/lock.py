@@ -65,6 +65,14 @@ def after_enabling(facts: LoginFacts, action: Enable) -> LoginFacts:
     return replace(facts.with_record(record), status=status)
 
 
+def voids_generated_password(facts: LoginFacts, action: Enable) -> bool:
+    """Return whether the password in a generated Secret must not come back with the account."""
+    # The recycle bin locks an account out without marking its Secret as void. The replaced
+    # address shows a lock-out that was not confirmed yet.
+    is_void = action.transition is Transition.ENABLE_WITHOUT_PASSWORD
+    return is_void or facts.has_disabled_address or facts.policy is PasswordPolicy.GENERATE_ONCE
+
+
 def _is_lock_out_confirmed(facts: LoginFacts) -> bool:
     if not facts.has_disabled_address or facts.is_full_pass:
         return False

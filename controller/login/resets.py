@@ -69,8 +69,10 @@ def describe_result(facts: LoginFacts, result: ResetResult | None) -> str:
             PasswordPolicy.GENERATE,
         ):
             why = "with passwordPolicy Generate, delete the Secret instead"
-        case ResetResult.POLICY, _:
+        case ResetResult.POLICY, PasswordPolicy.IGNORE:
             why = "it needs passwordPolicy GenerateOnce or InitialOnly, and then a new value"
+        case ResetResult.POLICY, _:
+            why = "its value came under another passwordPolicy. Give it a new value"
         case ResetResult.OLD, _:
             why = "its value was used before, or came with the object. Give it a new value"
         case ResetResult.INTERRUPTED, _:

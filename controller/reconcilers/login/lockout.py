@@ -9,7 +9,7 @@ from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, StatusWriter, progressing
 from controller.login.facts import LoginFacts
-from controller.login.lock import Enable, after_enabling, revoking_record
+from controller.login.lock import Enable, after_enabling, revoking_record, voids_generated_password
 from controller.login.record import (
     PasswordRecord,
     is_locked_out,
@@ -104,10 +104,7 @@ class LockOuts:
             f"{task.words} was disabled and is enabled again: it gets its e-mail address and its "
             f"declared groups back. If nobody meant that, {advice}",
         )
-        # The recycle bin locks an account out without marking its Secret as void. The replaced
-        # address shows a lock-out that was not confirmed yet.
-        is_void = action.transition is Transition.ENABLE_WITHOUT_PASSWORD
-        if is_void or facts.has_disabled_address or facts.policy is PasswordPolicy.GENERATE_ONCE:
+        if voids_generated_password(facts, action):
             self.generated.revoke_password(resource)
         enabled = after_enabling(facts, action)
         assert enabled.record is not None

@@ -2,18 +2,23 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import Final
 
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.harness import ReasonedError
 from controller.login.decision import CheckGenerated, Enforce, SetFirst
 from controller.login.facts import LoginFacts
+from controller.login.failedproof import decide_failed_proof
+from controller.login.lock import Enable, voids_generated_password
 from controller.login.record import GENERATING, Stage, awaits_new_password, has_exact_date
 from controller.reconcilers.common.changes import Change, Join, report_of
 from controller.reconcilers.login.changes import ChangeLock, ChangePassword
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
+
+GENERATING_WORDS: Final = "make a new password and its Secret"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,6 +40,10 @@ class LoginPreview:
                 self.check_secret(task)
             if Enforce() in actions and not task.created:
                 self._refuse_if_protected(task)
+                if self._would_generate(task, facts, changes):
+                    return [
+                        replace(c, words=GENERATING_WORDS) if c in planned else c for c in changes
+                    ]
             is_replaced = any(isinstance(each, SetFirst) for each in actions)
             if is_replaced or any(isinstance(each, ChangeLock) for each in changes):
                 return list(changes)
@@ -53,20 +62,28 @@ class LoginPreview:
         else:
             self.secret.read(task)
 
+    def _would_generate(
+        self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]
+    ) -> bool:
+        locks = (each.action for each in changes if isinstance(each, ChangeLock))
+        is_void = any(isinstance(a, Enable) and voids_generated_password(facts, a) for a in locks)
+        return facts.policy in GENERATING and (is_void or self.generated.password(task) is None)
+
     def _describe_secret(
         self, task: LoginPass, facts: LoginFacts, *, is_checked: bool
     ) -> list[str]:
         if facts.is_disabled or not facts.has_generated_secret:
             return []
-        if is_checked and not self._would_keep(task, facts):
-            names = self.generated.names(task.resource)
-            return [f"delete Secret {name}, whose password no longer works" for name in names]
-        return self.generated.describe_upkeep(task)
+        password = self.generated.password(task) if is_checked else None
+        if not is_checked or (password and self._would_keep(task, facts, password)):
+            return self.generated.describe_upkeep(task)
+        digest = self.secret.signer.password_hash(facts.uid, password) if password else None
+        why = "whose password no longer works"
+        if decide_failed_proof(facts, digest).warns:
+            why = "and warn SecretEdited (the password that it held before may still work)"
+        return [f"delete Secret {name}, {why}" for name in self.generated.names(task.resource)]
 
-    def _would_keep(self, task: LoginPass, facts: LoginFacts) -> bool:
-        password = self.generated.password(task)
-        if password is None:
-            return False
+    def _would_keep(self, task: LoginPass, facts: LoginFacts, password: bytes) -> bool:
         if facts.stage is not Stage.OWN and facts.server_key not in {None, facts.key}:
             return True
         is_changed = facts.stage is Stage.OWN and has_exact_date(task.user)

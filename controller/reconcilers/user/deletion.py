@@ -37,6 +37,7 @@ from controller.reconcilers.entry.decision import Action
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.login.logins import Logins
+from controller.reconcilers.login.preview import GENERATING_WORDS
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     assume_admitted,
@@ -155,7 +156,7 @@ class UserDeletion:
         except ReasonedError as error:
             return [Change(f"{warning} ({error.message})")]
         if is_enabled and policy_of(resource) in GENERATING:
-            return [Change("make a new password and its Secret")]
+            return [Change(GENERATING_WORDS)]
         return [Change("set the password from the Secret")]
 
     def _release_unused_secrets(self, resource: Resource) -> None:

@@ -317,3 +317,49 @@ def test_a_dry_run_names_what_becomes_of_the_secret(has_dates):
     she_changes_it(bed)
     assert preview() == "delete Secret new, whose password no longer works"
     assert not bed.exists("Secret", "new")
+
+
+def test_the_dry_run_of_an_edited_secret_does_not_call_the_first_password_dead():
+    bed = once(Bed())
+    first = generated(bed)
+    annotate(bed, "true", DRY_RUN_ANNOTATION)
+    bed.merge("Secret", "pw", {"data": {"password": base64.b64encode(HERS).decode()}})
+    bed.run(2)
+    assert "delete Secret pw, and warn SecretEdited" in message(bed)
+    annotate(bed, None, DRY_RUN_ANNOTATION)
+    assert (warnings(bed), bed.exists("Secret", "pw")) == (["SecretEdited"], False)
+    assert bed.login("alice", first.decode()) == 200
+
+
+@pytest.mark.parametrize("cause", ["enabled", "Secret deleted", "changed in lldap"])
+def test_a_dry_run_says_whether_generate_makes_a_new_password(cause):
+    bed = Bed()
+    with_password(bed, policy="Generate")
+    bed.run(2)
+    first = generated(bed)
+    bed.merge("LldapUser", "alice", {"spec": {"disabled": cause == "enabled"}})
+    bed.run(2)
+    annotate(bed, "true", DRY_RUN_ANNOTATION)
+    bed.merge("LldapUser", "alice", {"spec": {"disabled": False}})
+    if cause == "Secret deleted":
+        bed.delete("Secret", "pw")
+    elif cause == "changed in lldap":
+        she_changes_it(bed)
+    resync(bed)
+    is_announced = "make a new password and its Secret" in message(bed)
+    annotate(bed, None, DRY_RUN_ANNOTATION)
+    assert is_announced == (generated(bed) != first) == (cause != "changed in lldap")
+
+
+def test_the_advice_for_an_ignored_reset_fits_the_present_policy():
+    bed = Bed()
+    bed.user("alice", passwordPolicy="Ignore")
+    bed.run(2)
+    she_changes_it(bed)
+    annotate(bed, "1")
+    assert "it needs passwordPolicy GenerateOnce" in message(bed)
+    bed.merge("LldapUser", "alice", {"spec": {"passwordPolicy": "GenerateOnce"}})
+    bed.run(2)
+    assert "came under another passwordPolicy. Give it a new value" in message(bed)
+    annotate(bed, "2")
+    assert bed.login("alice", generated(bed, "alice-password").decode()) == 200
