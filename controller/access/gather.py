@@ -48,7 +48,8 @@ def gather_facts(
 ) -> AccountFacts:
     """Return the facts for deciding `groups`, and for the included groups that can matter."""
     found: dict[int, GroupFacts] = {}
-    waiting, renamed = list(groups), _names_of_renamed_groups(declared, account)
+    given = {each.id: each for each in groups}
+    waiting, renamed = list(given.values()), _names_of_renamed_groups(declared, account)
     reach = cache(partial(names_in_reach, declared, account))  # Most groups include none.
     while waiting:
         group = waiting.pop()
@@ -56,7 +57,7 @@ def gather_facts(
             is_overdue = overdue is not None and overdue.id == group.id
             facts = _group_facts(declared, account, group, renamed, reach, is_overdue=is_overdue)
             found[group.id] = facts
-            waiting += (each.group for each in facts.inclusions)
+            waiting += (given.get(each.group.id, each.group) for each in facts.inclusions)
     user, owner, rules = account.user, account.owner, declared.rules
     rivals = [r for r in declared.cache.rivals(LLDAP_USER, user.id) if not r.deleting or not owner]
     mark = mark_of(user.attributes)

@@ -211,4 +211,6 @@ def _with_including_groups(
     above = declared.cache.groups_above(map(name_of, groups))
     including = filter(None, (declared.mirror.group_by_name(claim_of(each)) for each in above))
     granted = (r.group_id for r in account.record.all_reasons() if r.source is Source.INCLUDE)
-    return {each.id: each for each in (*groups, *including, *declared.groups(granted))}.values()
+    # A dry run passes a group with the name that it is going to have, so the caller's version wins.
+    found = (*groups, *including, *declared.groups(granted), *groups)
+    return {each.id: each for each in found}.values()

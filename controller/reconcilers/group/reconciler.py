@@ -79,7 +79,8 @@ class GroupReconciler:
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what a reconcile would change, for a dry run."""
-        return describe_changes(self.changes(resource))
+        # A member that the recycle bin gives back may be an included one too.
+        return list(dict.fromkeys(describe_changes(self.changes(resource))))
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a reconcile would change."""
