@@ -157,9 +157,10 @@ class MembershipRules(State):
             is_meant = WRITTEN in why or (SPEC in why and self._is_replaced(user, group))
             return {WRITTEN} if is_meant or group not in written.misnamed else set()
         retains = written.spec.get("deletionPolicy") == "Retain" and not self.expired(written)
+        is_former = all(each.misnamed[group] for each in self.memberships(user, group))
         if retains and WRITTEN in why:
             why.add(RETAINED)
-        elif not retains and self.may_join(user, group):
+        elif not retains and (WRITTEN in why or not is_former) and self.may_join(user, group):
             going = why & {HAND, RETAINED} and WRITTEN not in why and self._is_going(user, group)
             if not (going and self.either(f"{user} or {group} went before their membership")):
                 why -= {HAND, RETAINED}

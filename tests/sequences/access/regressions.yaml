@@ -2005,3 +2005,27 @@ a group that goes in dry-run lets no expired membership act:
     - [add_by_hand, cyd, red]
     - [delete, red, background]
     - [settle]
+the dry run of a restore calls an including group by its name:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, red, {includeGroups: [lldap_strict_readonly]}]
+    - [create, bob, {groups: [red, lldap_strict_readonly]}]
+    - [settle]
+    - [force_delete, bob]
+    - [delete, red, background]
+    - [settle]
+    - [create, red, {includeGroups: [lldap_strict_readonly]}]
+    - [rest, red, dry-run]
+    - [settle]
+    - [rest, red, '']
+    - [settle]
+an expired membership with a former name removes no later member:
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {}]
+    - [create, cyd-blue, {expiresAt: '2030-01-01'}]
+    - [settle]
+    - [rename_group, blue, name reused]
+    - [settle]
+    - [add_by_hand, cyd, blue]
+    - [settle]
