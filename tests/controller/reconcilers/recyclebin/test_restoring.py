@@ -159,6 +159,18 @@ def test_a_dry_run_names_every_group_that_comes_back(bed):
     assert [said.count(f"add dana to {name}") for name in groups_of(bed, "dana")] == [1, 1, 1]
 
 
+def test_a_dry_run_names_a_member_once_that_is_both_remembered_and_included(bed):
+    bed.group("erp")
+    bed.settle()
+    Directory(bed).add("dana", "erp")
+    resync(bed)
+    lock_out(bed, "LldapGroup", "erp")
+    bed.group("erp", includeGroups=["staff"])
+    bed.annotate("LldapGroup", "erp", "dry-run")
+    bed.settle()
+    assert "rename to erp; add dana to erp. " in bed.message("LldapGroup", "erp")
+
+
 # --- the same name is not always the same person -------------------------------------------------
 
 
