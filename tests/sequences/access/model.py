@@ -177,8 +177,7 @@ class Model(MembershipRules, RecycleBinRules):
         self.backup = deepcopy((self.entries, self.reasons, self.remembered))
 
     def restore_lldap(self):
-        """What the operator had granted by then, and nothing asks for now, is revoked."""
-        newer, remembered = self.entries, self.remembered
+        newer, reasons, remembered = self.entries, self.reasons, self.remembered
         (self.entries, self.reasons, self.remembered), self.backup = self.backup, None
         if OUTSIDER in newer:
             self.entries.setdefault(OUTSIDER, Entry(self.new_number()))
@@ -195,9 +194,16 @@ class Model(MembershipRules, RecycleBinRules):
             self.objects[name].owns = False
         for user in set(USERS) - self.objects.keys() - self.entries.keys():
             self.released |= self.generated_for(user).keys()  # Nobody has deleted the account.
+        self._follow_newer_memberships(newer, reasons)
+
+    def _follow_newer_memberships(self, newer, reasons):
+        """What the operator had granted by then, and nothing asks for now, is revoked."""
         for (user, group), why in self.reasons.items():
             if user in self.objects and not self.memberships(user, group) and why & {WRITTEN, LOST}:
                 why -= {WRITTEN, LOST, HAND}
+            is_proved = why and WRITTEN in reasons[user, group]  # by the membership's status
+            if is_proved and all(newer[n].uuid == self.entries[n].uuid for n in (user, group)):
+                why.add(WRITTEN)
 
     # --- what comes of it ----------------------------------------------------------------------
 

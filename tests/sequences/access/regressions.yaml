@@ -2029,3 +2029,33 @@ an expired membership with a former name removes no later member:
     - [settle]
     - [add_by_hand, cyd, blue]
     - [settle]
+a membership keeps its member across an older database while the user has no object:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: ['*']}]
+    - [create, ann, {deletionPolicy: Retain}]
+    - [settle]
+    - [add_by_hand, ann, blue]
+    - [settle]
+    - [back_up_lldap]
+    - [delete, ann, background]
+    - [create, ann-blue, {}]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+deleting a membership removes its member after an older database and without the user:
+  steps:
+    - [create, red, {deletionPolicy: Retain}]
+    - [create, ann, {deletionPolicy: Retain}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [settle]
+    - [back_up_lldap]
+    - [create, ann-red, {}]
+    - [settle]
+    - [delete, ann, background]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
+    - [delete, ann-red, background]
+    - [settle]
