@@ -168,7 +168,7 @@ class Model(MembershipRules, RecycleBinRules):
         self.backup = None
         for name, entry in self.entries.items():
             entry.follows = ()
-            entry.has_lost_key |= self.dates == "none" or not self.acting(name)
+            entry.has_lost_key |= self.dates == "none" or entry.is_managed or not self.acting(name)
 
     def upgrade_lldap(self):
         self.backup, self.dates = None, "exact"

@@ -59,6 +59,8 @@ class PasswordPromises(State):
             obj.wants_reset = not (obj.ignores_reset or obj.is_new)
         if self.protectors(user):
             return
+        if self.can_use_secret(user):
+            account.is_managed = policy in ENFORCING
         if account.disabled:
             account.trusted_by = obj.uid
             self.lock_out(user)

@@ -2059,3 +2059,11 @@ deleting a membership removes its member after an older database and without the
     - [settle]
     - [delete, ann-red, background]
     - [settle]
+under another key the Secret of Generate stays when the policy becomes GenerateOnce:
+  steps:
+    - [create, ann, {passwordPolicy: Generate}]
+    - [settle]
+    - [change_key]
+    - [change_password, ann]
+    - [edit, ann, {passwordPolicy: GenerateOnce}]
+    - [settle]

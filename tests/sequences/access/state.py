@@ -50,6 +50,7 @@ class Entry:
     password: str | None = None  # It has to stay. Without one, the operator may set any.
     follows: tuple = ()  # what made the Secret's password its password in this round
     has_lost_key: bool = False  # and no date in lldap or in a status shows a later password
+    is_managed: bool = False  # so a later date may be that of the operator's own repair
     lacks_password: str = ""  # "never set" or "revoked"
     had_password: bool = False  # and the operator can know it
     is_half_locked: bool = False  # its password record may already name a lock-out
