@@ -201,6 +201,8 @@ class Model(MembershipRules, RecycleBinRules):
         for (user, group), why in self.reasons.items():
             if user in self.objects and not self.memberships(user, group) and why & {WRITTEN, LOST}:
                 why -= {WRITTEN, LOST, HAND}
+                if group not in self.objects:
+                    why.discard(INCLUDED)
             is_proved = why and WRITTEN in reasons[user, group]  # by the membership's status
             if is_proved and all(newer[n].uuid == self.entries[n].uuid for n in (user, group)):
                 why.add(WRITTEN)

@@ -2067,3 +2067,15 @@ under another key the Secret of Generate stays when the policy becomes GenerateO
     - [change_password, ann]
     - [edit, ann, {passwordPolicy: GenerateOnce}]
     - [settle]
+an inclusion from an older database outlasts no membership once its object is gone:
+  steps:
+    - [create, green, {includeGroups: [lldap_strict_readonly]}]
+    - [create, bob, {groups: [lldap_strict_readonly]}]
+    - [create, bob-green, {}]
+    - [settle]
+    - [back_up_lldap]
+    - [delete, bob-green, background]
+    - [delete, green, background]
+    - [settle]
+    - [restore_lldap]
+    - [settle]
