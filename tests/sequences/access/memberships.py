@@ -68,12 +68,12 @@ class MembershipRules(State):
         """spec.groups, written memberships and allowedNamespaces."""
         why = self.reasons[user, group]
         was_named, was_recorded = why & NAMED, bool(why - {INCLUDED, HAND})
-        was_found = why & {HAND, RETAINED}
+        was_found, may_join = why & {HAND, RETAINED}, self.may_join(user, group)
         self.inherited -= set() if why - {INCLUDED} else {(user, group)}
         is_own = was_recorded and (user, group) not in self.inherited
         asking = self._follow_spec(user, group) | self._follow_membership(user, group)
         asking &= why if self.protectors(user) and self.is_disabled(user) else NAMED
-        if asking and self.may_join(user, group):
+        if asking and may_join:
             going = self._is_going(user, group)
             if was_recorded or not going or self.either(f"{user} got {group} before a deletion"):
                 why |= asking

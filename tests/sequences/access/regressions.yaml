@@ -2079,3 +2079,16 @@ an inclusion from an older database outlasts no membership once its object is go
     - [settle]
     - [restore_lldap]
     - [settle]
+a name keeps a member beside an expired membership while the password is awaited:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, blue, {allowedNamespaces: [team-b]}]
+    - [create, bob, {deletionPolicy: Retain}]
+    - [settle]
+    - [add_by_hand, bob, blue]
+    - [delete, bob, background]
+    - [settle]
+    - [new_year]
+    - [create, bob, {groups: [blue], passwordPolicy: Manage}]
+    - [create, bob-blue, {expiresAt: '2031-01-01'}]
+    - [settle]
