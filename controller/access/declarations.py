@@ -66,6 +66,8 @@ class Declarations:
     """The account or group that the subject has, or would get."""
     retaining: bool = False
     """The subject, an LldapUser, is about to go and leave its account. An LldapGroup has gone."""
+    password_fails: bool = False
+    """The subject, an LldapUser in dry-run, could not replace its account's password."""
     admissions: Mapping[str, Resource | None] = field(default_factory=dict)
     """Generated memberships that the API server has just admitted, or refused (None), by `pair`."""
 

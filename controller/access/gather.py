@@ -94,10 +94,12 @@ def gather_facts(
 
 
 def _awaits_password(declared: Declarations, account: Account) -> bool:
-    """A preview of a living LldapUser does not wait: the real pass sets the password first."""
+    """A preview of a living LldapUser waits only if the real pass could set no password first."""
     owner = account.owner
-    if owner is None or (declared.is_subject(owner) and is_suspended(owner) and not owner.deleting):
+    if owner is None:
         return False
+    if declared.is_subject(owner) and is_suspended(owner) and not owner.deleting:
+        return declared.password_fails
     return awaits_new_password(owner, account.user)
 
 

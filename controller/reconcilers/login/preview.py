@@ -12,7 +12,7 @@ from controller.login.facts import LoginFacts
 from controller.login.failedproof import decide_failed_proof
 from controller.login.lock import Enable, voids_generated_password
 from controller.login.record import GENERATING, Stage, awaits_new_password, has_exact_date
-from controller.reconcilers.common.changes import Change, Join, report_of
+from controller.reconcilers.common.changes import Change, report_of
 from controller.reconcilers.login.changes import ChangeLock, ChangePassword
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
@@ -49,10 +49,9 @@ class LoginPreview:
                 return list(changes)
             upkeep = self._describe_secret(task, facts, is_checked=CheckGenerated() in actions)
         except ReasonedError as error:
-            report = report_of(error)
-            is_held = not task.created and awaits_new_password(task.resource, task.user)
-            joins = [each for each in changes if is_held and isinstance(each, Join)]
-            return [*(each for each in changes if each not in (*planned, *joins)), report]
+            if not task.created and awaits_new_password(task.resource, task.user):
+                task.declarations = replace(task.declarations, password_fails=True)
+            return [*(each for each in changes if each not in planned), report_of(error)]
         return [*changes, *map(Change, upkeep)]
 
     def check_secret(self, task: LoginPass) -> None:

@@ -22,6 +22,7 @@ from controller.reconcilers.common.changes import (
     Change,
     CreateMembership,
     DeleteMembership,
+    Join,
     Leave,
     OwnMembership,
     describe_changes,
@@ -166,6 +167,10 @@ class UserReconciler:
             changes = [each for each in changes if not _is_denied(task, each)]
             changes.append(report_of(refusal))
         changes = self.logins.foresee(task, changes)
+        if task.declarations.password_fails:  # It joins nothing, so it may lose an including group.
+            said = describe_changes(changes)
+            lost = [each for each in self._plan_revocations(task) if each.words not in said]
+            changes = [*lost, *(each for each in changes if not isinstance(each, Join))]
         try:
             if not task.created:
                 login = self.logins.observer.facts(task)

@@ -2092,3 +2092,16 @@ a name keeps a member beside an expired membership while the password is awaited
     - [create, bob, {groups: [blue], passwordPolicy: Manage}]
     - [create, bob-blue, {expiresAt: '2031-01-01'}]
     - [settle]
+a dry run names the group that is lost because the password cannot be set:
+  steps:
+    - [create, red, {}]
+    - [create, blue, {allowedNamespaces: [lldap-system], includeGroups: [red]}]
+    - [create, bob, {groups: [blue]}]
+    - [settle]
+    - [force_delete, bob]
+    - [create, bob, {passwordPolicy: Manage}]
+    - [rest, bob, dry-run]
+    - [edit, bob, {groups: [red]}]
+    - [settle]
+    - [rest, bob, '']
+    - [settle]
