@@ -148,6 +148,10 @@ class MembershipReconciler:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, declared.rules)
             )
+        account = declared.account(user)
+        if account.disabled and not decide_one(declared, account, group).reasons:
+            # A protected account would lose the group if the status made it look like a grant.
+            return _verified(declared, resource, None)
         record_who_added(declared, resource, user, group)
         return _verified(declared, resource, Edge.between(user, group))
 
@@ -320,8 +324,9 @@ def _record_held_edge(declared: Declarations, resource: Resource) -> None:
         record_edge(declared, resource, Edge.between(user, group))
 
 
-def _verified(declared: Declarations, resource: Resource, edge: Edge) -> Outcome:
-    record_edge(declared, resource, edge)
+def _verified(declared: Declarations, resource: Resource, edge: Edge | None) -> Outcome:
+    if edge is not None:
+        record_edge(declared, resource, edge)
     return converged(Reason.VERIFIED, f"{_words(resource)}: lldap has the membership")
 
 

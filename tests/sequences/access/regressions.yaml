@@ -2105,3 +2105,13 @@ a dry run names the group that is lost because the password cannot be set:
     - [settle]
     - [rest, bob, '']
     - [settle]
+a new membership takes no group from a protected, disabled account:
+  settings: {adoption: IfUnprivileged}
+  steps:
+    - [create, blue, {}]
+    - [create, cyd, {disabled: true}]
+    - [settle]
+    - [add_by_hand, cyd, blue]
+    - [add_by_hand, cyd, lldap_admin]
+    - [create, cyd-blue, {}]
+    - [settle]
