@@ -5,6 +5,7 @@ from tests.sequences.access.state import (
     GROUPS,
     HAND,
     LOST,
+    OUTSIDER,
     OWN_NAMESPACE,
     RETAINED,
     USERS,
@@ -165,6 +166,9 @@ def _gives_a_protected_account_a_new_object(model, step):
 
 
 def _is_linked(model, name, reasons=None):
+    entry = model.entries.get(name)
+    if name in GROUPS and entry and entry.owned_by and OUTSIDER in model.entries:
+        return True  # Its object may have included that user, whom the model does not follow.
     return any(why and name in pair for pair, why in (reasons or model.reasons).items())
 
 
