@@ -8,6 +8,7 @@ from controller.access.edge import ADDED, EDGE_FIELDS, Edge
 from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, decide_one, plan_access
+from controller.access.privileges import is_protected
 from controller.access.specs import (
     group_name_of,
     has_expired,
@@ -149,8 +150,9 @@ class MembershipReconciler:
                 Reason.DEPENDENCY_NOT_READY, _why_not_granted(resource, plan, group, declared.rules)
             )
         account = declared.account(user)
-        if account.disabled and not decide_one(declared, account, group).reasons:
-            # A protected account would lose the group if the status made it look like a grant.
+        keeps_own_groups = account.disabled and is_protected(declared, account)
+        if keeps_own_groups and not decide_one(declared, account, group).reasons:
+            # The account would lose the group if the status made it look like a grant.
             return _verified(declared, resource, None)
         record_who_added(declared, resource, user, group)
         return _verified(declared, resource, Edge.between(user, group))

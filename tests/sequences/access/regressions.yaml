@@ -2115,3 +2115,16 @@ a new membership takes no group from a protected, disabled account:
     - [add_by_hand, cyd, lldap_admin]
     - [create, cyd-blue, {}]
     - [settle]
+a membership takes over the member of a paused, disabled user:
+  steps:
+    - [create, red, {allowedNamespaces: [team-a], includeGroups: [blue]}]
+    - [create, blue, {}]
+    - [create, ann, {disabled: true}]
+    - [settle]
+    - [add_by_hand, ann, red]
+    - [rest, ann, paused]
+    - [create, ann-red, {}]
+    - [settle]
+    - [add_by_hand, ann, blue]
+    - [delete, ann-red, background]
+    - [settle]
