@@ -25,6 +25,8 @@ class PasswordVerdict(NamedTuple):
 
     standing: PasswordStanding
     note: str = ""
+    command: str = ""
+    """A sentence that ends in a shell command, so that no text may follow it."""
 
 
 def derive_status(facts: LoginFacts) -> PasswordStatus:
@@ -82,6 +84,8 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
         return PasswordVerdict(PasswordStanding.DUE)
     if facts.invalid_date:
         return PasswordVerdict(PasswordStanding.KEY_CHANGED, key_changed_note(facts))
+    if facts.stage is Stage.FIRST and facts.policy is PasswordPolicy.GENERATE_ONCE:
+        return _judge_generated_password(facts)
     return PasswordVerdict(PasswordStanding.AS_DECLARED, _describe_password(facts))
 
 
@@ -121,22 +125,21 @@ def _describe_password(facts: LoginFacts) -> str:
         if not facts.has_dates:
             words = f"The operator created it without a password. If it still has none, {advice}"
         return words if stage in WITHOUT_PASSWORD else ""
-    if stage is Stage.FIRST and policy is PasswordPolicy.GENERATE_ONCE:
-        return _describe_generated_password(facts)
     if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or facts.implied_record.was == Stage.FIRST:
         return ""
     return f"It may have a password of its own, so {policy} sets none. If it needs one, {advice}"
 
 
-def _describe_generated_password(facts: LoginFacts) -> str:
+def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:
     name = facts.status.generated_secret
     if not name:
-        advice = _how_to_get_password(facts)
-        return f"The Secret with its first password is gone. If it needs a new one, {advice}"
-    return (
+        note = f"The Secret with its first password is gone. If it needs a new one, {NEW_VALUE}"
+        return PasswordVerdict(PasswordStanding.AS_DECLARED, note)
+    command = (
         f"To show its first password, run: kubectl -n {facts.namespace} get secret {name} "
         "-o jsonpath='{.data.password}' | base64 -d"
     )
+    return PasswordVerdict(PasswordStanding.AS_DECLARED, command=command)
 
 
 def _how_to_get_password(facts: LoginFacts) -> str:

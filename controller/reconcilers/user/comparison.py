@@ -25,6 +25,8 @@ class UserDifferences:
     """Differences in fields, attributes and password, in words."""
     password_note: str
     """What else people should know about the password. It does not make a user unready."""
+    password_command: str
+    """The sentence with the command that shows the first password."""
     surplus_groups: list[str]
     """Groups that the account is in although it has to leave them."""
     protected_groups: list[str]
@@ -54,6 +56,7 @@ def compare_user(task: UserPass, access: AccessPlan, login: LoginFacts) -> UserD
     return UserDifferences(
         account=account,
         password_note=". ".join(filter(None, (describe_obstacles(login), password.note))),
+        password_command=password.command,
         surplus_groups=surplus,
         protected_groups=[name for name, why in access.extra.items() if why is Cause.PROTECTED],
         missing_groups=missing,

@@ -9,6 +9,7 @@ from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
 from controller.harness import (
+    MAX_CONDITION_MESSAGE_BYTES,
     Outcome,
     ReasonedError,
     Resource,
@@ -60,6 +61,10 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
         first = f"{task.words} is in lldap as declared"
     ignored = find_ignored_user_fields(task.resource.spec).values()
     message = ". ".join(filter(None, (first, *notes, *ignored)))
+    # People copy the command, so it comes last, and whole or not at all.
+    longer = f"{message}. {differences.password_command}"
+    if differences.password_command and len(longer.encode()) <= MAX_CONDITION_MESSAGE_BYTES:
+        message = longer
     return conclude(task, differences.not_ready, task.disabled or Reason.VERIFIED, message)
 
 

@@ -216,6 +216,31 @@ def test_the_first_password_is_shown(admin):
     assert admin.bed.login("carol", admin.type(command)[1]) == 200
 
 
+def enable_after_losing(bed, groups):
+    """Return the message of a user who was given these groups in lldap, and then disabled."""
+    bed.user("carol", passwordPolicy="GenerateOnce")
+    bed.run(3)
+    for name in groups:
+        Directory(bed).make_group(name, "carol")
+    for disabled in (True, False):
+        bed.merge("LldapUser", "carol", {"spec": {"disabled": disabled}})
+        bed.run(3)
+    return bed.message("LldapUser", "carol")
+
+
+def test_no_sentence_follows_the_command_for_the_first_password(admin):
+    notes, command = enable_after_losing(admin.bed, ["family"]).split("run: ")
+    assert "it left family" in notes
+    assert admin.bed.login("carol", admin.type(command)[1]) == 200
+
+
+def test_the_command_for_the_first_password_is_not_cut_and_crowds_out_no_note(admin):
+    groups = [letter * 95 for letter in "abc"]
+    message = enable_after_losing(admin.bed, groups)
+    assert ", ".join(groups) in message
+    assert "kubectl" not in message
+
+
 def test_no_message_recommends_a_command_without_the_plugin():
     old = re.compile(rf"(?:[Rr]un|with|;|,) `?lldap-operator (?:{'|'.join(SUMMARIES)})\b")
     found = [
