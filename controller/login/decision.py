@@ -5,14 +5,18 @@ from dataclasses import dataclass
 from typing import Final
 
 from controller.api import PasswordPolicy
-from controller.login.amendments import Amend, decide_amendment
+from controller.login.amendments import Amend, Notice, decide_amendment
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
 from controller.login.record import GENERATING, PasswordRecord, Stage
+from controller.login.resets import UNDONE
+from controller.telemetry.events import EventReason
 
 
 @dataclass(frozen=True, slots=True)
 class ReportUndone:
     """Warn once of an undone reset that no annotation asks for. Only the status knows of it."""
+
+    warnings: tuple[Notice, ...] = (Notice(EventReason.RESET_UNDONE, UNDONE),)
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,10 +96,8 @@ def describe(facts: LoginFacts, action: PasswordAction | None) -> str:
     """Return the words of a dry run. An action that only keeps records has none."""
     is_generated = facts.policy in GENERATING
     match action:
-        case Amend():
+        case Amend() | ReportUndone():
             return "; ".join(f"warn {each.reason}" for each in action.warnings)
-        case ReportUndone():
-            return "warn ResetUndone"
         case Enforce() if is_generated:
             return "make a password and its Secret if there is none, and set it if it differs"
         case Enforce():

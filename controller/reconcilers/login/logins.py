@@ -25,7 +25,6 @@ from controller.login.decision import (
 from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
 from controller.login.record import PasswordRecord
-from controller.login.resets import UNDONE
 from controller.login.status import PasswordStatus
 from controller.login.verdict import derive_status, why_not_set
 from controller.reconcilers.common.changes import Change
@@ -37,7 +36,7 @@ from controller.reconcilers.login.lockout import LockOuts
 from controller.reconcilers.login.managedpassword import ManagedPasswords
 from controller.reconcilers.login.observer import LoginObserver
 from controller.reconcilers.login.passes import LoginPass
-from controller.reconcilers.login.preview import LoginPreview
+from controller.reconcilers.login.preview import LoginPreview, Preview
 from controller.reconcilers.login.secretpassword import SecretPasswords
 from controller.reconcilers.login.sessions import Sessions
 from controller.telemetry.events import EventReason, EventRecorder
@@ -73,7 +72,7 @@ class Logins:
         key, now = self.observer.directory.server_key.current, task.declarations.now.timestamp()
         return initial_record(task.spec.password_policy, task.resource.uid, key, int(now))
 
-    def foresee(self, task: LoginPass, changes: Sequence[Change]) -> list[Change]:
+    def foresee(self, task: LoginPass, changes: Sequence[Change]) -> Preview:
         """Complete the changes of a dry run by reading the Secret."""
         return self.preview.complete(task, self.observer.facts(task), changes)
 
@@ -163,7 +162,7 @@ class Logins:
                 self._warn(task, *action.warnings)
                 self.secret.write_record(task, action.record)
             case ReportUndone():
-                self._warn(task, Notice(EventReason.RESET_UNDONE, UNDONE))
+                self._warn(task, *action.warnings)
                 status = PasswordStatus(task.resource.status)
                 status.note_resets(observed=status.observed_reset, done=None)
             case FollowKey():

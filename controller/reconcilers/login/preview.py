@@ -3,22 +3,32 @@
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Final, NamedTuple
 
 from controller.access.privileges import protecting_groups, refuse_protected
-from controller.harness import ReasonedError
-from controller.login.decision import CheckGenerated, Enforce, SetFirst
+from controller.harness import MAX_CONDITION_MESSAGE_BYTES, ReasonedError
+from controller.login.amendments import Amend
+from controller.login.decision import CheckGenerated, Enforce, ReportUndone, SetFirst
 from controller.login.facts import LoginFacts
 from controller.login.failedproof import decide_failed_proof
 from controller.login.lock import Enable, voids_generated_password
-from controller.login.record import GENERATING, Stage, awaits_new_password, has_exact_date
-from controller.reconcilers.common.changes import Change, report_of
+from controller.login.record import GENERATING, Stage, has_exact_date
+from controller.reconcilers.common.changes import Change, describe_changes, report_of
 from controller.reconcilers.login.changes import ChangeLock, ChangePassword
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
 
 GENERATING_WORDS: Final = "make a new password and its Secret"
+# The rest of the message says that this is a dry run, and how to end it.
+_MAX_PLAN_BYTES: Final = MAX_CONDITION_MESSAGE_BYTES - 110
+
+
+class Preview(NamedTuple):
+    """The changes of a dry run, and whether the step for the password would fail."""
+
+    changes: list[Change]
+    fails: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,9 +38,7 @@ class LoginPreview:
     secret: SecretPasswords
     generated: GeneratedSecrets
 
-    def complete(
-        self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]
-    ) -> list[Change]:
+    def complete(self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]) -> Preview:
         """Add what becomes of a generated Secret, or the failure that the password would end in."""
         passwords = [each for each in changes if isinstance(each, ChangePassword)]
         actions = [each.action for each in passwords]
@@ -41,18 +49,17 @@ class LoginPreview:
             if Enforce() in actions and not task.created:
                 self._refuse_if_protected(task)
                 if self._would_generate(task, facts, changes):
-                    return [
-                        replace(c, words=GENERATING_WORDS) if c in planned else c for c in changes
-                    ]
+                    return Preview(
+                        [replace(c, words=GENERATING_WORDS) if c in planned else c for c in changes]
+                    )
             is_replaced = any(isinstance(each, SetFirst) for each in actions)
             if is_replaced or any(isinstance(each, ChangeLock) for each in changes):
-                return list(changes)
+                return Preview(list(changes))
             upkeep = self._describe_secret(task, facts, is_checked=CheckGenerated() in actions)
         except ReasonedError as error:
-            if not task.created and awaits_new_password(task.resource, task.user):
-                task.declarations = replace(task.declarations, password_fails=True)
-            return [*(each for each in changes if each not in planned), report_of(error)]
-        return [*changes, *map(Change, upkeep)]
+            others = [each for each in changes if each not in planned]
+            return Preview([*others, report_of(error)], fails=True)
+        return Preview([*changes, *map(Change, upkeep)])
 
     def check_secret(self, task: LoginPass) -> None:
         """Raise ReasonedError if no password could be read from the Secret or written into it."""
@@ -96,3 +103,15 @@ class LoginPreview:
                 if self.secret.works(task, self.secret.read(task).value):
                     return
             refuse_protected(task.declarations, namespace, task.user)
+
+
+def describe_with_warnings(changes: list[Change]) -> list[str]:
+    """Describe the changes and then the text of the Warnings, unless that crowds out a change."""
+    others, warnings = list[Change](), list[str]()
+    for change in changes:
+        if isinstance(change, ChangePassword) and isinstance(change.action, Amend | ReportUndone):
+            warnings += [f"warn {reason}: {words}" for reason, words in change.action.warnings]
+        else:
+            others.append(change)
+    plan = [*describe_changes(others), *warnings]
+    return plan if len("; ".join(plan).encode()) <= _MAX_PLAN_BYTES else describe_changes(changes)

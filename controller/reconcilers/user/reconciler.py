@@ -1,7 +1,7 @@
 """LldapUser: an account of lldap, its groups, its fields and its password."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from controller.access.declarations import Declarations
@@ -38,6 +38,7 @@ from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.login.observer import is_new_spec
+from controller.reconcilers.login.preview import describe_with_warnings
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     plan_existing_memberships,
@@ -156,7 +157,7 @@ class UserReconciler:
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what a reconcile would change, for a dry run."""
         remove_condition(resource, GROUPS_READY)
-        return describe_changes(self.changes(resource))
+        return describe_with_warnings(self.changes(resource))
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a reconcile would change."""
@@ -166,8 +167,10 @@ class UserReconciler:
         if refusal is not None:
             changes = [each for each in changes if not _is_denied(task, each)]
             changes.append(report_of(refusal))
-        changes = self.logins.foresee(task, changes)
-        if task.declarations.password_fails:  # It joins nothing, so it may lose an including group.
+        changes, password_fails = self.logins.foresee(task, changes)
+        if password_fails and not task.created and awaits_new_password(resource, task.user):
+            # The account joins nothing, so it may lose an including group.
+            task.declarations = replace(task.declarations, password_fails=True)
             said = describe_changes(changes)
             lost = [each for each in self._plan_revocations(task) if each.words not in said]
             changes = [*lost, *(each for each in changes if not isinstance(each, Join))]

@@ -154,6 +154,7 @@ class Change(NamedTuple):
 def false_preview(name, message, change, status):
     """A dry-run must name what its object then does, and nothing that does not happen."""
     happened = change.before ^ change.after
+    message = re.sub(r"warn \w+: .*", "", message)  # A Warning's advice names no change.
     words = set(re.findall(r"\w+", re.sub(r"x+\b", "", message)))
     wrong = [
         f"does not name: {fact}"

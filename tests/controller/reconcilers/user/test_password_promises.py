@@ -319,6 +319,34 @@ def test_a_dry_run_names_what_becomes_of_the_secret(has_dates):
     assert not bed.exists("Secret", "new")
 
 
+def test_a_dry_run_says_after_its_changes_why_a_reset_would_be_ignored():
+    bed = Bed()
+    bed.group("family")
+    with_password(bed, policy="Generate")
+    annotate(bed, "true", DRY_RUN_ANNOTATION)
+    bed.merge("LldapUser", "alice", {"spec": {"groups": ["family"]}})
+    annotate(bed, "1")
+    changes, why = message(bed).split("warn ResetIgnored: ")
+    assert "add alice to family" in changes
+    assert "with passwordPolicy Generate, delete the Secret instead" in why
+    assert warnings(bed) == []
+    annotate(bed, None, DRY_RUN_ANNOTATION)
+    assert warnings(bed) == ["ResetIgnored"]
+
+
+def test_the_text_of_a_warning_crowds_no_change_out_of_a_dry_run():
+    bed, names = Bed(), [letter * 63 for letter in "ab"]
+    for name in names:
+        bed.group(name)
+    with_password(bed, policy="Generate")
+    bed.run(2)
+    annotate(bed, "true", DRY_RUN_ANNOTATION)
+    bed.merge("LldapUser", "alice", {"spec": {"groups": names}})
+    annotate(bed, "1")
+    assert "warn ResetIgnored;" in message(bed)
+    assert all(f"add alice to {name}" in message(bed) for name in names)
+
+
 def test_the_dry_run_of_an_edited_secret_does_not_call_the_first_password_dead():
     bed = once(Bed())
     first = generated(bed)
