@@ -18,6 +18,19 @@ UNDONE: Final = (
     "lldap no longer has the record of the last reset, as after a restore of an older database, "
     f"so the password from before may work again: {NEW_VALUE}"
 )
+_CAUSES: Final = {
+    ResetResult.DISABLED: "the account was disabled",
+    ResetResult.POLICY: "its value came under another passwordPolicy",
+    ResetResult.OLD: "its value was used before, or came with the object",
+    ResetResult.INTERRUPTED: "the reset was interrupted",
+}
+_OTHER_WAYS: Final = {
+    PasswordPolicy.MANAGE: "with passwordPolicy Manage, change the Secret instead",
+    PasswordPolicy.GENERATE: "with passwordPolicy Generate, delete the Secret instead",
+    PasswordPolicy.IGNORE: (
+        "it needs passwordPolicy GenerateOnce or InitialOnly, and then a new value"
+    ),
+}
 
 
 def decide_result(facts: LoginFacts) -> ResetResult | None:
@@ -57,26 +70,13 @@ def with_result(
 
 def describe_result(facts: LoginFacts, result: ResetResult | None) -> str:
     """Return why the annotation's value has reset nothing, or nothing if that is not so."""
-    match result, facts.policy:
-        case ResetResult.UNDONE, _:
-            return UNDONE
-        case ResetResult.DISABLED, _:
-            why = "the account was disabled. Give it a new value once the account is enabled"
-        case ResetResult.POLICY | ResetResult.INTERRUPTED | ResetResult.OLD, PasswordPolicy.MANAGE:
-            why = "with passwordPolicy Manage, change the Secret instead"
-        case (
-            ResetResult.POLICY | ResetResult.INTERRUPTED | ResetResult.OLD,
-            PasswordPolicy.GENERATE,
-        ):
-            why = "with passwordPolicy Generate, delete the Secret instead"
-        case ResetResult.POLICY, PasswordPolicy.IGNORE:
-            why = "it needs passwordPolicy GenerateOnce or InitialOnly, and then a new value"
-        case ResetResult.POLICY, _:
-            why = "its value came under another passwordPolicy. Give it a new value"
-        case ResetResult.OLD, _:
-            why = "its value was used before, or came with the object. Give it a new value"
-        case ResetResult.INTERRUPTED, _:
-            why = "the reset was interrupted. Give it a new value"
-        case _:
-            return ""
+    if result is None or result not in _CAUSES:
+        return UNDONE if result is ResetResult.UNDONE else ""
+    # The advice follows from the account as it is now, so that it works whatever the cause was.
+    if facts.is_disabled:
+        why = "the account is disabled. Enable the account first"
+    elif facts.policy in _OTHER_WAYS:
+        why = _OTHER_WAYS[facts.policy]
+    else:
+        why = f"{_CAUSES[result]}. If a reset is still needed, give the annotation a new value"
     return f"The annotation reset-password-at has reset nothing: {why}"

@@ -319,6 +319,25 @@ def test_a_dry_run_names_what_becomes_of_the_secret(has_dates):
     assert not bed.exists("Secret", "new")
 
 
+@pytest.mark.parametrize(
+    ("policy", "advice"),
+    [
+        ("Generate", "delete the Secret instead"),
+        ("Ignore", "it needs passwordPolicy GenerateOnce or InitialOnly"),
+        ("GenerateOnce", "the account was disabled. If a reset is still needed"),
+    ],
+)
+def test_the_advice_on_an_ignored_reset_fits_the_account_as_it_is_now(policy, advice):
+    bed = Bed()
+    bed.user("alice", passwordPolicy=policy, disabled=True)
+    bed.run(2)
+    annotate(bed, "1")
+    assert message(bed).endswith("the account is disabled. Enable the account first")
+    bed.merge("LldapUser", "alice", {"spec": {"disabled": False}})
+    bed.run(2)
+    assert advice in message(bed)
+
+
 def test_a_dry_run_says_after_its_changes_why_a_reset_would_be_ignored():
     bed = Bed()
     bed.group("family")
@@ -388,6 +407,6 @@ def test_the_advice_for_an_ignored_reset_fits_the_present_policy():
     assert "it needs passwordPolicy GenerateOnce" in message(bed)
     bed.merge("LldapUser", "alice", {"spec": {"passwordPolicy": "GenerateOnce"}})
     bed.run(2)
-    assert "came under another passwordPolicy. Give it a new value" in message(bed)
+    assert "came under another passwordPolicy. If a reset is still needed" in message(bed)
     annotate(bed, "2")
     assert bed.login("alice", generated(bed, "alice-password").decode()) == 200
