@@ -1,6 +1,7 @@
 """Gathers the facts about a login from the object, the caches and this process's memory."""
 
 from dataclasses import dataclass, field
+from datetime import datetime
 
 from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
@@ -9,8 +10,9 @@ from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import Cache
 from controller.login.facts import LoginFacts
-from controller.login.record import GENERATING
+from controller.login.record import GENERATING, password_date
 from controller.login.status import PasswordStatus, secret_version
+from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
@@ -42,9 +44,12 @@ class LoginObserver:
     directory: LiveDirectory
     cache: Cache
     generated: GeneratedSecrets
+    clock: Clock
     # By the object's uid, these have the resync in which the password was last proved or revoked.
     _proved_at: dict[str, int] = field(default_factory=dict)
     _locked_at: dict[str, int] = field(default_factory=dict)
+    # By the object's uid, this has a password's date in whole seconds, and when it was first seen.
+    _dates: dict[str, tuple[str, datetime]] = field(default_factory=dict)
 
     def facts(self, task: LoginPass) -> LoginFacts:
         """Return the facts as they are now."""
@@ -83,6 +88,19 @@ class LoginObserver:
         """Remember that the password was proved in this resync."""
         self._proved_at[uid] = self.directory.mirror.generation
 
+    def note_date(self, task: LoginPass) -> None:
+        """Remember when the password's date was first seen."""
+        uid, date = task.resource.uid, password_date(task.user)
+        if uid not in self._dates or self._dates[uid][0] != date:
+            self._dates[uid] = date, self.clock.now()
+
+    def is_date_over(self, task: LoginPass) -> bool:
+        """Return whether the password's date was seen a second before this reconcile began."""
+        began = task.declarations.now
+        date, seen_at = self._dates.get(task.resource.uid, ("", began))
+        # A clock that was put back must not hold the object up.
+        return date == password_date(task.user) and abs((began - seen_at).total_seconds()) >= 1
+
     def note_lock_out(self, uid: str) -> None:
         """Remember that the password was revoked in this resync."""
         self._locked_at[uid] = self.directory.mirror.generation
@@ -91,3 +109,4 @@ class LoginObserver:
         """Drop what is kept in memory for an object that is gone."""
         self._proved_at.pop(uid, None)
         self._locked_at.pop(uid, None)
+        self._dates.pop(uid, None)

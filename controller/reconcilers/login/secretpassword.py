@@ -165,16 +165,17 @@ class SecretPasswords:
 
         If dates have whole seconds, somebody can change the password within the same second and
         leave its date as it is. So a new date counts only after a second proof, a second later.
+        An event can bring the next reconcile sooner than that.
         """
         status, date = PasswordStatus(task.resource.status), password_date(task.user)
-        is_second_proof = secret.digest == status.hash and status.date is None
-        is_known_date = not registered and (date == status.date or is_second_proof)
+        is_known_date = not registered and (date == status.date or self.observer.is_date_over(task))
         if task.user.password_modified_date is None:
             self.observer.note_proof(task.resource.uid)
         status.hash, status.secret = secret.digest, secret.version
         self._note_key(task)
         if not is_known_date and has_whole_seconds(self.directory.mirror, task.user):
             status.date = None
+            self.observer.note_date(task)
             words = f"the password of {task.claim} is set; it will be tested once more"
             return progressing(Reason.PROGRESSING, words).after(SECOND)
         status.date = date

@@ -29,7 +29,9 @@ def build_logins(
         events=events,
         new_password=parts.new_password,
     )
-    observer = LoginObserver(directory=directory, cache=parts.cache, generated=generated)
+    observer = LoginObserver(
+        directory=directory, cache=parts.cache, generated=generated, clock=parts.clock
+    )
     lock_outs = LockOuts(
         directory=directory,
         observer=observer,

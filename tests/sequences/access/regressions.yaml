@@ -2128,3 +2128,12 @@ a membership takes over the member of a paused, disabled user:
     - [add_by_hand, ann, blue]
     - [delete, ann-red, background]
     - [settle]
+a password is changed in the second of its two proofs:
+  settings: {dates: seconds}
+  steps:
+    - [create, bob, {}]
+    - [settle]
+    - [edit, bob, {passwordPolicy: Generate}]
+    - [crash_at_write, 7]
+    - [change_password, bob]
+    - [settle]

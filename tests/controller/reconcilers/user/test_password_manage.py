@@ -212,10 +212,16 @@ def test_a_date_in_whole_seconds_counts_after_one_more_proof():
     assert (registrations(bed), proofs(bed)) == (1, 2)
 
 
-def test_a_change_within_the_same_second_is_repaired():
+@pytest.mark.parametrize("meanwhile", ["nothing", "an edit", "a restart"])
+def test_a_change_within_the_same_second_is_repaired(meanwhile):
     bed = Bed(whole_seconds=True)
     bed.secret("pw", FIRST)
     with_password(bed)
+    bed.settle()
+    if meanwhile == "an edit":
+        with_password(bed, displayName="Alice")
+    elif meanwhile == "a restart":
+        bed.start()
     bed.settle()
     date = password_date(bed)
     bed.lldap.set_password("alice", "something else")
