@@ -64,13 +64,13 @@ class LockOuts:
         """Lock the account of an object out, and return what to wait for, if anything."""
         resource = task.resource
         self.refuse_if_changed(resource)  # Nothing brings a person's password back.
-        record = replace(revoking_record(facts), by=resource.uid)
+        record = revoking_record(facts)
         self._forget_password(task, facts, record)
         failures = Failures()
         with failures.deferred():
             self.generated.revoke_password(resource)
         try:
-            is_done = self._lock_out(task.user, record)
+            is_done = self._lock_out(task.user, record, by=resource.uid)
         finally:
             task.observe(self.directory.mirror.user(task.claim))
         failures.raise_first()
@@ -90,7 +90,8 @@ class LockOuts:
         Return whether lldap has confirmed it; if not, call again after a second with the account
         as it is then. The cache shows the result. Raises ReasonedError and the errors of lldap.
         """
-        return self._lock_out(user, revoking_record(LoginFacts.without_object(user)))
+        record = revoking_record(LoginFacts.without_object(user))
+        return self._lock_out(user, record, by=record.by)
 
     def enable(self, task: LoginPass, facts: LoginFacts, action: Enable) -> None:
         """Send the Warning and write the record. The steps that follow restore the rest."""
@@ -116,7 +117,8 @@ class LockOuts:
         record = advance(facts.record, Transition.CLEAR_LOCK_OUT)
         task.observe(write_record(self.directory, task.user, record))
 
-    def _lock_out(self, user: User, record: PasswordRecord) -> bool:
+    def _lock_out(self, user: User, record: PasswordRecord, *, by: str) -> bool:
+        """Record `by` last, because it tells that object that no former password works."""
         waiting = self._unconfirmed.get(user.uuid)
         if waiting is not None and self.clock.monotonic() < waiting.confirm_at:
             return False
@@ -126,7 +128,7 @@ class LockOuts:
             and _is_as_left(user, waiting.date)
             and self.sessions.passwords.has_password(user.id, waiting.password)
         ):
-            return self._record_revoked(user, record)
+            return self._record_revoked(user, replace(record, by=by))
         # No failure keeps the password alive. The address goes before the password, because
         # "Forgot password" would undo the rest.
         failures, password = Failures(), strong_password().encode()
@@ -150,7 +152,7 @@ class LockOuts:
                     self._unconfirmed.pop(uuid, None)
             self._unconfirmed[user.uuid] = _Unconfirmed(password, password_date(now), confirm_at)
             return False
-        return self._record_revoked(now, record)
+        return self._record_revoked(now, replace(record, by=by))
 
     def _record_revoking(self, user: User, record: PasswordRecord) -> User:
         is_repeated = is_locked_out(user) and has_disabled_address(user)

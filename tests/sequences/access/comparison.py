@@ -181,7 +181,14 @@ def _outcomes(model):
         unadmitted.settle()
         unadmitted.denied = set(model.denied)
         yield unadmitted
-    yield from _orders(model)
+    for settled in _orders(model):
+        yield settled
+        for user in filter(settled.entries.get, filter(model.entries.get, USERS)):
+            before, entry = model.entries[user], settled.entries[user]
+            if entry.disabled and entry.trusted_by != before.trusted_by:
+                unconfirmed = settled.copy()  # The lock-out's last write is missing.
+                unconfirmed.entries[user].trusted_by = before.trusted_by
+                yield unconfirmed
 
 
 def compare(history):

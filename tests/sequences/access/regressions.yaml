@@ -2137,3 +2137,16 @@ a password is changed in the second of its two proofs:
     - [crash_at_write, 7]
     - [change_password, bob]
     - [settle]
+a withdrawn lock-out does not end the wait for a new password:
+  steps:
+    - [make_by_hand, cyd]
+    - [write_secret, cyd-1]
+    - [create, blue, {}]
+    - [create, cyd, {groups: [blue], passwordPolicy: Generate}]
+    - [settle]
+    - [edit, cyd, {expiresAt: '2030-01-01'}]
+    - [crash_at_write, 1]
+    - [edit, cyd, {expiresAt: null}]
+    - [settle]
+    - [edit, cyd, {passwordPolicy: GenerateOnce}]
+    - [settle]

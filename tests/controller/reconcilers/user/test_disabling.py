@@ -5,7 +5,7 @@ import datetime
 
 import pytest
 
-from sandbox.lldap.faults import refuse
+from sandbox.lldap.faults import ConnectionLostError, refuse
 from tests.behaviour.access import generate, password_in
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -193,6 +193,30 @@ def test_a_password_that_a_session_sets_in_the_second_of_the_lock_out_is_revoked
     bed.lldap.set_password("alice", "her own again")
     bed.run(5)
     assert (bed.ready("LldapUser", "alice"), bed.login("alice", "her own again")) == (DISABLED, 401)
+
+
+def test_a_failed_lock_out_gives_the_former_password_of_an_adopted_account_no_group():
+    def lose_passwords(call, forward):
+        if "/register/" in call.operation:
+            raise ConnectionLostError(sent=False)
+        return forward(call)
+
+    bed = Bed()
+    directory = Directory(bed)
+    directory.make_user("alice")
+    bed.group("family")
+    spec = {"passwordPolicy": "Manage", "passwordSecretRef": {"name": "login"}}
+    bed.user("alice", groups=["family"], **spec)
+    bed.run(2)
+    bed.lldap.hooks.append(lose_passwords)
+    edit(bed, disabled=True)
+    edit(bed, disabled=None)
+    bed.lldap.hooks.remove(lose_passwords)
+    bed.run(60)
+    assert (bed.login("alice", "alice's own password"), directory.members("family")) == (200, set())
+    bed.secret("login", FIRST)
+    bed.run(2)
+    assert (bed.login("alice", FIRST), directory.members("family")) == (200, {"alice"})
 
 
 def test_the_preview_of_a_protected_account_says_what_disabling_does_and_what_fails():
