@@ -15,6 +15,7 @@ from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import in_dry_run, is_paused
 from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.formerowner import former_owner, was_of_namespace
 from controller.process.clock import Clock
 from controller.reconcilers.common.locks import KeyedLocks
 
@@ -84,11 +85,11 @@ class Confirmation:
             raise StaleObject
 
     def _refuse_if_returning(self, declared: Declarations, entry: Entry) -> None:
-        """A restored object may ask for the membership. It gets one pass to take its entry back."""
+        """A returning object may ask for the membership. It gets one pass to take its entry."""
         if declared.owner(entry) is not None:
             return
         for each in self._cache.rivals(kind_of(entry), name_of(entry)):
-            if each.deleting or not declared.ownership.is_restored(each, entry):
+            if each.deleting or not _takes_back(declared, each, entry):
                 continue
             if not declared.is_active(each):
                 self.refuse_if_changed(each)
@@ -132,6 +133,14 @@ class Confirmation:
             for m in map(Resource, found)
             if m.uid not in known
         }
+
+
+def _takes_back(declared: Declarations, resource: Resource, entry: Entry) -> bool:
+    """Tell whether the object was restored, or is for an account that its namespace had last."""
+    return declared.ownership.is_restored(resource, entry) or (
+        kind_of(entry) is LLDAP_USER
+        and was_of_namespace(declared.rules, resource, former_owner(resource, entry))
+    )
 
 
 def _awaits_first_pass(declared: Declarations, resource: Resource) -> bool:

@@ -2150,3 +2150,16 @@ a withdrawn lock-out does not end the wait for a new password:
     - [settle]
     - [edit, cyd, {passwordPolicy: GenerateOnce}]
     - [settle]
+a retained account is taken back while an inclusion ends:
+  steps:
+    - [make_by_hand, cyd]
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, blue, {allowedNamespaces: ['*'], includeGroups: [green]}]
+    - [create, cyd, {groups: [blue]}]
+    - [settle]
+    - [delete, cyd, background]
+    - [rest, green, dry-run]
+    - [settle]
+    - [create, cyd, {groups: [blue]}]
+    - [rest, green, '']
+    - [settle]
