@@ -47,6 +47,7 @@ class EntryPass(Generic[S]):
     """
 
     fields: ClassVar[Mapping[str, str]]
+    required_field: ClassVar[str]
     built_in: ClassVar[frozenset[str]]
 
     resource: Resource
@@ -147,6 +148,7 @@ class GroupPass(EntryPass[GroupSpec]):
     """One reconcile of a group."""
 
     fields = GROUP_FIELDS
+    required_field = "displayName"
     built_in = BUILT_IN_ATTRIBUTES[Target.GROUP] | {*OPERATOR_ATTRIBUTES}
 
 
@@ -154,6 +156,7 @@ class UserPass(EntryPass[UserSpec]):
     """One reconcile of a user."""
 
     fields = USER_FIELDS
+    required_field = "email"
     built_in = (BUILT_IN_ATTRIBUTES[Target.USER] | {*OPERATOR_ATTRIBUTES}) - {"avatar"}
 
     @property

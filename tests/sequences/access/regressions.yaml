@@ -2163,3 +2163,14 @@ a retained account is taken back while an inclusion ends:
     - [create, cyd, {groups: [blue]}]
     - [rest, green, '']
     - [settle]
+an attribute leaves the spec after a crash in a restore from the bin:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, cyd, {attribute: '1'}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {attribute: '1', disabled: true}]
+    - [crash_at_write, 4]
+    - [edit, cyd, {attribute: null}]
+    - [settle]
