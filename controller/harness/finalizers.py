@@ -111,7 +111,7 @@ def _patched(kube: ObjectClient, resource: Resource, operations: list[Object], l
 
 
 def reread(kube: ObjectClient, resource: Resource) -> None:
-    """Read the object again.
+    """Read the object again. A draft of the status stays, unless it has no changes yet.
 
     Raises ObjectGone if it does not exist any more, and StaleObject if its spec changed or its
     deletion began, because then earlier decisions may be wrong.
@@ -127,4 +127,7 @@ def reread(kube: ObjectClient, resource: Resource) -> None:
         raise ObjectGone
     if now["metadata"].get("generation") != generation:
         raise StaleObject
+    is_untouched = resource.status == resource.recorded
     resource.refreshed(now)
+    if is_untouched and resource.status != resource.recorded:
+        resource.status = dict(resource.recorded)

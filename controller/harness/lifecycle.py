@@ -13,6 +13,7 @@ from controller.harness.finalizers import (
     StaleObject,
     ensure_finalizer,
     remove_finalizer,
+    reread,
     should_process_deletion,
 )
 from controller.harness.harnessconfig import C, DeleteSemantics, HarnessConfig
@@ -56,6 +57,9 @@ class Harness(Generic[C]):
 
     def _route(self, resource: Resource, handler: Handler[C]) -> Result:
         """Decide whose object it is."""
+        if self._config.kube.has_replaced(resource):
+            # The cache lacks our last status, and a draft from the older one would erase it.
+            reread(self._config.kube, resource)
         if instances := self._config.instances:
             match instances.service(resource):
                 case Service.FOREIGN:

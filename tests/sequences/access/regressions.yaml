@@ -2174,3 +2174,27 @@ an attribute leaves the spec after a crash in a restore from the bin:
     - [crash_at_write, 4]
     - [edit, cyd, {attribute: null}]
     - [settle]
+a retry in an outage keeps the status that the cache does not have yet:
+  settings: {recycle_bin: true}
+  steps:
+    - [create, cyd, {attribute: '1'}]
+    - [settle]
+    - [delete, cyd, background]
+    - [settle]
+    - [create, cyd, {attribute: '1', passwordPolicy: Generate}]
+    - [lose_lldap_at_write, 4]
+    - [edit, cyd, {attribute: null}]
+    - [settle]
+an erased record comes back while a restored group is in dry-run:
+  steps:
+    - [create, red, {}]
+    - [create, bob, {}]
+    - [settle]
+    - [create, bob-red, {}]
+    - [rest, red, dry-run]
+    - [settle]
+    - [restore, []]
+    - [settle]
+    - [stop_operator]
+    - [erase_grants, bob]
+    - [settle]
