@@ -291,3 +291,15 @@ def test_what_an_object_owns_is_not_known_without_a_client(deleted):
     deleted.run(FooHandler(owned=False))
     assert deleted.get().finalizers == [FINALIZER]
     assert deleted.shown()[1] == "LldapUnavailable"
+
+
+@pytest.mark.parametrize("finalizers", [[], [FINALIZER]])
+def test_a_pass_from_a_cache_that_lags_erases_no_field_of_the_status(finalizers):
+    bed = HarnessBed()
+    bed.create(finalizers=finalizers)
+    cached, resource = bed.get(), bed.get()
+    resource.status["managed"] = ["phone"]
+    bed.run(resource=resource)
+    bed.run(FooHandler(outcome=progressing(Reason.PROGRESSING, "later")), cached)
+    assert bed.shown() == ("False", "Progressing", "later")
+    assert bed.get().recorded["managed"] == ["phone"]
