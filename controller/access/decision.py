@@ -43,7 +43,8 @@ def decide(account: AccountFacts, group: GroupFacts) -> Decision:
     if decision.verdict is Verdict.LEAVE and _is_out_of_reach(account, group):
         kept = (decision.reasons or recorded) if group.is_member else ()
         return replace(decision, verdict=Verdict.IGNORE, cause=Cause.PROTECTED, reasons=kept)
-    if decision.cause is Cause.NOT_ALLOWED and _is_included_once_admitted(account, group):
+    is_refused = any(_is_refused(account, group, each) for each in decision.answers)
+    if is_refused and _is_included_once_admitted(account, group):
         return Decision(group.group, Verdict.KEEP, Cause.UNADMITTED, account.owner, recorded)
     return decision
 
@@ -57,7 +58,7 @@ def _join(account: AccountFacts, group: GroupFacts, included: list[Answer]) -> D
     direct = (*written, spec_groups.answer(account, group))
     answers = [_ask_group_owner(account, group, each) for each in direct if each is not None]
     answers += [Answer(State.HOLDS, Cause.FOREIGN, None, each) for each in group.foreign_reasons]
-    answers += [_weigh_inclusion(group, each, answers) for each in included]
+    answers += [_weigh_inclusion(account, group, each, answers) for each in included]
     answers = _without_superseded(answers)
     standing = [each for each in answers if each.state is not State.ENDED]
     reasons = _reasons(_to_record(standing, answers))
@@ -126,8 +127,10 @@ def _without_superseded(answers: list[Answer]) -> list[Answer]:
     ]
 
 
-def _weigh_inclusion(group: GroupFacts, included: Answer, others: list[Answer]) -> Answer:
-    if included.state is State.HOLDS and any(each.cause is Cause.NOT_ALLOWED for each in others):
+def _weigh_inclusion(
+    account: AccountFacts, group: GroupFacts, included: Answer, others: list[Answer]
+) -> Answer:
+    if included.state is State.HOLDS and any(_is_refused(account, group, each) for each in others):
         # Else a namespace could stay in by deleting the object of its own, included group.
         return included._replace(state=State.ENDED, cause=Cause.NOT_INCLUDED)
     is_recorded = group.reasons or any(each.reason or each.state is State.ENDED for each in others)
@@ -160,6 +163,14 @@ def _ask_group_owner(account: AccountFacts, group: GroupFacts, answer: Answer) -
     if group.new_for_seconds and (has_moved or group.is_built_in):
         return answer._replace(cause=Cause.RESTORING, valid_seconds=group.new_for_seconds)
     return Answer(State.ENDED, Cause.NOT_ALLOWED, owner, answer.reason)
+
+
+def _is_refused(account: AccountFacts, group: GroupFacts, answer: Answer) -> bool:
+    """Tell whether allowedNamespaces ends the reason, even if its own object ends it too."""
+    reason = answer.reason
+    if answer.state is State.ENDED and reason and reason.source is not Source.INCLUDE:
+        answer = _ask_group_owner(account, group, answer._replace(namespace=reason.namespace))
+    return answer.cause is Cause.NOT_ALLOWED
 
 
 def _is_stranger(account: AccountFacts, group: GroupFacts, standing: list[Answer]) -> bool:
