@@ -99,6 +99,10 @@ class MembershipRules(State):
         for user in USERS:
             going = (each.deleted for each in self.memberships(user, group))
             races = any(going) or (user in self.objects and self.objects[user].deleted)
+            below = (
+                obj for name, obj in self.objects.items() if (user, group, name) in self._included
+            )
+            races |= any(each.deleted for each in below)
             if self.reasons[user, group] != {INCLUDED}:
                 continue
             if not races or self.either(f"{group} went before {user}"):

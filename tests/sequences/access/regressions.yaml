@@ -2214,3 +2214,12 @@ a name is dropped while its namespace is refused, beside an inclusion that only 
     - [rest, bob, '']
     - [edit, green, {allowedNamespaces: []}]
     - [settle]
+an included group is deleted before a name can take over in the retained group:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, red, {deletionPolicy: Retain, includeGroups: [green]}]
+    - [create, green, {allowedNamespaces: ['*']}]
+    - [create, cyd, {groups: [red, green]}]
+    - [settle]
+    - [delete_all, team-b, background]
+    - [settle]
