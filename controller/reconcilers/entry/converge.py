@@ -241,11 +241,11 @@ class Entries:
             LOST_GROUPS: self.owners.restoring.lost_groups(resource, task.entry, state),
             "managed": sorted(state.managed & task.declared - {task.required_field}),
         }
+        resource.status.pop("managed", None)  # The recycle bin knows what was managed.
         if kept := {name: values for name, values in remembered.items() if values}:
             resource.status.update(kept)
             task.persist_status(self.status)  # lldap is about to forget them.
         task.observe(self.owners.adopt(resource, task.entry, Standing.RESTORE, dropped))
-        resource.status.update(kept)  # An adoption drops status.managed.
 
     def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
         return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}

@@ -55,7 +55,7 @@ class Owners:
                 adopted = self.directory.reread(entry)
         if taken_from is None:
             resource.status.pop(TAKEN_FROM, None)
-        if standing is not Standing.UNMARKED:
+        if standing not in {Standing.UNMARKED, Standing.RESTORE}:
             resource.status.pop("managed", None)  # The list was about another entry.
         return adopted
 

@@ -140,7 +140,7 @@ class MembershipReconciler:
             user, group = _claim(declared, resource)
         except ReasonedError as error:
             if error.reason is not Reason.CONFLICT:
-                _record_held_edge(declared, resource, self.publisher)
+                self._record_held_edge(declared, resource)
             raise
         if not _is_granted(declared, resource, user, group):
             plan = plan_access(declared, user, [group, *_groups(declared, resource)])
@@ -156,6 +156,16 @@ class MembershipReconciler:
             return _verified(declared, resource, None)
         record_who_added(declared, resource, user, group)
         return _verified(declared, resource, Edge.between(user, group))
+
+    def _record_held_edge(self, declared: Declarations, resource: Resource) -> None:
+        """Record a grant whose user or group lost its object before the status was written."""
+        user = declared.mirror.user(user_id_of(resource))
+        if user is None or is_generated(resource) or Edge.recorded(resource.status):
+            return
+        for group in declared.groups(_held_groups(declared, resource)):
+            record_who_added(declared, resource, user, group)
+            record_edge(declared, resource, Edge.between(user, group))
+            self.publisher.record_server(resource)  # The status proves no grant without it.
 
     def _with_expiry_warning(
         self, declared: Declarations, resource: Resource, outcome: Outcome
@@ -314,17 +324,6 @@ def _is_granted(declared: Declarations, resource: Resource, user: User, group: G
         return False
     account = declared.account(user)
     return not is_generated(resource) or bool(decide_one(declared, account, group).reasons)
-
-
-def _record_held_edge(declared: Declarations, resource: Resource, publisher: Publisher) -> None:
-    """Record a grant whose user or group lost its object before the status was written."""
-    user = declared.mirror.user(user_id_of(resource))
-    if user is None or is_generated(resource) or Edge.recorded(resource.status):
-        return
-    for group in declared.groups(_held_groups(declared, resource)):
-        record_who_added(declared, resource, user, group)
-        record_edge(declared, resource, Edge.between(user, group))
-        publisher.record_server(resource)  # Without the server, the status proves no grant.
 
 
 def _verified(declared: Declarations, resource: Resource, edge: Edge | None) -> Outcome:
