@@ -1,6 +1,7 @@
 """Turns the end of a pass into conditions, an event and the time of the next pass."""
 
 import logging
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
@@ -27,6 +28,16 @@ from controller.harness.taxonomy import Disposition, Rule, Taxonomy
 from informers import StatusError, StatusKind
 
 _LOG = logging.getLogger("controller.harness.harness")
+
+
+def dry_run_message(words: str, annotation: str) -> str:
+    """Return the Ready message of a dry run, before it is cut to the limit."""
+    return f"dry-run: {words}. Remove the annotation {annotation} to end the dry run"
+
+
+def describe_plan(plan: Iterable[str]) -> str:
+    """Return the words with which a dry run lists its changes."""
+    return f"would do: {'; '.join(plan) or 'nothing'}"
 
 
 class Reporter:
@@ -102,8 +113,7 @@ class Reporter:
     def dry_run(self, resource: Resource, words: str, retry: Result | None = None) -> Result:
         """Show what would be done, in an event too if it is news."""
         config, before = self._config, resource.recorded
-        end = f"Remove the annotation {config.dry_run_annotation} to end the dry run"
-        message = f"dry-run: {words}. {end}"
+        message = dry_run_message(words, config.dry_run_annotation)
         self._observe_generation(resource)
         self._set_conditions(resource, config.dry_run_reason, message, ready=True)
         result = self._write(resource, retry or Result(requeue_after=config.cadences.ready or None))

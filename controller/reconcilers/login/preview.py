@@ -6,7 +6,9 @@ from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
 from controller.access.privileges import protecting_groups, refuse_protected
+from controller.api import DRY_RUN_ANNOTATION
 from controller.harness import MAX_CONDITION_MESSAGE_BYTES, ReasonedError
+from controller.harness.reporter import describe_plan, dry_run_message
 from controller.login.amendments import Amend
 from controller.login.decision import CheckGenerated, Enforce, ReportUndone, SetFirst
 from controller.login.facts import LoginFacts
@@ -20,8 +22,6 @@ from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
 
 GENERATING_WORDS: Final = "make a new password and its Secret"
-# The rest of the message says that this is a dry run, and how to end it.
-_MAX_PLAN_BYTES: Final = MAX_CONDITION_MESSAGE_BYTES - 110
 
 
 class Preview(NamedTuple):
@@ -114,4 +114,5 @@ def describe_with_warnings(changes: list[Change]) -> list[str]:
         else:
             others.append(change)
     plan = [*describe_changes(others), *warnings]
-    return plan if len("; ".join(plan).encode()) <= _MAX_PLAN_BYTES else describe_changes(changes)
+    size = len(dry_run_message(describe_plan(plan), DRY_RUN_ANNOTATION).encode())
+    return plan if size <= MAX_CONDITION_MESSAGE_BYTES else describe_changes(changes)
