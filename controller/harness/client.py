@@ -3,11 +3,11 @@
 import threading
 from collections import deque
 from collections.abc import Callable, Collection, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from urllib.parse import quote
 
 from controller.harness.resource import Object, Resource
-from informers import PatchType, RestClient, UnexpectedAnswer
+from informers import ApiFailure, PatchType, RestClient, UnexpectedAnswer
 
 PAGE_SIZE = 500
 KEPT = 1000  # versions; an event follows its write within a second or so
@@ -51,6 +51,7 @@ class ObjectClient:
         self._query = [("fieldManager", field_manager)]
         self._versions: deque[str] = deque(maxlen=KEPT)  # of our last writes, newest first
         self._replaced: deque[str] = deque(maxlen=KEPT)  # by our last writes of a status
+        self._in_doubt: deque[str] = deque(maxlen=KEPT)  # after a write of a status that failed
         self._lock = threading.Lock()  # guards _unanswered
         # By the uid of each object that is being written: what `unless_wrote` was given meanwhile.
         self._unanswered: dict[str, list[tuple[Object, Callable[[], None]]]] = {}
@@ -63,7 +64,10 @@ class ObjectClient:
 
     def get(self, kind: str, namespace: str, name: str) -> Object:
         """Read one of our objects from the API server, not from the cache."""
-        return require_object(self._rest.get(self.path(kind, namespace, name)))
+        answer = require_object(self._rest.get(self.path(kind, namespace, name)))
+        with suppress(ValueError):
+            self._in_doubt.remove(answer["metadata"]["resourceVersion"])
+        return answer
 
     def objects(self, kind: str, namespace: str, selector: str = "") -> list[Object]:
         """Read all objects of one of our kinds in a namespace from the API server."""
@@ -103,8 +107,13 @@ class ObjectClient:
         if status is not None:
             body["status"] = status
         path = self.path(resource.kind, resource.namespace, resource.name) + "/status"
-        with self._writing(resource):
-            answer = self._apply(path, body)
+        try:
+            with self._writing(resource):
+                answer = self._apply(path, body)
+        except ApiFailure:
+            if not self.may_have_replaced(resource):
+                self._in_doubt.appendleft(resource.resource_version)
+            raise
         if answer["metadata"]["resourceVersion"] != resource.resource_version:
             self._replaced.appendleft(resource.resource_version)
         return answer
@@ -112,6 +121,10 @@ class ObjectClient:
     def has_replaced(self, resource: Resource) -> bool:
         """Tell whether one of our last writes has replaced the status of this version."""
         return resource.resource_version in self._replaced
+
+    def may_have_replaced(self, resource: Resource) -> bool:
+        """Tell whether a write of this version's status failed, and may be stored all the same."""
+        return resource.resource_version in self._in_doubt
 
     def json_patch(self, resource: Resource, operations: list[Object]) -> Object:
         """Patch metadata or spec. `operations` should test the values they depend on."""

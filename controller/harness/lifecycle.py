@@ -4,6 +4,7 @@ instance → migration → pause → deletion → finalizer → dry-run → clie
 """
 
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from typing import Generic
 
@@ -31,7 +32,7 @@ from controller.harness.interfaces import (
 )
 from controller.harness.outcome import AT_ONCE, DONE, LATER, Result
 from controller.harness.reasoned import fail
-from controller.harness.reporter import Reporter
+from controller.harness.reporter import Reporter, describe_plan
 from controller.harness.resource import Resource
 from controller.process.errors import NotLeader
 from informers import ApiFailure
@@ -57,9 +58,7 @@ class Harness(Generic[C]):
 
     def _route(self, resource: Resource, handler: Handler[C]) -> Result:
         """Decide whose object it is."""
-        if self._config.kube.has_replaced(resource):
-            # The cache lacks our last status, and a draft from the older one would erase it.
-            reread(self._config.kube, resource)
+        self._read_last_status(resource)
         if instances := self._config.instances:
             match instances.service(resource):
                 case Service.FOREIGN:
@@ -77,6 +76,15 @@ class Harness(Generic[C]):
                 self._report.paused(resource)
                 return self._report.failure_event(resource, error)
             return self._report.failure(resource, error)
+
+    def _read_last_status(self, resource: Resource) -> None:
+        """Read past a cache that lacks our last status, which an older draft would erase."""
+        kube = self._config.kube
+        if kube.has_replaced(resource):
+            reread(kube, resource)
+        elif kube.may_have_replaced(resource):
+            with suppress(ApiFailure):  # An outage of the API server must not hold the handler up.
+                reread(kube, resource)
 
     def _serve(self, resource: Resource, handler: Handler[C]) -> Result:
         """Take the steps for an object of this instance."""
@@ -111,7 +119,7 @@ class Harness(Generic[C]):
             raise
         except Exception as error:  # noqa: BLE001 - that it would fail is an answer too
             return self._report.dry_run_failure(resource, error)
-        return self._report.dry_run(resource, f"would do: {'; '.join(plan) or 'nothing'}")
+        return self._report.dry_run(resource, describe_plan(plan))
 
     # --- deletion ------------------------------------------------------------------------
 
@@ -136,7 +144,7 @@ class Harness(Generic[C]):
         """Say what a deletion would change outside Kubernetes; empty if it changes nothing."""
         if isinstance(handler, PlanDeletionHandler):
             plan = handler.plan_deletion(resource, self._resolve(resource))
-            would = f"would do: {'; '.join(plan)}" if plan else ""
+            would = describe_plan(plan) if plan else ""
         elif deletes:
             self._resolve(resource)  # What the object owns is not known while there is no client.
             owns = not isinstance(handler, DryRunDeletion) or handler.owns(resource)

@@ -2,7 +2,8 @@
 
 import pytest
 
-from controller.harness.handler import DONE, LATER, fail
+from controller.harness import Resource
+from controller.harness.handler import DONE, LATER, fail, progressing
 from informers import ConnectionFailed
 from tests.support.handlers import FooHandler, HarnessBed
 from tests.support.kubebed import FINALIZER, on_write, raw_answer, status_answer
@@ -164,3 +165,39 @@ def test_a_lost_answer_is_found_out_by_the_next_pass(bed):
     bed.run()
     assert bed.get().finalizers == [FINALIZER]
     assert bed.shown()[:2] == ("True", "Verified")
+
+
+def test_a_lost_answer_and_a_cache_that_lags_erase_no_field_of_the_status(bed):
+    bed.create(finalizers=[FINALIZER])
+    cached, resource = bed.get(), bed.get()
+    resource.status["managed"] = ["phone"]
+
+    def lose(_call, _status):
+        raise ConnectionFailed("reset", sent=True)
+
+    bed.transport.after = lose
+    assert bed.run(resource=resource).rate_limited
+    bed.transport.after = lambda _call, _status: None
+    assert bed.get().recorded["managed"] == ["phone"]
+    bed.run(FooHandler(outcome=progressing("Progressing", "later")), cached)
+    assert bed.shown() == ("False", "Progressing", "later")
+    assert bed.get().recorded["managed"] == ["phone"]
+
+
+def test_a_status_that_was_not_stored_holds_no_handler_up_and_costs_one_read(bed):
+    bed.create(finalizers=[FINALIZER])
+    bed.run()
+    cached, handler = bed.get().raw, FooHandler(outcome=progressing("Progressing", "later"))
+
+    def refuse(_call):
+        raise ConnectionFailed("refused", sent=False)
+
+    bed.transport.before = refuse
+    for _ in range(3):
+        bed.run(handler, Resource(cached))
+    assert handler.calls == ["converge"] * 3
+    methods = []
+    bed.transport.before = lambda call: methods.append(call.method)
+    for _ in range(3):
+        bed.run(resource=Resource(cached))
+    assert methods == ["GET"]
