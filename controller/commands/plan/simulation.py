@@ -76,7 +76,8 @@ class _Warnings(EventRecorder):
 
     def record(self, _resource: Resource, kind: EventType, reason: str, note: str) -> None:
         if kind == "Warning" and reason in _TOLD:
-            self.notes.add(note)
+            # An event tells of what has happened, and a plan has changed nothing.
+            self.notes.add(f"the operator would report: {note}")
 
 
 class Simulation:

@@ -58,3 +58,12 @@ def test_it_names_the_fields_that_the_new_manifest_changes_or_lacks():
     assert lines(bed, [user("alice", lastName="New")])[0] == (
         "+ alice restore; firstName: (none); lastName: New; email: alice@example.org"
     )
+
+
+def test_the_plan_does_not_tell_of_a_restore_as_if_it_were_done():
+    bed = Bed(recycle_bin_seconds=3600)
+    apply(bed, [user("alice")])
+    bed.delete("LldapUser", "alice")
+    bed.run(2)
+    [warning] = [each for each in report(bed, [user("alice")])["warnings"] if "restored" in each]
+    assert warning.startswith("the operator would report: user alice was restored")
