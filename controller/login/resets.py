@@ -25,8 +25,12 @@ _CAUSES: Final = {
     ResetResult.INTERRUPTED: "the reset was interrupted",
 }
 _OTHER_WAYS: Final = {
-    PasswordPolicy.MANAGE: "with passwordPolicy Manage, change the Secret instead",
-    PasswordPolicy.GENERATE: "with passwordPolicy Generate, delete the Secret instead",
+    PasswordPolicy.MANAGE: (
+        "with passwordPolicy Manage, change the Secret instead, and remove the annotation"
+    ),
+    PasswordPolicy.GENERATE: (
+        "with passwordPolicy Generate, delete the Secret instead, and remove the annotation"
+    ),
     PasswordPolicy.IGNORE: (
         "it needs passwordPolicy GenerateOnce or InitialOnly, and then a new value"
     ),

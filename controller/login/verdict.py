@@ -127,7 +127,8 @@ def _describe_password(facts: LoginFacts) -> str:
         return words if stage in WITHOUT_PASSWORD else ""
     if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or facts.implied_record.was == Stage.FIRST:
         return ""
-    return f"It may have a password of its own, so {policy} sets none. If it needs one, {advice}"
+    words = f"The account may have a password of its own, so {policy} sets none"
+    return f"{words}. If it needs one, {advice}"
 
 
 def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:

@@ -23,7 +23,7 @@ _UNSEEN = {
 _PASSWORD_STATE = (
     r"LldapUser .*: status: passwordState: '(Changed|Unknown)' instead of 'Initial'",
     (
-        r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. It may have a password.*"
+        r"LldapUser .*: Ready: \('True', 'Verified', '(.*)\. The account may have a password.*"
         r" instead of \('True', 'Verified', '\1', True\)"
     ),
 )

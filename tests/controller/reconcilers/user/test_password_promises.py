@@ -410,3 +410,15 @@ def test_the_advice_for_an_ignored_reset_fits_the_present_policy():
     assert "came under another passwordPolicy. If a reset is still needed" in message(bed)
     annotate(bed, "2")
     assert bed.login("alice", generated(bed, "alice-password").decode()) == 200
+
+
+@pytest.mark.parametrize("policy", ["Manage", "Generate"])
+def test_the_advice_to_use_the_secret_says_how_the_advice_ends(policy):
+    bed = Bed()
+    if policy == "Manage":
+        bed.secret("pw", HERS)
+    with_password(bed, policy=policy)
+    annotate(bed, "1")
+    assert "the Secret instead, and remove the annotation" in message(bed)
+    annotate(bed, None)
+    assert message(bed) == "user alice is in lldap as declared"
