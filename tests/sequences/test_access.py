@@ -93,6 +93,15 @@ def test_a_history_that_once_failed_ends_as_the_model_says(name):
     assert (wrong, comparison.played) == ([], history.steps)
 
 
+def test_a_history_creates_nothing_in_a_terminating_namespace():
+    name = "a namespace that waits for a paused built-in group goes when the pause ends"
+    history = History.of(REGRESSIONS[name])
+    waiting = history.steps[:6]
+    refused = [["write_secret", "ann-1"], ["create", "red", {}]]
+    wrong, comparison = compare(History(history.settings, [*waiting, *refused]))
+    assert (wrong, comparison.played) == ([], waiting)
+
+
 @pytest.mark.slow
 def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch):
     monkeypatch.setattr("lldap.Client.remove_user_from_group", lambda *_: None)

@@ -63,6 +63,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.delete(name)
 
     def delete_namespace(self, namespace):
+        self.terminating.add(namespace)
         self.delete_all(namespace)
         for name in [each for each in self.secrets if self.home(each) == namespace]:
             self.delete_secret(name)
@@ -249,6 +250,7 @@ class Model(MembershipRules, RecycleBinRules):
             self.follow_includes(user)
         self.join_through_going_groups()
         self._finalize_all(named)
+        self.terminating = set(filter(self.names_in, self.terminating))
         protected = list(filter(self.protectors, users))
         for user in filter(self.entries.get, USERS):
             self.keep_exact_members(user)

@@ -48,7 +48,17 @@ def is_possible(model, step, earlier):
         return not verbs & set(INTERRUPTIONS)
     if verbs & END_A_ROUND or (earlier and step[0] in BEGIN_A_ROUND):
         return False
-    return bool(_fits(model, step, verbs))
+    return bool(_fits(model, step, verbs)) and not _needs_terminating_namespace(model, step)
+
+
+def _needs_terminating_namespace(model, step):
+    """Kubernetes creates nothing in a namespace whose deletion waits for an object."""
+    match step:
+        case ["create" | "write_secret", name, *_]:
+            return model.home(name) in model.terminating
+        case ["hand_over" | "adopt_elsewhere", name, *_]:
+            return bool(model.terminating - {model.home(name)})
+    return False
 
 
 def _erases_all_copies(verbs):

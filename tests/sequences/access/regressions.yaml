@@ -2223,3 +2223,16 @@ an included group is deleted before a name can take over in the retained group:
     - [settle]
     - [delete_all, team-b, background]
     - [settle]
+a namespace that waits for a paused built-in group goes when the pause ends:
+  settings: {adoption: IfUnprivileged, namespaces: [team-b, team-a]}
+  steps:
+    - [create, ann, {}]
+    - [settle]
+    - [rest, lldap_admin, paused]
+    - [add_by_hand, ann, lldap_admin]
+    - [delete_namespace, team-b]
+    - [settle]
+    - [rest, lldap_admin, '']
+    - [settle]
+    - [write_secret, ann-1]
+    - [settle]

@@ -86,6 +86,7 @@ class State:
         self.void = set()  # passwords that the operator must not generate again
         self.released = set()  # generated Secrets that a change of policy has left to people
         self.denied = set()
+        self.terminating = set()  # namespaces
         self.open = {}  # what the manual leaves open, and whether it is so in this outcome
         self.numbers = 0
 
