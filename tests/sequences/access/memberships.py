@@ -133,6 +133,8 @@ class MembershipRules(State):
             why.remove(LOST)
             why |= set() if person.is_new else {RETAINED}
         named = group in (person.spec.get("groups") or ())
+        if person.misnamed[group] and group in person.respelled:
+            why.discard(SPEC)
         if named and person.misnamed[group] and SPEC not in why:
             # A former name means the renamed group only for a member that it has named before.
             is_same = not written or written.misnamed[group] == person.misnamed[group]
@@ -212,7 +214,8 @@ class MembershipRules(State):
         stays = (user, group) in self._refused and not self.is_disabled(user)
         adds = adds and (stays or self._takes_new(user, group))
         # A former name means the renamed group only for whom it has included before.
-        is_meant = other not in obj.misnamed or (user, group, other) in self._included
+        has_included = (user, group, other) in self._included and other not in obj.respelled
+        is_meant = other not in obj.misnamed or has_included
         return adds or (is_meant and (user, group) in self._members)
 
     def include_before_claim(self, user):

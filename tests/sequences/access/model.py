@@ -44,6 +44,7 @@ class Model(MembershipRules, RecycleBinRules):
     def edit(self, name, change):
         self.objects[name].spec.update(change)
         if change.keys() & {"groups", "includeGroups"}:
+            self.objects[name].respelled.update(self.objects[name].misnamed)
             self.objects[name].misnamed.clear()
 
     def rest(self, name, annotation):
@@ -257,6 +258,8 @@ class Model(MembershipRules, RecycleBinRules):
         for each in self.objects.values():
             each.is_new &= bool(each.resting)
             each.has_finalizer |= not each.resting
+            if not each.resting:
+                each.respelled.clear()
         if not all(map(self.protectors, protected)):
             self.settle()
 

@@ -36,6 +36,7 @@ class Object:
     has_spared: bool = False  # its member from exactMembers, as its status says
     admitted: set = field(default_factory=set)  # names of spec.groups, at some time
     outdated: set = field(default_factory=set)  # groups that were revoked while it rested
+    respelled: set = field(default_factory=set)  # groups whose new name has had no effect yet
     misnamed: Counter = field(default_factory=Counter)  # renamings since it named each group
 
 
