@@ -191,18 +191,19 @@ class MembershipRules(State):
             (group, other)
             for group, obj in acting.items()
             for other in obj.spec.get("includeGroups") or ()
-            if self._includes(user, group, other)
+            # A wait for the password costs no group above the one that is waited for.
+            if self._includes(user, group, other, may_wait=True)
         ]
         direct = set(filter(why.get, why))
         for group, other in edges:
             reached = direct - {group}  # A cycle keeps nobody in by itself.
             for _ in GROUPS:
                 reached |= {above for above, below in edges if below in reached} - {group}
-            if other in reached:
+            if other in reached and self._includes(user, group, other):
                 why[group].add(INCLUDED)
                 self._inclusions.add((user, group, other))
 
-    def _includes(self, user, group, other):
+    def _includes(self, user, group, other, *, may_wait=False):
         """Whether the user is in `group` as long as it is in `other`."""
         obj = self.objects[group]
         consents = other not in BUILT_IN or self._takes_namespace_of(other, group)
@@ -211,7 +212,7 @@ class MembershipRules(State):
         if (not consents and self.acting(other)) or (self.acting(user) and self.is_disabled(user)):
             return False
         adds = consents and self.owner(other) and other not in obj.misnamed and not obj.deleted
-        stays = (user, group) in self._refused and not self.is_disabled(user)
+        stays = (may_wait or (user, group) in self._refused) and not self.is_disabled(user)
         adds = adds and (stays or self._takes_new(user, group))
         # A former name means the renamed group only for whom it has included before.
         has_included = (user, group, other) in self._included and other not in obj.respelled

@@ -2266,3 +2266,16 @@ a name that a group had only during a pause keeps no included member:
     - [settle]
     - [rest, red, '']
     - [settle]
+an account that waits for its password keeps a group that now includes it two levels down:
+  settings: {namespaces: [team-b, team-a]}
+  steps:
+    - [create, green, {allowedNamespaces: ['*'], includeGroups: [blue]}]
+    - [create, red, {allowedNamespaces: [team-a]}]
+    - [create, blue, {allowedNamespaces: [team-b]}]
+    - [create, ann, {groups: [blue], passwordPolicy: Manage}]
+    - [settle]
+    - [restore, []]
+    - [settle]
+    - [edit, red, {includeGroups: [blue]}]
+    - [edit, green, {includeGroups: [red]}]
+    - [settle]
