@@ -204,7 +204,8 @@ def test_the_column_of_changes_lines_up_with_wide_letters(bed):
 
 def test_a_name_that_breaks_member_of_filters_warns_in_the_plan_and_in_one_event(bed):
     files = [group("sales", displayName="Sales, EMEA"), group("fine", displayName="Sales EMEA")]
-    assert "would report: group Sales, EMEA: its name has a comma" in plan(bed, files)[1]
+    warning = "warning: the operator would report: group Sales, EMEA: its name has a comma"
+    assert warning in plan(bed, files)[1]
     apply(bed, files)
     bed.run(700, step=100)
     assert bed.events.reasons().count("NameNotSearchable") == 1
