@@ -31,6 +31,7 @@ class Integer:
 
     format: Literal["int32", "int64"]
     minimum: int | None = None
+    maximum: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

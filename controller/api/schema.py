@@ -103,7 +103,9 @@ def schema(kind: Type) -> Schema:
         case Boolean():
             return {"type": "boolean"}
         case Integer():
-            return _present(type="integer", format=kind.format, minimum=kind.minimum)
+            return _present(
+                type="integer", format=kind.format, minimum=kind.minimum, maximum=kind.maximum
+            )
         case Array():
             return _array(kind)
         case Map():

@@ -225,7 +225,7 @@ def _read(kind: Type, value: object, path: str, errors: list[InvalidSpec]) -> ob
             case Object():
                 return _object(kind, value, path, errors)
             case Integer():
-                raise TypeError("no spec has a whole number")
+                return _integer(kind, value, path)
     except InvalidSpec as error:
         errors.append(error)
         return None
@@ -243,6 +243,17 @@ def _string(kind: String, value: object, path: str) -> str:
         raise InvalidSpec(path, f"must have at most {kind.max_length} characters")
     if kind.pattern and not re.fullmatch(kind.pattern, value, re.ASCII):
         raise InvalidSpec(path, f"must match {kind.pattern}")
+    return value
+
+
+def _integer(kind: Integer, value: object, path: str) -> int:
+    if not isinstance(value, int) or isinstance(value, bool):
+        raise InvalidSpec(path, "must be a whole number, without quotes")
+    bound = 1 << (31 if kind.format == "int32" else 63)
+    least = -bound if kind.minimum is None else kind.minimum
+    most = bound - 1 if kind.maximum is None else kind.maximum
+    if not least <= value <= most:
+        raise InvalidSpec(path, f"must be between {least} and {most}")
     return value
 
 

@@ -18,7 +18,9 @@ from controller.api import (
     Target,
     UserSpec,
 )
-from controller.api.fields import Array, Boolean, Map, Object, String
+from controller.api.fields import Array, Boolean, Field, Integer, Map, Object, String
+from controller.api.schema import schema
+from controller.api.specs import find_violations
 from tests.controller.crd_samples import PARSERS, SPECS, case_id
 
 WHOLE_USER = {
@@ -93,6 +95,8 @@ def nearly(kind):
             values = words | st.sampled_from(["alice", "a@b.c", ".."])
         case Boolean():
             values = st.booleans()
+        case Integer():
+            values = st.integers(kind.minimum, kind.maximum)
         case Array():
             values = st.lists(nearly(kind.items), max_size=4)
         case Map():
@@ -134,3 +138,11 @@ def test_a_null_changes_nothing_and_what_is_not_described_neither(kind, data):
     names = st.text(min_size=1, max_size=20).filter(lambda name: name not in absent)
     unknown = data.draw(st.dictionaries(names, json, max_size=3))
     assert PARSERS[kind]({"spec": unknown | nulls | spec}) == PARSERS[kind]({"spec": spec})
+
+
+def test_a_whole_number_is_read_within_the_bounds_that_the_crd_states():
+    number = Integer(format="int32", minimum=8, maximum=64)
+    spec = Object(fields=(Field(name="length", type=number, description=""),))
+    given = (7, 8, 64, 65, "9", True, 8.5)
+    assert [n for n in given if not find_violations(spec, {"length": n}, "spec")] == [8, 64]
+    assert (schema(number)["minimum"], schema(number)["maximum"]) == (8, 64)
