@@ -10,7 +10,8 @@ from controller.api.user import LLDAP_USER
 def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) -> str:
     """Return a command of the plugin in backticks, with its words quoted for a shell."""
     chosen = () if instance == DEFAULT_INSTANCE else ("--lldap-instance", instance)
-    return f"`{shlex.join(('kubectl', 'lldap', command, *words, *chosen))}`"
+    ordered = (*chosen, *words) if "--" in words else (*words, *chosen)
+    return f"`{shlex.join(('kubectl', 'lldap', command, *ordered))}`"
 
 
 def entry_option(kind: Kind, name: str) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ DRY_RUN_ANNOTATION: Final = f"{GROUP}/dry-run"
 PAUSED_ANNOTATION: Final = f"{GROUP}/paused"
 RECONCILE_AT_ANNOTATION: Final = f"{GROUP}/reconcile-at"
 RESET_PASSWORD_ANNOTATION: Final = f"{GROUP}/reset-password-at"
+RECREATE_ANNOTATION: Final = f"{GROUP}/recreate"
 SECRET_NAME_ANNOTATION: Final = f"{GROUP}/secret-name"
 SUCCESSOR_ANNOTATION: Final = f"{GROUP}/successor"
 USER_LABEL: Final = f"{GROUP}/user"
@@ -97,6 +98,10 @@ METADATA: Final = {
         "the account's sessions. `GenerateOnce` makes a new first password, and `InitialOnly` sets "
         "the Secret's value again. A value that the object has when it is created does nothing."
     ),
+    RECREATE_ANNOTATION: (
+        "Annotation of an LldapUser with the reason `DeletedInLldap`, its `status.uuid`: the "
+        "operator creates the account again. `kubectl lldap recreate` sets the annotation."
+    ),
     SUCCESSOR_ANNOTATION: (
         "Annotation of an LldapUser or LldapGroup, `namespace/name`: the only object that takes "
         "over the account or group when this one is deleted."
@@ -136,6 +141,13 @@ class PasswordPolicy(StrEnum):
     GENERATE_ONCE = "GenerateOnce"
     INITIAL_ONLY = "InitialOnly"
     IGNORE = "Ignore"
+
+
+class ProfilePolicy(StrEnum):
+    """Who decides a person's names, picture and the attributes that people may edit."""
+
+    MANAGE = "Manage"
+    INITIAL_ONLY = "InitialOnly"
 
 
 class PasswordState(StrEnum):

@@ -162,6 +162,13 @@ class Reason(enum.StrEnum):
             "When the owner is deleted, this object continues at once."
         ),
     )
+    DELETED_IN_LLDAP = (
+        "DeletedInLldap",
+        TERMINAL,
+        "The account is gone from lldap, and `LLDAP_RECREATE_DELETED_ACCOUNTS` is `false`.",
+        "Delete the object and its file, or run `kubectl lldap recreate NAME`.",
+        (LLDAP_USER,),
+    )
     EMAIL_CONFLICT = (
         "EmailConflict",
         Rule(30.0),

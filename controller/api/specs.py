@@ -14,7 +14,13 @@ from typing import Any, Self
 from controller.api.attribute_schema import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.fields import Array, Boolean, Integer, Kind, Map, Object, String, Type
 from controller.api.group import LLDAP_GROUP, LLDAP_MEMBERSHIP
-from controller.api.names import AttributeType, DeletionPolicy, PasswordPolicy, Target
+from controller.api.names import (
+    AttributeType,
+    DeletionPolicy,
+    PasswordPolicy,
+    ProfilePolicy,
+    Target,
+)
 from controller.api.passwordsecret import password_secret_ref
 from controller.api.shared import parse_expiry
 from controller.api.user import LLDAP_USER
@@ -49,6 +55,7 @@ class UserSpec:
     password_secret: SecretKey | None
     deletion_policy: DeletionPolicy | None
     secret_template: Mapping[str, Mapping[str, str]] = dataclasses.field(default_factory=dict)
+    profile_policy: ProfilePolicy = ProfilePolicy.MANAGE
     disabled: bool = False
     expires_at: datetime.datetime | None = None
 
@@ -68,6 +75,7 @@ class UserSpec:
             password_policy=PasswordPolicy(spec["passwordPolicy"]),
             password_secret=SecretKey(**secret) if secret else None,
             secret_template=spec.get("secretTemplate", {}),
+            profile_policy=ProfilePolicy(spec.get("profilePolicy", ProfilePolicy.MANAGE)),
             disabled=spec.get("disabled", False),
             expires_at=parse_expiry(spec.get("expiresAt")),
             deletion_policy=_deletion_policy(spec),
@@ -211,7 +219,7 @@ def _object(kind: Object, value: object, path: str, errors: list[InvalidSpec]) -
     return found
 
 
-def _read(kind: Type, value: object, path: str, errors: list[InvalidSpec]) -> object:
+def _read(kind: Type, value: object, path: str, errors: list[InvalidSpec]) -> object:  # noqa: PLR0911
     try:
         match kind:
             case String():

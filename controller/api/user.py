@@ -16,7 +16,14 @@ from controller.api.fields import (
     String,
     columns,
 )
-from controller.api.names import BINDING_ENTRIES, GROUP, GROUPS_READY, PasswordPolicy, PasswordState
+from controller.api.names import (
+    BINDING_ENTRIES,
+    GROUP,
+    GROUPS_READY,
+    PasswordPolicy,
+    PasswordState,
+    ProfilePolicy,
+)
 from controller.api.passwordsecret import DEFAULT_KEY, MAX_NAME_LENGTH
 from controller.api.shared import (
     EXPIRES,
@@ -140,6 +147,16 @@ _SPEC: Final = Object(
                 "Values of custom attributes, and of avatar. A custom attribute needs an "
                 "LldapAttributeSchema with target User that is Ready. Objects with pictures are "
                 "too large for client-side apply: use kubectl apply --server-side."
+            ),
+        ),
+        Field(
+            name="profilePolicy",
+            type=String(enum=tuple(ProfilePolicy)),
+            description=(
+                "Who decides the profile: the names, avatar, and each attribute that lldap lets "
+                "people edit. Manage, the default: the operator keeps the declared values. "
+                "InitialOnly: the operator sets them when it creates the account, and never "
+                "changes or clears them. The e-mail address always follows the spec."
             ),
         ),
         Field(
@@ -408,6 +425,8 @@ LLDAP_USER: Final = Kind(
                 name="GroupsReady",
                 path=f'.status.conditions[?(@.type=="{GROUPS_READY}")].status',
             ),
+            Column(name="Origin", path=".status.origin", priority=1),
+            Column(name="Groups", path=".spec.groups", priority=1),
         ),
     ),
 )

@@ -201,6 +201,13 @@ class Config:
         default="0",
         refuses_near_names=False,
     )
+    lldap_recreate_deleted_accounts: bool = setting(
+        values.boolean,
+        "Whether a person's account is created again after somebody deleted it in lldap. An "
+        "account with `Generate` or `Manage` always is, and so are all in a new lldap.",
+        default="true",
+        refuses_near_names=False,
+    )
     lldap_poll_seconds: float = setting(
         values.seconds,
         "The shortest time between two polls, which read lldap to notice changes made there. The "

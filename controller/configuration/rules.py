@@ -28,6 +28,7 @@ class Rules:
     base_dn: str | None = None
     deletion_delay_seconds: float = 0.0
     recycle_bin_seconds: float = 0.0
+    recreate_deleted_accounts: bool = True
 
     @classmethod
     def of(cls, config: Config, cluster: str) -> Self:
@@ -57,6 +58,7 @@ class Rules:
             base_dn=config.lldap_base_dn,
             deletion_delay_seconds=config.lldap_deletion_delay_seconds,
             recycle_bin_seconds=config.lldap_recycle_bin_seconds,
+            recreate_deleted_accounts=config.lldap_recreate_deleted_accounts,
         )
 
     def watches(self, namespace: str) -> bool:

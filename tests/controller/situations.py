@@ -254,6 +254,13 @@ def with_a_taken_email(kind):
     return made(stage(kind), email="Bystander@example.org")
 
 
+def deleted_in_lldap(kind):
+    on = made(stage(kind, recreate_deleted_accounts=False))
+    Directory(on.bed).delete_user("alice")
+    on.bed.run(20, step=10)
+    return on
+
+
 def made_by_hand(kind):
     on = stage(kind, adoption=Adoption.NEVER)
     directory = Directory(on.bed)
@@ -362,6 +369,7 @@ FOR_SOME = {
     (USER, Reason.INVALID_VALUE): with_a_word_for_a_number,
     (GROUP, Reason.INVALID_VALUE): with_a_word_for_a_number,
     (USER, Reason.EMAIL_CONFLICT): with_a_taken_email,
+    (USER, Reason.DELETED_IN_LLDAP): deleted_in_lldap,
     (USER, Reason.NOT_ADOPTED): made_by_hand,
     (GROUP, Reason.NOT_ADOPTED): made_by_hand,
     (USER, Reason.PROTECTED_ACCOUNT): protected,

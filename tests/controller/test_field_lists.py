@@ -11,7 +11,13 @@ FIELDS = {field.name for kind in KINDS for field in kind.spec.fields}
 NAMES = {"username", "userName", "groupName", "attributeName"}
 PROFILE = {"displayName", "firstName", "lastName"}
 SCHEMA = {"attributeType", "target", "isList", "isVisible", "isEditable"}
-POLICIES = {"deletionPolicy", "passwordPolicy", "passwordSecretRef", "secretTemplate"}
+POLICIES = {
+    "deletionPolicy",
+    "passwordPolicy",
+    "passwordSecretRef",
+    "secretTemplate",
+    "profilePolicy",
+}
 IN_LLDAP = NAMES | PROFILE | SCHEMA | {"email", "attributes", "groups"}
 
 LISTS = {

@@ -16,8 +16,9 @@ def fill(bed):
 
 @pytest.mark.parametrize("worked", [False, True], ids=["idle", "while somebody edits a user"])
 @pytest.mark.parametrize("keys", ["new", "the same"])
-def test_everything_is_made_again_within_seconds(keys, worked):
-    bed = Bed()
+@pytest.mark.parametrize("recreates", [True, False], ids=["by default", "for one admin"])
+def test_everything_is_made_again_within_seconds(keys, worked, recreates):
+    bed = Bed(recreate_deleted_accounts=recreates)
     fill(bed)
     bed.run(30)
     if keys == "new":

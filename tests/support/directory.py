@@ -138,6 +138,16 @@ class Directory:
         with self._bed.lldap.database() as store:
             store.update(store.state.users, user_id, columns={}, remove=[], insert={name: [value]})
 
+    def edit(self, user_id, **columns):
+        """Change the address or the display name, as the web UI does."""
+        with self._bed.lldap.database() as store:
+            store.update(store.state.users, user_id, columns=columns, remove=[], insert={})
+
+    def rename_group(self, old, new):
+        with self._bed.lldap.database() as store:
+            key, columns = store.state.groups.keys[old.lower()], {"display_name": new}
+            store.update(store.state.groups, key, columns=columns, remove=[], insert={})
+
     def delete_user(self, user_id):
         with self._bed.lldap.database() as store:
             store.delete_user(user_id)

@@ -255,6 +255,7 @@ ATTEMPTS = {
         "spec.passwordSecretRef.name": ("../pw", "team-b/pw", "team-b.pw", "pw\n", "none"),
         "spec.secretTemplate.labels": ({"app.kubernetes.io/managed-by": "x"}, {"a b": "c"}),
         "spec.secretTemplate.annotations": _TEMPLATES,
+        "spec.profilePolicy": ("Manage", "InitialOnly"),
         "spec.disabled": (True, False),
         "spec.expiresAt": _TIMES,
         "spec.passwordSecretRef.key": ("../password", "none", "password/x", "."),

@@ -23,7 +23,13 @@ from controller.ownership.entries import claim_of
 
 # These fields decide who has access later, so they are shown for a new object too.
 _ACCESS: Final = ("expiresAt", "exactMembers", "allowedNamespaces", "includeGroups")
-_POLICIES: Final = ("deletionPolicy", "passwordPolicy", "passwordSecretRef", "secretTemplate")
+_POLICIES: Final = (
+    "deletionPolicy",
+    "passwordPolicy",
+    "passwordSecretRef",
+    "secretTemplate",
+    "profilePolicy",
+)
 _ANNOTATIONS: Final = (PAUSED_ANNOTATION, DRY_RUN_ANNOTATION, SUCCESSOR_ANNOTATION)
 AS_DECLARED: Final = {Reason.VERIFIED, Reason.BUILT_IN, Reason.DISABLED, Reason.EXPIRED}
 _OF_SECRETS: Final = {Reason.SECRET_NOT_FOUND, Reason.SECRET_KEY_NOT_FOUND}

@@ -73,7 +73,7 @@ class Fields:
         return task.all_of(entry) if created and is_as_created(entry) else frozenset()
 
     def _set(self, task: P, change: SetFields, explain: Callable[[P, LldapError], None]) -> None:
-        resource, names = task.resource, self._managed_before(task) | task.begun
+        resource, names = task.resource, (self._managed_before(task) - task.left_alone) | task.begun
         task.drift.differs()
         # New names go into the status first: a crash must not leave values that nobody removes.
         if not names <= frozenset(resource.recorded.get("managed") or ()):

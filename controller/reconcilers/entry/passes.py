@@ -8,7 +8,7 @@ from typing import ClassVar, Generic, TypeVar
 from controller.access.declarations import Declarations
 from controller.access.specs import disabled_reason
 from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
-from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.api.names import OPERATOR_ATTRIBUTES, ProfilePolicy
 from controller.api.reasons import Reason
 from controller.harness import Resource, StatusWriter, fail
 from controller.harness.conditions import ready_of
@@ -60,6 +60,8 @@ class EntryPass(Generic[S]):
     live: Entry | None = None
     before: frozenset[str] | None = None
     created: bool = False
+    is_edited: bool = False
+    """No earlier pass has acted on this version of the spec."""
     plans: AccessPlans = field(default_factory=AccessPlans)
 
     @property
@@ -71,7 +73,7 @@ class EntryPass(Generic[S]):
     def observe(self, entry: Entry | None) -> None:
         """Take what was read after a change; raises ReasonedError if it is gone."""
         if entry is None:
-            words = f"{self.words} was deleted in lldap during a change: it will be created again"
+            words = f"{self.words} was deleted in lldap during a change: it is looked at again"
             raise fail(Reason.DEPENDENCY_NOT_READY, words)
         self.live = entry
 
@@ -90,7 +92,12 @@ class EntryPass(Generic[S]):
         """Fields and attributes that the object owns; what waits for its schema stays ours."""
         declared = [name for name in self.fields if self._declared(name) is not None]
         waiting = self._managed(self.wanted.missing) & (self.before or frozenset())
-        return waiting.union(declared, self._managed(self.wanted.names))
+        return waiting.union(declared, self._managed(self.wanted.names)) - self.left_alone
+
+    @property
+    def left_alone(self) -> frozenset[str]:
+        """Return what is neither changed nor cleared, by the names of status.managed."""
+        return frozenset()
 
     @property
     def owned(self) -> frozenset[str]:
@@ -107,6 +114,29 @@ class EntryPass(Generic[S]):
 
         What the spec no longer declares is cleared if this object had set it (`managed`).
         """
+        update = self._difference(live, managed)
+        if not update or not (kept := self.left_alone):
+            return update
+        fields = {self.fields[name] for name in kept.intersection(self.fields)}
+        attributes = {name.removeprefix(_ATTRIBUTE) for name in kept.difference(self.fields)}
+        return Update(
+            {name: text for name, text in update.fields.items() if name not in fields},
+            {name: texts for name, texts in update.insert.items() if name not in attributes},
+            tuple(name for name in update.remove if name not in attributes),
+        )
+
+    def without_effect(self) -> list[str]:
+        """Name the declared values that are left alone although lldap has other ones."""
+        if not (kept := self.left_alone):
+            return []
+        return sorted(kept & self.names_in(self._difference(self.entry, frozenset())))
+
+    def names_in(self, update: Update) -> frozenset[str]:
+        """Return what the update changes, by the names of status.managed."""
+        fields = (name for name, python in self.fields.items() if python in update.fields)
+        return self._managed((*update.insert, *update.remove)).union(fields)
+
+    def _difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         fields = {}
         for name, python in self.fields.items():
             declared = self._declared(name)
@@ -121,7 +151,7 @@ class EntryPass(Generic[S]):
 
     def dropped(self, managed: frozenset[str]) -> Update:
         """Return what clears the fields and attributes that `managed` has and the spec lacks."""
-        live, gone = self.entry, managed - self._managed(self.spec.attributes)
+        live, gone = self.entry, managed - self._managed(self.spec.attributes) - self.left_alone
         fields = {
             python: ""
             for name, python in self.fields.items()
@@ -164,6 +194,18 @@ class UserPass(EntryPass[UserSpec]):
         """Return the account of this pass, which must exist by now."""
         assert isinstance(self.live, User)
         return self.live
+
+    @property
+    def left_alone(self) -> frozenset[str]:
+        """Return the profile if it is the person's.
+
+        It stays out of status.managed, so that no release clears a value that leaves the spec.
+        """
+        if self.spec.profile_policy is ProfilePolicy.MANAGE:
+            return frozenset()
+        schema = self.declarations.mirror.schema().user.values()
+        editable = self._managed(each.name for each in schema if each.is_editable)
+        return editable.union(self.fields) - {self.required_field}
 
     @property
     def disabled(self) -> Reason | None:

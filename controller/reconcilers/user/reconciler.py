@@ -54,7 +54,9 @@ from controller.reconcilers.user.status import (
     set_groups_ready,
     warn_of_blocked_expiry,
     warn_of_ignored_fields,
+    warn_of_kept_profile,
 )
+from controller.reconcilers.user.vanished import deleted_in_lldap_error
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import Queues
@@ -83,6 +85,7 @@ def begin_user_pass(
         wanted=dependencies.wanted(Target.USER, spec.attributes),
         drift=Drift(resource, metrics),
         declarations=declared,
+        is_edited=is_new_spec(resource),
     )
 
 
@@ -132,7 +135,7 @@ class UserReconciler:
             if self.owns(resource):  # an invalid spec holds up no revocation
                 self.members.converge(self.declarations().of(resource), claim_of(resource), None)
             raise
-        if is_new_spec(resource):
+        if task.is_edited:
             PasswordStatus(resource.status).secret = None  # The spec may name another key.
         warn_of_ignored_fields(resource, self.events)
         try:
@@ -149,6 +152,7 @@ class UserReconciler:
         notes = (
             differences.password_note,
             describe_lost_groups(task),
+            warn_of_kept_profile(task, self.events),
             self.entries.successor_note(task),
             warn_of_blocked_expiry(task, self.events),
         )
@@ -269,7 +273,9 @@ class UserReconciler:
     # --- the account -----------------------------------------------------------------------
 
     def as_created(self, task: UserPass) -> User:
-        """Return the account that `create` would make."""
+        """Return the account that `create` would make. Raises DeletedInLldap if it may not."""
+        if error := deleted_in_lldap_error(task):
+            raise error
         spec = task.spec
         email = disabled_address(task.claim) if task.disabled else spec.email
         names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
@@ -277,6 +283,8 @@ class UserReconciler:
 
     def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
+        if deleted_in_lldap_error(task) and self.directory.read_named_by(task.resource):
+            raise StaleObject  # The account is back, as after a restore of lldap's database.
         wanted = self.as_created(task)
         record = self.logins.initial_record(task)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)

@@ -127,6 +127,20 @@ def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
 
 
+def warn_of_kept_profile(task: UserPass, events: EventRecorder) -> str:
+    """Return a sentence on declared values that the person's own outweigh, and warn of an edit."""
+    names = task.without_effect()
+    if not names:
+        return ""
+    text = (
+        f"With profilePolicy InitialOnly the spec has no effect on {list_names(names)}, for which "
+        "lldap has another value. Edit that in lldap's web UI, and remove it from the spec"
+    )
+    if task.is_edited:
+        events.warning(task.resource, EventReason.FIELD_IGNORED, f"{task.resource.key}: {text}")
+    return text
+
+
 def warn_of_blocked_expiry(task: UserPass, events: EventRecorder) -> str:
     """Send a Warning if the account is protected from its future expiry, and return the text.
 

@@ -56,6 +56,14 @@ spec:
     - name: GroupsReady
       type: string
       jsonPath: .status.conditions[?(@.type=="GroupsReady")].status
+    - name: Origin
+      type: string
+      jsonPath: .status.origin
+      priority: 1
+    - name: Groups
+      type: string
+      jsonPath: .spec.groups
+      priority: 1
     schema:
       openAPIV3Schema:
         description: An account in lldap, for a person or as the service account of an application.
@@ -164,6 +172,15 @@ spec:
                     reason: FieldValueInvalid
                     message: 'the operator sets this attribute: remove the entry'
                 nullable: true
+              profilePolicy:
+                description: 'Who decides the profile: the names, avatar, and each attribute that lldap
+                  lets people edit. Manage, the default: the operator keeps the declared values. InitialOnly:
+                  the operator sets them when it creates the account, and never changes or clears them.
+                  The e-mail address always follows the spec.'
+                type: string
+                enum:
+                - Manage
+                - InitialOnly
               groups:
                 description: The user's groups, by their names in lldap (spec.displayName of an LldapGroup).
                   Each group must be in this namespace, or list it in allowedNamespaces. When you remove

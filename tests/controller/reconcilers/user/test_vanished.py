@@ -1,0 +1,58 @@
+"""LLDAP_RECREATE_DELETED_ACCOUNTS=false: a person who was deleted in lldap stays deleted."""
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
+from controller.api.names import RECREATE_ANNOTATION
+from tests.behaviour.access import groups_of, password_in
+from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED
+from tests.support.accounts import status
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+DELETED = ("False", "DeletedInLldap")
+
+
+def deleted_alice(policy="GenerateOnce"):
+    bed = Bed(recreate_deleted_accounts=False)
+    bed.group("staff")
+    bed.user("alice", groups=["staff"], passwordPolicy=policy)
+    bed.run(20, step=10)
+    Directory(bed).delete_user("alice")
+    bed.run(30, step=10)
+    return bed
+
+
+@pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])
+def test_no_restart_edit_pause_dry_run_or_new_hash_key_brings_the_account_back(annotation):
+    bed = deleted_alice()
+    assert bed.ready(USER, "alice") == DELETED
+    assert "`kubectl lldap recreate alice`" in bed.message(USER, "alice")
+    for value in ("true", None):
+        bed.annotate(USER, "alice", annotation, value)
+        bed.settle()
+        assert "create user" not in bed.message(USER, "alice")
+    bed.start(hash_key=b"n" * 32)
+    bed.user("alice", displayName="A")
+    bed.run(700, step=100)
+    assert bed.ready(USER, "alice") == DELETED
+    bed.delete(USER, "alice")
+    bed.settle()
+    assert not bed.exists(USER, "alice")
+    assert not Directory(bed).has_user("alice")
+
+
+def test_the_annotation_creates_the_account_once():
+    bed = deleted_alice()
+    bed.annotate(USER, "alice", RECREATE_ANNOTATION, status(bed)["uuid"])
+    bed.run(20, step=10)
+    assert (bed.ready(USER, "alice"), groups_of(bed, "alice")) == (VERIFIED, {"staff"})
+    assert bed.login("alice", password_in(bed, "alice-password")) == 200
+    Directory(bed).delete_user("alice")
+    bed.run(30, step=10)
+    assert bed.ready(USER, "alice") == DELETED
+
+
+def test_an_applications_account_is_created_again():
+    bed = deleted_alice("Generate")
+    assert bed.login("alice", password_in(bed, "alice-password")) == 200
