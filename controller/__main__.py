@@ -4,18 +4,17 @@ import signal
 import sys
 from types import FrameType
 
-from controller.commands.overview import PLUGIN, PROGRAM, exit_if_asked_for_overview
+from controller.commands.table import PLUGIN, PROGRAM
 
 
 def main(program: str = PROGRAM) -> int:
     """Run the command line and return the exit code.
 
-    Importing the commands takes half a second, and the first process of a container ignores a
+    Importing a command takes half a second, and the first process of a container ignores a
     signal that has no handler. So the handlers come first. `run` later installs its own.
     """
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, _ended)
-    exit_if_asked_for_overview(program)
     from controller.commands.cli import main as command_line  # noqa: PLC0415 - see above
 
     return command_line(program=program)

@@ -1,33 +1,17 @@
-"""The command line of `lldap-operator`."""
+"""The command line of `lldap-operator`. It imports only what the command at hand needs."""
+
+# ruff: noqa: PLC0415
 
 import argparse
 import gc
 import io
-import logging
 import os
-import signal
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from controller.commands.output import complain, say, with_checked_output
-from controller.commands.overview import (
-    MISTAKE,
-    PLUGIN,
-    PROGRAM,
-    SUMMARIES,
-    command_first,
-    new_parser,
-)
-from controller.commands.run import Assembly
-from controller.configuration.config import (
-    ConfigError,
-    add_flags,
-    detect,
-    ignored_variables,
-    load,
-)
-from controller.manager import Stop
-from controller.telemetry.log import configure
+from controller.commands.parser import MISTAKE, command_first, new_parser
+from controller.commands.table import COMMANDS, PLUGIN, PROGRAM
 from controller.version import VERSION
 
 # Every cached object is a tree of dicts that hold no cycles: by Python's own thresholds two thirds
@@ -45,28 +29,20 @@ def main(argv: Sequence[str] | None = None, program: str = PROGRAM) -> int:
 
 def complete(words: Sequence[str]) -> None:
     """Print the completions for `kubectl lldap WORDS`."""
-    from controller.commands.completion import complete_for_kubectl  # noqa: PLC0415 - not for `run`
+    from controller.commands.completion import complete_for_kubectl
 
-    complete_for_kubectl(_parser(PLUGIN), words)
+    complete_for_kubectl(new_parser(PLUGIN, words[:-1], hidden=False), words)
 
 
 def _command(words: list[str], program: str) -> int:
-    gc.set_threshold(*GC_THRESHOLDS)
-    detected = detect(os.environ, terminal=os.isatty(2))
-    try:
-        if words[:1] == ["run"]:
-            return _run(_parser(program, with_tools=False).parse_args(words), detected)
-        return _tool(_parser(program), words, detected)
-    except ConfigError as error:
-        complain(str(error))
-        return MISTAKE
+    if "_ARGCOMPLETE" in os.environ:
+        from controller.commands.completion import complete_for_shell
 
-
-def _tool(parser: argparse.ArgumentParser, words: list[str], detected: Mapping[str, str]) -> int:
-    from controller.commands.completion import complete_for_shell, shell_code  # noqa: PLC0415
-    from controller.commands.tools import run_tool  # noqa: PLC0415 - see there
-
-    complete_for_shell(parser)
+        typed = os.environ.get("COMP_LINE", "").split()
+        complete_for_shell(new_parser(program, typed, hidden=False))
+    options = words[: words.index("--")] if "--" in words else words
+    is_help = words[:1] == ["help"] or "--help" in options or "-h" in options
+    parser = new_parser(program, words, hidden=not is_help)
     arguments = parser.parse_args(words)
     match arguments.command:
         case "help":
@@ -74,39 +50,33 @@ def _tool(parser: argparse.ArgumentParser, words: list[str], detected: Mapping[s
         case "version":
             say(VERSION)
         case "completion":
+            from controller.commands.completion import shell_code
+
             say(shell_code(arguments.shell))
         case _:
-            return run_tool(arguments, detected, parser.prog)
+            return _run(arguments)
     return 0
 
 
-def _parser(program: str = PROGRAM, *, with_tools: bool = True) -> argparse.ArgumentParser:
-    parser, commands = new_parser(program)
-    run = commands.add_parser(
-        "run",
-        help=SUMMARIES["run"],
-        description="Runs the operator for one lldap until it is stopped. Every flag is also "
-        "an environment variable: --lldap-url is LLDAP_URL. It needs that URL, and the "
-        "password in LLDAP_ADMIN_PASSWORD or in a file.",
-        epilog="Exit codes: 0 after SIGTERM or Ctrl-C, 1 when the Lease was lost or a thread "
-        "died, 2 when the configuration cannot be used.",
-        allow_abbrev=False,
-    )
-    add_flags(run)
-    if with_tools:
-        from controller.commands.toolparsers import add_tools  # noqa: PLC0415 - not for `run`
+def _run(arguments: argparse.Namespace) -> int:
+    from importlib import import_module
 
-        add_tools(commands, program)
-    return parser
+    from controller.configuration.config import ConfigError
+
+    gc.set_threshold(*GC_THRESHOLDS)
+    module = import_module(f"controller.commands.{COMMANDS[arguments.command].module}")
+    try:
+        if arguments.command == "run":  # The operator has connections of its own.
+            return int(module.main(arguments))
+        from controller.commands.servers import open_servers
+
+        with open_servers(vars(arguments)) as servers:
+            return int(module.main(arguments, servers))
+    except ConfigError as error:
+        complain(str(error))
+        return MISTAKE
 
 
-def _run(arguments: argparse.Namespace, detected: Mapping[str, str]) -> int:
-    config = load(os.environ, vars(arguments), detected)
-    configure(sys.stderr, config.log_level, config.log_format)
-    for ignored in ignored_variables(os.environ):
-        logging.getLogger(__name__).warning("%s", ignored)
-    gc.freeze()  # what was imported stays
-    stop = Stop()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda _number, _frame: stop.request())
-    return Assembly(config, stop).manager().run()
+def _parser() -> argparse.ArgumentParser:
+    """Return the whole parser. The check of released flags finds it here in every release."""
+    return new_parser()

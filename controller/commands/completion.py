@@ -8,9 +8,7 @@ from collections.abc import Sequence
 
 import argcomplete
 
-from controller.commands.overview import PROGRAM
-
-SHELLS = ("bash", "zsh")
+from controller.commands.table import PROGRAM
 
 
 def shell_code(shell: str) -> str:

@@ -1,13 +1,11 @@
-"""Connections of a command that does one thing and ends: no threads, no election, no fence."""
+"""The parts from which `run` and `Servers` make their connections, and lists over them."""
 
 import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
-from contextvars import ContextVar
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 from controller.api import KINDS, Kind
-from controller.commands.progress import Progress
 from controller.configuration.config import Config, mistaken
 from controller.harness import Resource
 from controller.kubernetes.client import GROUP_PATH
@@ -16,12 +14,11 @@ from controller.process.clock import Clock
 from controller.telemetry.redaction import REDACTOR
 from controller.version import VERSION
 from informers import ListPage, ListWatch, RestClient, StatusError, StatusKind
-from lldap import Client, Credentials, Directory, HttpTransport, NotAdmin, Session, opaque
+from lldap import Client, Credentials, Directory, HttpTransport, NotAdmin, opaque
 from lldap.connection import Reach, directly
 from lldap.names import LLDAP_ADMIN, user_key
 from lldap.opaque import Argon2, ClientV07, ClientV40, ristretto255
 from lldap.passwords import OwnCredentials
-from lldap.session import NOOP
 
 USER_AGENT = f"lldap-operator/{VERSION}"
 
@@ -41,42 +38,14 @@ class OperatorDeployment:
         return f"Deployment {self.namespace}/{self.name}"
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Route:
-    """Says how a command gets to the servers. That is no setting of an operator."""
-
-    context: str | None = None
-    reach: Reach = directly
-    operator: OperatorDeployment | None = None
-    progress: Progress | None = None
-
-
-_DIRECT = Route()
-ROUTE = ContextVar("route", default=_DIRECT)
-"""The route of every connection that the running command opens."""
-
-
-@contextmanager
-def routed(route: Route) -> Iterator[None]:
-    """Lead the connections that the block opens along a route."""
-    previous = ROUTE.set(route)
-    try:
-        yield
-    finally:
-        ROUTE.reset(previous)
-
-
 @contextmanager
 def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Iterator[RestClient]:
     """Connect to the API server of a kubeconfig or the service account. Raises ConfigError."""
-    route = ROUTE.get()
-    with route.progress.hidden() if route.progress else nullcontext():  # A plugin may prompt.
-        transport = connect(kubeconfig, user_agent=USER_AGENT, context=route.context)
+    transport = connect(kubeconfig, user_agent=USER_AGENT)
     try:
         yield RestClient(
             transport,
             call_seconds=call_seconds,
-            metrics=route.progress,
             now=clock.now,
             monotonic=clock.monotonic,
         )
@@ -84,7 +53,9 @@ def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Ite
         transport.close()
 
 
-def lldap_transport(config: Config, clock: Clock, pool_size: int = 20) -> HttpTransport:
+def lldap_transport(
+    config: Config, clock: Clock, pool_size: int = 20, reach: Reach = directly
+) -> HttpTransport:
     """Return the transport to the lldap of a configuration. Raises ConfigError."""
     try:
         return HttpTransport(
@@ -92,7 +63,7 @@ def lldap_transport(config: Config, clock: Clock, pool_size: int = 20) -> HttpTr
             clock=clock,
             ca_file=config.lldap_ca_file,
             pool_size=pool_size,
-            reach=ROUTE.get().reach,
+            reach=reach,
         )
     except ValueError as error:
         raise mistaken("LLDAP_URL", f"cannot be used: {error}") from None
@@ -122,27 +93,6 @@ def own_credentials(config: Config) -> AdminCredentials:
         return readings
 
     return AdminCredentials(read, config.lldap_admin_username)
-
-
-@contextmanager
-def lldap_server(
-    config: Config, clock: Clock, before_write: Callable[[float], None] | None = None
-) -> Iterator[tuple[Session, OwnCredentials]]:
-    """Yield a session with the configured lldap, not logged in yet. Raises ConfigError."""
-    transport, own = lldap_transport(config, clock), own_credentials(config)
-    session = Session(
-        transport,
-        own,
-        clock=clock,
-        call_seconds=config.call_seconds,
-        before_write=before_write,
-        metrics=ROUTE.get().progress or NOOP,
-        retry_login=own.switch_reading,
-    )
-    try:
-        yield session, own
-    finally:
-        transport.close()
 
 
 def opaque_clients(permits: int = 1) -> list[opaque.Client]:

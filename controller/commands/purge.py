@@ -1,17 +1,17 @@
 """`lldap-operator purge` deletes one user or group in the recycle bin at once."""
 
 import argparse
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 
 from controller.api.commands import command_line
 from controller.api.names import ACCOUNT_ANNOTATION
-from controller.commands.connections import api_server, lldap_server, opaque_clients
-from controller.configuration.config import CredentialsError, add_flags, load
+from controller.commands.output import complain, say
+from controller.commands.servers import Servers
+from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
-from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import instance_of, reserves_name
 from controller.kubernetes.secrets import Secrets, is_generated
 from controller.login.record import is_locked_out
@@ -24,7 +24,6 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, claim_of, kind_of
 from controller.ownership.returning import is_other_person
-from controller.process.clock import SystemClock
 from controller.reconcilers.login.binding import strong_password
 from informers import ApiFailure, RestClient
 from lldap import Client, LldapError, NotFound, User
@@ -35,39 +34,16 @@ FAILED = 1
 Say = Callable[[str], None]
 
 
-def add_purge(parser: argparse.ArgumentParser) -> None:
-    """Add the flags of the command."""
-    which = parser.add_mutually_exclusive_group(required=True)
-    which.add_argument("--user", metavar="NAME", help="The username of the account.")
-    which.add_argument("--group", metavar="NAME", help="The name that the group had.")
-    parser.add_argument("--dry-run", action="store_true", help="Only say what would be deleted.")
-    add_flags(parser)
-
-
-def run_purge(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Say,
-    complain: Say | None = None,
-) -> int:
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code. Raises ConfigError."""
-    config, clock = load(environ, vars(arguments), detected), SystemClock()
-    complain = complain or say
-    with (
-        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
-        lldap_server(config, clock) as (session, own),
-    ):
-        cluster = ClusterId(config.lldap_cluster_id, rest)
-        cluster.step()
-        if cluster.value is None:
-            complain(f"nothing was deleted: {cluster.mistake or cluster.check()}")
-            return FAILED
-        client, passwords = Client(session), Passwords(session, own, opaque_clients())
-        purge = Purge(
-            Rules.of(config, cluster.value), rest, client, passwords, say, complain=complain
-        )
-        return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
+    servers.use_operator()
+    complain(servers.describe())
+    if (cluster := servers.cluster).value is None:
+        complain(f"nothing was deleted: {cluster.mistake or cluster.check()}")
+        return FAILED
+    client = Client(servers.session)
+    purge = Purge(servers.rules, servers.rest, client, servers.passwords, say, complain=complain)
+    return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
 
 
 class Purge:

@@ -1,21 +1,22 @@
 """`lldap-operator release` frees objects and accounts from the operator, and deletes neither."""
 
 import argparse
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from urllib.parse import quote
 
-from controller.api import KINDS, LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
-from controller.commands.connections import api_server, listed, lldap_server
-from controller.configuration import values
+from controller.commands.connections import listed
+from controller.commands.marks import invited, marked, words_of
+from controller.commands.output import complain, say
+from controller.commands.plugin.discovery import NoOperatorError
+from controller.commands.plugin.reader import DiscoveryError
+from controller.commands.servers import Servers
+from controller.commands.table import PLUGIN
 from controller.configuration.config import (
-    Config,
     CredentialsError,
-    add_flags,
-    load,
-    load_some,
     mistaken,
 )
 from controller.dispatch.errors import explain_probe
@@ -29,112 +30,70 @@ from controller.harness import (
     remove_finalizer,
 )
 from controller.kubernetes.client import Kube
-from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.login.record import GENERATING
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import claim_of, kind_of
 from controller.ownership.mark import Invitation, Mark, mark_of
-from controller.process.clock import SystemClock
 from informers import ApiFailure, RestClient, StatusError, StatusKind
-from lldap import Client, Directory, Group, LldapError, NotFound, Unavailable, User
+from lldap import Client, Group, LldapError, NotFound, Unavailable, User
 
 FAILED = 1
 MISTAKE = 2
 Say = Callable[[str], None]
 
 
-def add_release(parser: argparse.ArgumentParser) -> None:
-    """Add the flags of the command."""
-    where = parser.add_mutually_exclusive_group(required=True)
-    where.add_argument(
-        "-n",
-        "--namespace",
-        type=_namespace,
-        metavar="NAME",
-        help="only the objects of this namespace",
-    )
-    where.add_argument("--all", action="store_true", help="the objects of all namespaces")
-    parser.add_argument(
-        "--moved",
-        action="store_true",
-        help="only objects that this instance served before their label was changed to "
-        "another instance",
-    )
-    parser.add_argument(
-        "--object", type=_object, metavar="KIND/NAME", help="only this one, such as lldapuser/bob"
-    )
-    parser.add_argument(
-        "--invitations",
-        action="store_true",
-        help="only withdraw unused invitations; the operator can keep running",
-    )
-    parser.add_argument("--dry-run", action="store_true", help="only say what would be released")
-    add_flags(parser)
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command, with the operator's settings if there is an operator."""
+    # Scripts use `lldap-operator release` without LLDAP_URL to free only the objects.
+    if arguments.program == PLUGIN or arguments.operator_namespace:
+        try:
+            servers.use_operator()
+        except NoOperatorError:
+            if arguments.operator_namespace:
+                raise
+            complain("no operator of this instance is installed, so its lldap is unknown")
+        except DiscoveryError as error:
+            advice = "To free only the objects, run lldap-operator release"
+            raise DiscoveryError(f"{error}\nNothing was released. {advice}") from None
+    complain(servers.describe())
+    return run_release(arguments, servers, say, complain)
 
 
-def _namespace(text: str) -> str:
-    """Refuse all but a name, because the API server reads an empty one as all namespaces."""
-    try:
-        return values.namespace(text)
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
-
-
-def _object(text: str) -> tuple[Kind, str]:
-    word, _, name = text.partition("/")
-    for kind in KINDS:
-        if name and word.lower() in {kind.kind.lower(), kind.plural, kind.short}:
-            return kind, name
-    raise argparse.ArgumentTypeError("write the kind and the name, such as lldapuser/bob")
-
-
-def run_release(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Say,
-    complain: Say | None = None,
-) -> int:
-    """Run the command, and return 1 if something was not released. Raises ConfigError."""
-    flags, complain = vars(arguments), complain or say
+def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, complain: Say) -> int:
+    """Release, and return 1 if something was not released. Raises ConfigError."""
     if arguments.object and arguments.all:
         raise mistaken("--object", "needs --namespace in place of --all.")
     if arguments.invitations and arguments.moved:
         raise mistaken("--invitations", "cannot be combined with --moved.")
-    some = load_some(("lldap_instance", "kubeconfig", "call_seconds"), environ, flags, detected)
-    with api_server(some["kubeconfig"], some["call_seconds"], SystemClock()) as rest:
-        release = Release(
-            rest,
-            some["lldap_instance"],
-            arguments.namespace,
-            say,
-            moved=arguments.moved,
-            dry_run=arguments.dry_run,
-            only=arguments.object,
-            complain=complain,
-        )
-        verb = "to withdraw" if arguments.dry_run else "withdrawn"
-        if arguments.invitations:
-            with lldap_server(load(environ, flags, detected), SystemClock()) as (session, _):
-                release.remove_marks(Client(session, ids_first=True), None)
-            say(f"invitations {verb}: {release.withdrawn}")
-            return FAILED if release.failed else 0
-        try:
-            if environ.get("LLDAP_URL") or arguments.lldap_url:
-                _remove_marks(release, load(environ, flags, detected), rest)
-            else:
-                say("LLDAP_URL is not set: the owner attributes in lldap stay as they are")
-            release.release_objects()
-            held = 0 if arguments.dry_run else release.count_held()
-        except ApiFailure as error:
-            complain(f"the objects cannot be listed: {error}")
-            return FAILED
-        has_found = release.done or release.withdrawn or release.failed
-        if not has_found and _is_missing(rest, arguments.namespace):
-            complain(f"there is no namespace {arguments.namespace}: nothing was released")
-            return MISTAKE
+    instance = servers.setting("lldap_instance")
+    release = Release(
+        servers.rest,
+        instance,
+        arguments.namespace,
+        say,
+        moved=arguments.moved,
+        dry_run=arguments.dry_run,
+        only=arguments.object,
+        complain=complain,
+    )
+    verb = "to withdraw" if arguments.dry_run else "withdrawn"
+    if arguments.invitations:
+        release.remove_marks(servers.client, None)
+        say(f"invitations {verb}: {release.withdrawn}")
+        return FAILED if release.failed else 0
+    try:
+        _remove_marks(release, servers, say)
+        release.release_objects()
+        held = 0 if arguments.dry_run else release.count_held()
+    except ApiFailure as error:
+        complain(f"the objects cannot be listed: {error}")
+        return FAILED
+    has_found = release.done or release.withdrawn or release.failed
+    if not has_found and _is_missing(servers.rest, arguments.namespace):
+        complain(f"there is no namespace {arguments.namespace}: nothing was released")
+        return MISTAKE
     if release.withdrawn:
         say(f"invitations {verb}: {release.withdrawn}")
     say(
@@ -152,16 +111,14 @@ def run_release(
     return FAILED if held or release.failed else 0
 
 
-def _remove_marks(release: "Release", config: Config, rest: RestClient) -> None:
-    cluster = ClusterId(config.lldap_cluster_id, rest)
-    cluster.step()
-    if cluster.value is None:
-        release.leave_marks(
-            f"the owner attributes in lldap stay: {cluster.mistake or cluster.check()}"
-        )
-        return
-    with lldap_server(config, SystemClock()) as (session, _):
-        release.remove_marks(Client(session, ids_first=True), cluster.value)
+def _remove_marks(release: "Release", servers: Servers, say: Say) -> None:
+    if not servers.knows_lldap:
+        say("LLDAP_URL is not set: the owner attributes in lldap stay as they are")
+    elif (cluster := servers.cluster).value is None:
+        why = cluster.mistake or cluster.check()
+        release.leave_marks(f"the owner attributes in lldap stay: {why}")
+    else:
+        release.remove_marks(servers.client, cluster.value)
 
 
 def _is_missing(rest: RestClient, namespace: str | None) -> bool:
@@ -323,31 +280,6 @@ class Release:
             is_selected = self._selects(kind, resource.namespace, resource.name)
             if held and is_selected and service(resource, self._instance) in ours:
                 yield kind, resource
-
-
-def marked(
-    directory: Directory, instance: str, clusters: Collection[str]
-) -> Iterator[tuple[User | Group, Mark]]:
-    """Yield the users and groups that have marks of one instance of these clusters."""
-    targets: list[User | Group] = [*directory.users, *directory.groups]
-    for target in targets:
-        mark = mark_of(target.attributes)
-        if isinstance(mark, Mark) and mark.instance == instance and mark.cluster in clusters:
-            yield target, mark
-
-
-def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group, Invitation]]:
-    """Yield the users and groups that have an invitation for an object of the instance."""
-    targets: list[User | Group] = [*directory.users, *directory.groups]
-    for target in targets:
-        mark = mark_of(target.attributes)
-        if isinstance(mark, Invitation) and mark.instance == instance:
-            yield target, mark
-
-
-def words_of(target: User | Group) -> str:
-    """Name the user or group for a message."""
-    return f"user {target.id}" if isinstance(target, User) else f"group {target.display_name}"
 
 
 def _unmarked(client: Client, target: User | Group, mark: Mark | Invitation) -> bool:

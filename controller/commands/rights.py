@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
 from controller.api import GROUP, KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, OPERATE_VERB
-from controller.commands.connections import ROUTE
+from controller.commands.connections import OperatorDeployment
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.process.loop import FOREVER
@@ -96,20 +96,21 @@ def _watching(namespace: str) -> Iterator[Right]:
         yield Right(verb, "events.k8s.io", "events", namespace=namespace)
 
 
-def needed_for_generated_secrets(config: Config, rest: RestClient) -> Iterator[Right]:
+def needed_for_generated_secrets(
+    config: Config, rest: RestClient, operator: OperatorDeployment | None = None
+) -> Iterator[Right]:
     """To create Secrets is optional; where the caller may, it needs these. Raises ApiFailure."""
     for namespace in _watched_namespaces(config):
-        if is_allowed(rest, Right("create", "", "secrets", namespace=namespace)):
+        if is_allowed(rest, Right("create", "", "secrets", namespace=namespace), operator):
             for verb in ("patch", "delete"):
                 yield Right(verb, "", "secrets", namespace=namespace)
 
 
-def is_allowed(rest: RestClient, right: Right) -> bool:
+def is_allowed(rest: RestClient, right: Right, operator: OperatorDeployment | None = None) -> bool:
     """Whether the operator has the right. Raises ApiFailure.
 
     The caller counts as the operator, unless a command has found one in the cluster.
     """
-    operator = ROUTE.get().operator
     if operator is None:
         return is_caller_allowed(rest, right)
     accounts = "system:serviceaccounts"

@@ -1,10 +1,14 @@
 """`lldap-operator run`: from the configuration to a process that can be run."""
 
+import argparse
+import gc
 import logging
 import math
 import os
 import random
 import secrets
+import signal
+import sys
 from collections.abc import Mapping
 from wsgiref.types import WSGIApplication
 
@@ -19,7 +23,14 @@ from controller.commands.connections import (
     own_credentials,
 )
 from controller.commands.rights import DeletionRightsCheck
-from controller.configuration.config import Config, ConfigError, mistaken
+from controller.configuration.config import (
+    Config,
+    ConfigError,
+    detect,
+    ignored_variables,
+    load,
+    mistaken,
+)
 from controller.configuration.rules import Rules
 from controller.configuration.values import Address, read_hash_key
 from controller.kubernetes.cluster import ClusterId, connect
@@ -36,6 +47,7 @@ from controller.process.election import (
 )
 from controller.process.httpserver import CertificateFiles, HTTPServer, TokenGuard, probe
 from controller.telemetry.events import EventRecorder
+from controller.telemetry.log import configure
 from controller.telemetry.metrics import Metrics
 from controller.telemetry.redaction import RedactedPasswords
 from controller.version import VERSION
@@ -46,6 +58,19 @@ SPARE_CONNECTIONS = 8  # beside the workers': informers, election, events, probe
 ARGON2_PERMITS = 2  # at once, in all threads: each takes 50 MiB and a core
 
 _LOG = logging.getLogger("controller.commands.run")
+
+
+def main(arguments: argparse.Namespace) -> int:
+    """Run the operator until it is stopped, and return the exit code. Raises ConfigError."""
+    config = load(os.environ, vars(arguments), detect(os.environ, terminal=os.isatty(2)))
+    configure(sys.stderr, config.log_level, config.log_format)
+    for ignored in ignored_variables(os.environ):
+        _LOG.warning("%s", ignored)
+    gc.freeze()  # what was imported stays
+    stop = Stop()
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, lambda _number, _frame: stop.request())
+    return Assembly(config, stop).manager().run()
 
 
 class Assembly:

@@ -1,7 +1,7 @@
 """The full life of the four kinds, under the shipped Roles and policies, as the shipped account."""
 
 import re
-from argparse import Namespace
+from contextlib import closing
 from dataclasses import astuple, dataclass
 
 import pytest
@@ -9,7 +9,9 @@ import pytest
 from controller.api import GROUP, KINDS, MARK_ATTRIBUTE, OPERATE_VERB
 from controller.commands.doctor import run_doctor
 from controller.commands.rights import needed
+from controller.commands.servers import Servers
 from controller.configuration.config import load
+from controller.process.clock import SystemClock
 from lldap.names import BUILT_IN_GROUPS
 from tests.support.cluster import new_cluster
 from tests.support.envtest import wait_until
@@ -189,9 +191,9 @@ def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
             "LLDAP_ADMIN_PASSWORD_FILE": str(tmp_path / "password"),
             "POD_NAMESPACE": HOME,
         }
-        detected = {"leader_elect": "true", "log_format": "json", "pod_name": "p"}
         said = []
-        assert run_doctor(Namespace(), environ, detected, said.append) == 0, said
+        with closing(Servers({"leader_elect": "true"}, environ, SystemClock())) as servers:
+            assert run_doctor(servers, said.append) == 0, said
     assert said[-1] == "nothing is wrong"
     found = "\n".join(said)
     assert "rights in Kubernetes: all " in found

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from controller.commands.cli import main
-from controller.commands.overview import PLUGIN
+from controller.commands.table import PLUGIN
 from controller.process.clock import SystemClock
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import Lldap

@@ -1,12 +1,12 @@
 """Manifests as text, and `validate` of them."""
 
-import argparse
 import io
 
 import yaml
 
 from controller.api import API_VERSION
-from controller.commands.validate.command import add_validate, run_validate
+from controller.commands.validate.command import run_validate
+from tests.support.commandline import parse
 
 
 def manifest(kind, name, spec, namespace=None, **metadata):
@@ -45,9 +45,8 @@ def stream_of(content):
 
 def validate(content="", *flags, paths=("-",), namespace="default"):
     """The exit code and the lines that it prints. With `namespace=None` it has to assume one."""
-    parser, said = argparse.ArgumentParser(), []
-    add_validate(parser)
+    said = []
     named = [f"--namespace={namespace}"] if namespace else []
-    arguments = parser.parse_args([*map(str, paths), *named, *flags])
+    arguments = parse("validate", *paths, *named, *flags)
     code = run_validate(arguments, {}, stream_of(content), said.append)
     return code, "\n".join(said).split("\n")

@@ -1,22 +1,20 @@
 """What the tests of `export` and `import-bootstrap` share."""
 
-import argparse
 import io
-from contextlib import contextmanager
-from unittest.mock import patch
+from contextlib import closing
 
 import yaml
 
-from controller.commands.connections import own_credentials
-from controller.commands.migrate import commands as migration_commands
-from controller.commands.migrate.commands import add_commands, run_migration
+from controller.commands.migrate.commands import run_migration
 from controller.commands.migrate.export import Selection, read_content
 from controller.commands.migrate.manifests import Place, manifests
 from controller.commands.migrate.report import Report
-from controller.configuration.config import mistaken
+from controller.commands.servers import Servers
+from controller.process.clock import SystemClock
 from lldap import AttributeSchema, AttributeType, Client, Credentials, Session, Target
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD
+from tests.support.commandline import BedServers, parse, settings_of
 from tests.support.kubectl import PLURALS
 from tests.support.pictures import jpeg, picture  # noqa: F401 - part of this kit
 
@@ -28,13 +26,15 @@ CORE = {"Secret": "secrets", "ConfigMap": "configmaps"}
 class Outcome:
     """What a command line came to."""
 
-    def __init__(self, *arguments, **environ):
-        parser = argparse.ArgumentParser("lldap-operator", allow_abbrev=False)
-        commands = parser.add_subparsers(required=True)
-        add_commands(commands)
+    def __init__(self, *arguments, bed=None, cluster=True, **environ):
         self.out, self.err = io.StringIO(), io.StringIO()
-        parsed = parser.parse_args(arguments)
-        self.code = run_migration(parsed, environ, self.out, self.err)
+        parsed = parse(*arguments)
+        if bed is None:
+            servers = Servers(vars(parsed), environ, SystemClock())
+        else:
+            servers = BedServers(bed, parsed, settings_of(bed) | environ, cluster=cluster)
+        with closing(servers):
+            self.code = run_migration(parsed, servers, self.out, self.err)
 
     @property
     def kinds(self):
@@ -45,35 +45,8 @@ class Outcome:
         return self.err.getvalue()
 
 
-@contextmanager
-def on_servers_of(bed, module, *, cluster=True):
-    """Let the command in a module reach the servers of a bed, and yield the operator's settings."""
-
-    @contextmanager
-    def api_server(*_):
-        if not cluster:
-            raise mistaken("KUBECONFIG", "names no file")
-        yield bed.admin
-
-    @contextmanager
-    def lldap_server(config, _clock):
-        own = own_credentials(config)
-        transport = InProcessTransport(bed.lldap, caller="command")
-        yield Session(transport, own, clock=bed.clock, call_seconds=8.0), own
-
-    rules = bed.operator.rules
-    with patch.multiple(module, api_server=api_server, lldap_server=lldap_server):
-        yield {
-            "LLDAP_URL": "http://lldap",
-            "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
-            "LLDAP_CLUSTER_ID": rules.cluster,
-            "LLDAP_VIRTUAL_GROUP_NAMESPACE": rules.virtual_group_namespace,
-        }
-
-
 def export(bed, *arguments, cluster=True, **environ):
-    with on_servers_of(bed, migration_commands, cluster=cluster) as settings:
-        return Outcome("export", *arguments, **(settings | environ))
+    return Outcome("export", *arguments, bed=bed, cluster=cluster, **environ)
 
 
 class Run:

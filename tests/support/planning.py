@@ -5,8 +5,9 @@ import json
 import os
 from contextlib import nullcontext
 
-from controller.commands.plan.command import add_plan, run_plan
-from controller.commands.plan.simulation import Sources
+from controller.commands.flags.manifests import add_plan
+from controller.commands.plan.command import run_plan
+from controller.commands.sources import Sources
 from informers import RestClient
 from lldap import Credentials, Session
 from lldap.opaque import ClientV07, ClientV40

@@ -1,18 +1,21 @@
-"""Defines the flags and exit codes of `access`, and picks what it prints."""
+"""Defines the exit codes of `access`, and picks what it prints."""
 
 import argparse
 import difflib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager
+from functools import partial
 from typing import Final
 
 from controller.access.declarations import Declarations
 from controller.commands.access import formats
 from controller.commands.access.report import build_report, find_undeclared
 from controller.commands.access.snapshot import read_snapshot
-from controller.commands.plan.simulation import Sources
+from controller.commands.output import complain, say
+from controller.commands.servers import Servers
+from controller.commands.sources import Sources, connect_sources
 from controller.commands.words import printable, quoted
-from controller.configuration.config import VARIABLES, ConfigError, CredentialsError, add_flags
+from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import ReasonedError
 from informers import ApiFailure
 from lldap import LldapError
@@ -25,20 +28,9 @@ class UnknownNameError(Exception):
     """lldap has no user or group of the name that was asked for."""
 
 
-def add_access(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_access`."""
-    parser.add_argument("--user", metavar="NAME", help="List the groups of this user of lldap.")
-    parser.add_argument("--group", metavar="NAME", help="List the members of this group of lldap.")
-    parser.add_argument(
-        "--undeclared",
-        action="store_true",
-        help="List the accounts and groups that no object manages, the privileged ones first.",
-    )
-    parser.add_argument(
-        "-o", "--output", choices=("text", "json", "csv"), default="text", help="Default: text."
-    )
-    of_lldap = [name for name in VARIABLES if name.startswith("lldap_")]
-    add_flags(parser, [*of_lldap, "watch_namespaces", "call_seconds", "kubeconfig"])
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command on the standard streams."""
+    return run_access(arguments, connect_sources(servers), partial(say, flush=False), complain)
 
 
 def run_access(

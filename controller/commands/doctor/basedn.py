@@ -9,10 +9,10 @@ from urllib.parse import urlsplit
 
 import sansldap
 
-from controller.commands.connections import ROUTE
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, ConfigError
 from informers.server import tls_context
+from lldap.connection import Reach
 
 _SUBJECT = "LLDAP_BASE_DN"
 _NAMING_CONTEXTS = "namingContexts"
@@ -23,7 +23,7 @@ class _NoRootDseError(Exception):
     """The server did not answer the search as lldap does."""
 
 
-def check_base_dn(config: Config, findings: Findings) -> None:
+def check_base_dn(config: Config, reach: Reach, findings: Findings) -> None:
     """Compare LLDAP_BASE_DN, if it is set, with the base DN that lldap serves."""
     wanted, url = config.lldap_base_dn, config.lldap_ldap_url
     if wanted is None:
@@ -32,7 +32,7 @@ def check_base_dn(config: Config, findings: Findings) -> None:
         findings.unknown(_SUBJECT, "only lldap's LDAP port shows it", "set LLDAP_LDAP_URL")
         return
     try:
-        served = _read_base_dn(url, config)
+        served = _read_base_dn(url, config, reach)
     except (OSError, UnicodeError, ConfigError) as error:
         fix = "check LLDAP_LDAP_URL; if only applications may reach that port, ignore this"
         findings.unknown(_SUBJECT, f"{url} gives no answer ({error})", fix)
@@ -51,10 +51,10 @@ def _normalize(name: str) -> list[str]:
     return [part.strip() for pair in name.lower().split(",") for part in pair.split("=")]
 
 
-def _read_base_dn(url: str, config: Config) -> str:
+def _read_base_dn(url: str, config: Config, reach: Reach) -> str:
     server, client = urlsplit(url), sansldap.LDAPClient()
     is_tls = server.scheme == "ldaps"
-    address = ROUTE.get().reach(server.hostname or "", server.port or (636 if is_tls else 389))
+    address = reach(server.hostname or "", server.port or (636 if is_tls else 389))
     with ExitStack() as stack:
         connection = stack.enter_context(socket.create_connection(address, config.call_seconds))
         if is_tls:

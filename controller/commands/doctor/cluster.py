@@ -9,12 +9,11 @@ from controller.api.schema import custom_resource_definition
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.objects import ObjectChecks, is_forbidden
 from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
-from controller.configuration.config import Config
-from informers import ApiFailure, Object, RestClient, StatusError, StatusKind
+from controller.commands.servers import Servers
+from informers import ApiFailure, Object, StatusError, StatusKind
 from lldap import (
     Directory,
 )
-from lldap.serverkey import ServerKey
 
 POLICIES = (
     "lldap-operator-built-in",
@@ -33,19 +32,12 @@ class ClusterChecks:
     `directory` is what lldap holds, or None if that could not be read.
     """
 
-    def __init__(
-        self,
-        config: Config,
-        rest: RestClient,
-        directory: Directory | None,
-        findings: Findings,
-        key: ServerKey,
-    ) -> None:
-        self._config = config
-        self._rest = rest
+    def __init__(self, servers: Servers, directory: Directory | None, findings: Findings) -> None:
+        self._servers = servers
+        self._config = servers.config
+        self._rest = servers.rest
         self._directory = directory
         self._findings = findings
-        self._key = key
 
     def run(self) -> None:
         """Run all checks. A check that cannot be made does not stop the others."""
@@ -63,9 +55,7 @@ class ClusterChecks:
             **{kind.crd_name: partial(self._definition, kind) for kind in KINDS},
             **dict.fromkeys(POLICIES, self._policy),
             "rights in Kubernetes": self._rights,
-            "objects": ObjectChecks(
-                self._config, self._rest, self._directory, self._findings, self._key
-            ).run,
+            "objects": ObjectChecks(self._servers, self._directory, self._findings).run,
         }
         for subject, check in checks.items():
             try:
@@ -119,8 +109,9 @@ class ClusterChecks:
             self._findings.ok(subject, "the policy is installed, and it denies")
 
     def _rights(self, subject: str) -> None:
-        rights = [*needed(self._config), *needed_for_generated_secrets(self._config, self._rest)]
-        missing = [right for right in rights if not is_allowed(self._rest, right)]
+        config, operator = self._config, self._servers.operator
+        rights = [*needed(config), *needed_for_generated_secrets(config, self._rest, operator)]
+        missing = [right for right in rights if not is_allowed(self._rest, right, operator)]
         for right in missing:
             purpose = ", which deletions need" if right.for_deletions else ""
             self._findings.wrong(subject, f"may not {right}{purpose}", right.remedy)

@@ -1,30 +1,31 @@
 """The command `doctor`, which runs the checks in order."""
 
 import argparse
-from collections.abc import Callable, Mapping
+import os
+import sys
+from collections.abc import Callable
 
-from controller.commands.connections import ROUTE, api_server, lldap_server
+from controller.commands import colour
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.polling import check_polling
 from controller.commands.doctor.server import check_lldap, check_passwords
-from controller.configuration.config import load
+from controller.commands.output import say
+from controller.commands.servers import Servers
 from controller.configuration.values import Adoption
-from controller.process.clock import SystemClock
-from lldap import Client
-from lldap.serverkey import ServerKey
 
 
-def run_doctor(
-    arguments: argparse.Namespace,
-    environ: Mapping[str, str],
-    detected: Mapping[str, str],
-    say: Callable[[str], None],
-) -> int:
+def main(_arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command on standard output."""
+    servers.use_operator()
+    return run_doctor(servers, colour.coloured(say, colour.DOCTOR, sys.stdout, os.environ))
+
+
+def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
     """Run all checks and return the exit code, 1 for a fault. Raises ConfigError."""
-    config, findings = load(environ, vars(arguments), detected), Findings(say)
+    config, findings = servers.config, Findings(say)
     if config.lldap_password_hash_key_file is None:
         found = "without it, the status of each LldapUser holds an unkeyed hash of its password"
         fix = "write 32 random bytes into a file and its path into this variable"
@@ -33,19 +34,14 @@ def run_doctor(
         found = "it is Always, so any LldapUser can take over an account without an owner"
         fix = "remove the setting; an object that then says NotAdopted names a command for it"
         findings.note("LLDAP_ADOPTION", found, fix)
-    clock = SystemClock()
-    with (
-        lldap_server(config, clock) as (session, own),
-        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
-    ):
-        client = Client(session, ids_first=True)
-        directory = check_lldap(config, client, findings)
-        if directory is not None:
-            check_polling(config, client, directory, findings, clock)
-            check_passwords(session, own, findings)
-        check_base_dn(config, findings)
-        if operator := ROUTE.get().operator:
-            check_deployment(operator, config, rest, findings)
-        ClusterChecks(config, rest, directory, findings, ServerKey(session)).run()
+    client, rest = servers.client, servers.rest
+    directory = check_lldap(config, client, findings)
+    if directory is not None:
+        check_polling(config, client, directory, findings, servers.clock)
+        check_passwords(servers.session, servers.credentials, findings)
+    check_base_dn(config, servers.reach, findings)
+    if servers.operator:
+        check_deployment(servers.operator, config, rest, findings)
+    ClusterChecks(servers, directory, findings).run()
     say(findings.summary)
     return 1 if findings.wrongs else 0

@@ -13,13 +13,12 @@ from controller.commands.connections import (
 )
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.serverkey import check_server_key
-from controller.commands.release import invited, marked, words_of
+from controller.commands.marks import invited, marked, words_of
+from controller.commands.servers import Servers
 from controller.commands.words import SHOWN, list_names
-from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.harness import Resource, Service
 from controller.harness.conditions import find
-from controller.kubernetes.cluster import ClusterId
 from controller.kubernetes.resource import instance_of, service
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import (
@@ -31,7 +30,7 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of
-from informers import ApiFailure, RestClient, StatusError, StatusKind
+from informers import ApiFailure, StatusError, StatusKind
 from lldap import (
     Directory,
     User,
@@ -45,25 +44,15 @@ class ObjectChecks:
     `directory` is what lldap holds, or None if that could not be read.
     """
 
-    def __init__(
-        self,
-        config: Config,
-        rest: RestClient,
-        directory: Directory | None,
-        findings: Findings,
-        key: ServerKey,
-    ) -> None:
-        self._config = config
-        self._rest = rest
+    def __init__(self, servers: Servers, directory: Directory | None, findings: Findings) -> None:
+        self._servers = servers
+        self._rest = servers.rest
         self._directory = directory
         self._findings = findings
-        self._key = key
 
     def run(self, subject: str) -> None:
         """Run all checks. Raises what the REST client raises."""
-        cluster = ClusterId(self._config.lldap_cluster_id, self._rest)
-        cluster.step()  # if it cannot be read, that is a missing right, and no mark counts
-        rules = Rules.of(self._config, cluster.value or "")
+        rules = self._servers.rules
         try:
             objects = list(listed(self._rest, None))
         except ApiFailure as error:
@@ -83,7 +72,7 @@ class ObjectChecks:
         self._privileged_accounts(uids, rules)
         if self._directory is not None:
             ours = (each for _, each in objects if instance_of(each.raw) == rules.instance)
-            check_server_key(self._key, ours, self._findings)
+            check_server_key(ServerKey(self._servers.session), ours, self._findings)
 
     def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
         forgotten = {

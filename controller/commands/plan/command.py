@@ -1,72 +1,50 @@
-"""The command: its flags, connections and exit codes."""
+"""The command: its streams and exit codes."""
 
 import argparse
 import logging
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
-from typing import Any, BinaryIO, Final, NoReturn
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from typing import BinaryIO, Final
 
-from controller.commands.connections import api_server, lldap_server, opaque_clients
+from controller.commands import colour
+from controller.commands.output import complain, say
 from controller.commands.plan.formats import FORMATS, format_errors
 from controller.commands.plan.planning import make_plan
 from controller.commands.plan.pruning import Scope
 from controller.commands.plan.result import Plan
-from controller.commands.plan.selector import parse_selector
-from controller.commands.plan.simulation import MAX_ROUNDS, Sources, UnsettledError
-from controller.commands.validate.arguments import Inputs, add_input_arguments
+from controller.commands.plan.simulation import MAX_ROUNDS, UnsettledError
+from controller.commands.servers import Servers
+from controller.commands.sources import BIND_THE_ROLE, Sources, connect_sources
+from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import Findings, Level
 from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
 from controller.commands.validate.secrets import check_secrets
 from controller.commands.words import printable
 from controller.configuration.config import (
-    VARIABLES,
     ConfigError,
     CredentialsError,
-    add_flags,
-    load,
-    mistaken,
-    require_own_namespace,
 )
-from controller.configuration.rules import Rules
-from controller.configuration.values import read_hash_key
 from controller.harness import ReasonedError
-from controller.kubernetes.cluster import ClusterId
-from controller.process.clock import SystemClock
 from informers import ApiFailure, StatusError, StatusKind
 from lldap import LldapError
-from lldap.passwords import Passwords
 
 NOTHING_TO_DO: Final = 0
 CHANGES: Final = 1
 ERROR: Final = 2
 
-_BIND_THE_ROLE: Final = (
-    "Bind the ClusterRole lldap-operator-plan of deploy/plan-role to your account"
-)
 _LOG = logging.getLogger("controller.commands.plan")
 
 
-def add_plan(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_plan`."""
-    add_input_arguments(parser, assumed="that of the context")
-    parser.set_defaults(context_namespace=None)
-    parser.add_argument(
-        "--prune",
-        action="store_true",
-        help="Count objects that the files lack as deleted: those that --selector matches, or "
-        "else those in the files' namespaces and in --namespace.",
-    )
-    parser.add_argument(
-        "-l",
-        "--selector",
-        type=parse_selector,
-        help="Apply and prune only objects with these labels, as kubectl apply does. "
-        "Example: kustomize.toolkit.fluxcd.io/name=people.",
-    )
-    parser.add_argument("-o", "--output", choices=FORMATS, default="text", help="Default: text.")
-    of_lldap = [name for name in VARIABLES if name.startswith("lldap_")]
-    add_flags(parser, [*of_lldap, "watch_namespaces", "call_seconds", "kubeconfig"])
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command on the standard streams."""
+    with suppress(ConfigError):  # `plan` reports this when it connects, in its own format.
+        arguments.context_namespace = servers.context and servers.context.namespace
+    colours = colour.PLAN if arguments.output == "text" else {}
+    painted = colour.coloured(say, colours, sys.stdout, os.environ)
+    return run_plan(arguments, connect_sources(servers), sys.stdin.buffer, painted, complain)
 
 
 def run_plan(
@@ -106,7 +84,7 @@ def run_plan(
 def _explain_failed_read(error: Exception) -> str:
     server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
     if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
-        return f"{server} cannot be read: {error}. {_BIND_THE_ROLE}"
+        return f"{server} cannot be read: {error}. {BIND_THE_ROLE}"
     advice = "" if "doctor" in str(error) else ". kubectl lldap doctor says more"
     return f"{server} cannot be read: {error}{advice}"
 
@@ -126,40 +104,6 @@ def _check_and_plan(
         return None
     with _only_errors_logged(), connecting as sources:
         return make_plan(sources, loaded, findings, scope)
-
-
-@contextmanager
-def connect_sources(
-    environ: Mapping[str, str], flags: Mapping[str, Any], detected: Mapping[str, str]
-) -> Iterator[Sources]:
-    """Connect to the cluster and to lldap, for reading only. Raises ConfigError, ApiFailure."""
-    config = load(environ, flags, detected)
-    require_own_namespace(environ, flags)
-    clock, key_file = SystemClock(), config.lldap_password_hash_key_file
-    with (
-        api_server(config.kubeconfig, config.call_seconds, clock) as rest,
-        lldap_server(config, clock, before_write=refuse_write) as (session, own),
-    ):
-        cluster = ClusterId(config.lldap_cluster_id, rest)
-        cluster.step()
-        if cluster.mistake is not None:
-            why = f"is not set, and the namespace kube-system cannot be read. {_BIND_THE_ROLE}"
-            raise mistaken("LLDAP_CLUSTER_ID", why)
-        if cluster.value is None:
-            raise ApiFailure(cluster.check())
-        yield Sources(
-            rules=Rules.of(config, cluster.value),
-            rest=rest.fenced(refuse_write),
-            session=session,
-            passwords=Passwords(session, own, opaque_clients()),
-            hash_key=None if key_file is None else read_hash_key(key_file),
-            now=clock.now(),
-        )
-
-
-def refuse_write(_seconds: float) -> NoReturn:
-    """Stop a request that would write, before it is sent."""
-    raise RuntimeError("plan writes nothing")
 
 
 @contextmanager

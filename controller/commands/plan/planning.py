@@ -12,9 +12,10 @@ from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
 from controller.commands.plan.pruning import Scope
 from controller.commands.plan.result import Action, Entry, Plan, PossibleDeletion
-from controller.commands.plan.simulation import PlanClock, Simulation, Sources
+from controller.commands.plan.simulation import PlanClock, Simulation
 from controller.commands.plan.staging import Staging
 from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
+from controller.commands.sources import Sources
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import Loaded
 from controller.harness import Resource

@@ -4,7 +4,7 @@ import datetime
 import random
 import threading
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final
 
 from controller.access.declarations import RESTORE_SECONDS
@@ -13,7 +13,7 @@ from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
 from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
-from controller.configuration.rules import Rules
+from controller.commands.sources import Sources
 from controller.harness import EventType, Object, Resource, ready_of
 from controller.kubernetes.cache import metadata_only, stub_foreign
 from controller.operator import Operator, Parts
@@ -23,8 +23,7 @@ from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from informers import RestClient
 from informers.handler import Notification, Registration, notifications
-from lldap import Client, Session
-from lldap.passwords import Passwords
+from lldap import Client
 
 MAX_ROUNDS: Final = 100
 _PASSES_A_ROUND: Final = 50  # This is for each object, which needs only a few.
@@ -34,18 +33,6 @@ _TOLD: Final = frozenset(EventReason) - {EventReason.RECORD_LOST}
 
 class UnsettledError(Exception):
     """The operator finds more and more to do."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class Sources:
-    """The real cluster and lldap, behind clients that refuse writes, and the settings."""
-
-    rules: Rules
-    rest: RestClient
-    session: Session
-    passwords: Passwords
-    hash_key: bytes | None
-    now: datetime.datetime
 
 
 class PlanClock:

@@ -8,8 +8,6 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Self
 
-from controller.commands.reading.files import SUFFIXES
-from controller.configuration import values
 from controller.configuration.config import mistaken
 
 
@@ -53,57 +51,3 @@ class Inputs:
         parts = path.parts if self.exclude else ()
         endings = [str(Path(*parts[start:])) for start in range(len(parts))]
         return any(fnmatchcase(end, str(Path(each))) for each in self.exclude for end in endings)
-
-
-def add_input_arguments(parser: argparse.ArgumentParser, assumed: str = "default") -> None:
-    """Add the arguments that `Inputs.of` reads."""
-    parser.add_argument(
-        "paths",
-        nargs="*",
-        type=_not_empty,
-        metavar="PATH",
-        help=f"A file, a folder (all {', '.join(SUFFIXES)} files below it), or - for standard "
-        "input.",
-    )
-    parser.add_argument(
-        "-f",
-        "--filename",
-        action="append",
-        default=[],
-        type=_not_empty,
-        metavar="PATH",
-        help="The same as PATH. May be repeated.",
-    )
-    parser.add_argument(
-        "-k",
-        "--kustomize",
-        action="append",
-        default=[],
-        type=_not_empty,
-        metavar="FOLDER",
-        help="Read what `kubectl kustomize` or `kustomize build` makes of this folder. "
-        "May be repeated.",
-    )
-    parser.add_argument(
-        "--exclude",
-        action="append",
-        default=[],
-        type=_not_empty,
-        metavar="PATTERN",
-        help="Do not read files or folders whose path ends like this, such as charts or "
-        "'*.tpl.yaml'. May be repeated.",
-    )
-    parser.add_argument(
-        "-n",
-        "--namespace",
-        type=values.namespace,
-        metavar="NAME",
-        help=f"Namespace of objects whose manifest names none. Default: {assumed}.",
-    )
-
-
-def _not_empty(text: str) -> str:
-    """Refuse an empty value: an unset shell variable would otherwise mean the current folder."""
-    if not text.strip():
-        raise argparse.ArgumentTypeError("must not be empty")
-    return text

@@ -1,12 +1,15 @@
-"""The command: its flags, report and exit code."""
+"""The command: its report and exit code."""
 
 import argparse
+import sys
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import BinaryIO
 
 from controller.api import INSTANCE_LABEL
-from controller.commands.validate.arguments import Inputs, add_input_arguments
+from controller.commands.output import say
+from controller.commands.servers import Servers
+from controller.commands.validate.arguments import Inputs
 from controller.commands.validate.findings import Findings, Level
 from controller.commands.validate.loading import load_objects
 from controller.commands.validate.objects import check_objects
@@ -19,20 +22,9 @@ from controller.kubernetes.resource import instance_of
 _HOME = "lldap_virtual_group_namespace"
 
 
-def add_validate(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments for `run_validate`."""
-    add_input_arguments(parser)
-    parser.add_argument(
-        "--allow-external",
-        action="store_true",
-        help="Allow names of users, groups and attributes whose objects are kept elsewhere.",
-    )
-    parser.add_argument(
-        "--lldap-virtual-group-namespace",
-        metavar="NAME",
-        help="Namespace of the built-in groups. Default: LLDAP_VIRTUAL_GROUP_NAMESPACE, else that "
-        "of their manifests.",
-    )
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command on the standard streams."""
+    return run_validate(arguments, servers.environ, sys.stdin.buffer, say)
 
 
 def run_validate(

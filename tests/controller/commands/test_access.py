@@ -8,7 +8,8 @@ from contextlib import nullcontext
 import pytest
 
 from controller.access.privileges import count_undeclared_privileged
-from controller.commands.access.command import add_access, run_access
+from controller.commands.access.command import run_access
+from controller.commands.flags.entries import add_access
 from tests.support.bed import Bed
 from tests.support.directory import Directory, mark
 from tests.support.kubebed import status_answer

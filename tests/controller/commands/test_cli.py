@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from controller.commands.cli import _parser, main
-from controller.commands.toolparsers import EXAMPLES
+from controller.commands.table import COMMANDS
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.test_run_cluster import kubeconfig
 
@@ -162,7 +162,7 @@ def test_a_mistake_names_its_command_and_option(said, arguments, blamed):
     assert blamed in err
 
 
-@pytest.mark.parametrize("command", EXAMPLES)
+@pytest.mark.parametrize("command", sorted(COMMANDS.keys() - {"run"}))
 def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(said, command):
     code, out, _ = said("help", command, COLUMNS="80")
     assert (code, out) == said(command, "--help")[:2]

@@ -4,7 +4,6 @@ import random
 import socketserver
 import ssl
 import threading
-from argparse import Namespace
 from contextlib import ExitStack
 
 import pytest
@@ -15,9 +14,7 @@ from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.report import find_undeclared
 from controller.commands.access.snapshot import read_snapshot
 from controller.commands.cli import main
-from controller.commands.doctor import command as doctor_command
 from controller.commands.doctor import run_doctor
-from controller.configuration.config import detect
 from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
@@ -33,10 +30,10 @@ from tests.informers.rawserver import RawServer
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.certificates import Authority
+from tests.support.commandline import BedServers
 from tests.support.directory import Directory
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
-from tests.support.migration import on_servers_of
 from tests.support.planning import sources_of
 from tests.support.sandboxed import DEFINITIONS, Sandbox
 
@@ -388,8 +385,7 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_pat
 def examined(bed):
     """The findings about objects and owners, and the last line."""
     said = []
-    with on_servers_of(bed, doctor_command) as settings:
-        run_doctor(Namespace(), settings, detect({}, terminal=False), said.append)
+    run_doctor(BedServers(bed), said.append)
     return [" ".join(line.split()) for line in said]
 
 

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from controller.commands.cli import main
+from controller.commands.parser import new_parser
 
 PROGRAM = """
 import sys
@@ -20,19 +20,21 @@ finally:
 """
 
 
-@pytest.mark.parametrize("flag", ["--version", "--help", "-h"])
-def test_it_says_what_the_whole_parser_says_and_imports_no_command(flag, capsys, monkeypatch):
+@pytest.mark.parametrize("line", ["--version", "--help", "-h", "plan --help"])
+def test_it_says_what_the_whole_parser_says_and_imports_no_command(line, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "100")
     with pytest.raises(SystemExit):
-        main([flag])
-    command = [sys.executable, "-c", PROGRAM, flag]
+        new_parser().parse_args(line.split())
+    command = [sys.executable, "-c", PROGRAM, *line.split()]
     ran = subprocess.run(command, capture_output=True, text=True, timeout=60, check=True)
-    assert ran.stdout == capsys.readouterr().out, "SUMMARIES must have every command, in order"
-    assert ran.stderr.split() == [
+    assert ran.stdout == capsys.readouterr().out
+    assert [each for each in ran.stderr.split() if ".flags" not in each] == [
         "controller",
         "controller.__main__",
         "controller.commands",
+        "controller.commands.cli",
         "controller.commands.output",
-        "controller.commands.overview",
+        "controller.commands.parser",
+        "controller.commands.table",
         "controller.version",
     ]

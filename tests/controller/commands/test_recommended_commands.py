@@ -6,7 +6,7 @@ import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_USER
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
-from controller.commands.overview import SUMMARIES
+from controller.commands.table import COMMANDS
 from tests.docs.test_kubectl_advice import messages
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -242,7 +242,7 @@ def test_the_command_for_the_first_password_is_not_cut_and_crowds_out_no_note(ad
 
 
 def test_no_message_recommends_a_command_without_the_plugin():
-    old = re.compile(rf"(?:[Rr]un|with|;|,) `?lldap-operator (?:{'|'.join(SUMMARIES)})\b")
+    old = re.compile(rf"(?:[Rr]un|with|;|,) `?lldap-operator (?:{'|'.join(COMMANDS)})\b")
     found = [
         f"{file.relative_to(ROOT)}: {text}"
         for file in (ROOT / "controller").rglob("*.py")

@@ -1,19 +1,14 @@
 """`lldap-operator release`: objects and accounts are let go, and both stay."""
 
-import argparse
-from contextlib import contextmanager
-
 import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, UNTOUCHED
 from controller.commands import connections
 from controller.commands import release as command
-from controller.configuration.config import detect
 from informers import StatusError
-from lldap import Credentials, Session
 from sandbox.lldap.faults import on, refuse
-from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
+from tests.support.commandline import BedServers, parse
 from tests.support.directory import Directory
 from tests.support.kubectl import APPLY
 
@@ -47,29 +42,12 @@ OBJECTS = [
 def release(bed, monkeypatch):
     """Runs the command on the servers of the bed: the exit code, and what it says of each thing."""
 
-    @contextmanager
-    def rest(*_):
-        yield bed.admin
-
-    @contextmanager
-    def lldap(config, _clock):
-        transport = InProcessTransport(bed.lldap, caller="release")
-        credentials = Credentials("admin", config.admin_password())
-        session = Session(transport, lambda: credentials, clock=bed.clock, call_seconds=8.0)
-        yield session, None
-
     monkeypatch.setattr(connections, "PAGE", 2)
-    monkeypatch.setattr(command, "api_server", rest)
-    monkeypatch.setattr(command, "lldap_server", lldap)
 
     def run(*arguments, marks=False, **environ):
-        parser = argparse.ArgumentParser()
-        command.add_release(parser)
-        if marks:
-            environ = {**LLDAP, **environ}
-        lines, detected = [], detect({}, terminal=False)
-        parsed = parser.parse_args(arguments or ["--all"])
-        return command.run_release(parsed, environ, detected, lines.append), lines
+        lines, parsed = [], parse("release", *(arguments or ["--all"]))
+        servers = BedServers(bed, parsed, LLDAP | environ if marks else environ)
+        return command.run_release(parsed, servers, lines.append, lines.append), lines
 
     return run
 

@@ -6,7 +6,8 @@ import json
 from contextlib import nullcontext
 
 from controller.api import API_VERSION, KINDS
-from controller.commands.access.command import add_access, run_access
+from controller.commands.access.command import run_access
+from controller.commands.flags.entries import add_access
 from tests.sequences.access.claims import Status
 from tests.sequences.access.passwords import OWN, Logins
 from tests.sequences.access.player import RESET, attribute_of

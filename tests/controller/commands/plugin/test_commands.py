@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from controller.commands.cli import main
-from controller.commands.overview import PLUGIN, PROGRAM
+from controller.commands.table import PLUGIN, PROGRAM
 from lldap import ConnectionFailed
 from sandbox.apiserver.http import ApiServerHttp
 from sandbox.lldap.http import LldapServer
@@ -62,7 +62,7 @@ def laptop(tmp_path, capsys, monkeypatch):
         write_kubectl(tmp_path, forwarding(lldap.url.rpartition(":")[2]))
         monkeypatch.setenv("KUBECONFIG", laptop.write_kubeconfig(api))
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-        monkeypatch.setattr("controller.commands.plugin.target.Reader", laptop.cluster.reader)
+        monkeypatch.setattr("controller.commands.servers.Reader", laptop.cluster.reader)
         monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: laptop.bed.stretch)
         yield laptop
 

@@ -1,0 +1,58 @@
+"""The flags of the commands that list, release or delete entries of lldap."""
+
+import argparse
+
+from controller.commands.flags import values
+
+
+def add_access(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments for `run_access`."""
+    parser.add_argument("--user", metavar="NAME", help="List the groups of this user of lldap.")
+    parser.add_argument("--group", metavar="NAME", help="List the members of this group of lldap.")
+    parser.add_argument(
+        "--undeclared",
+        action="store_true",
+        help="List the accounts and groups that no object manages, the privileged ones first.",
+    )
+    parser.add_argument(
+        "-o", "--output", choices=("text", "json", "csv"), default="text", help="Default: text."
+    )
+
+
+def add_release(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `release`."""
+    where = parser.add_mutually_exclusive_group(required=True)
+    where.add_argument(
+        "-n",
+        "--namespace",
+        type=values.namespace,
+        metavar="NAME",
+        help="only the objects of this namespace",
+    )
+    where.add_argument("--all", action="store_true", help="the objects of all namespaces")
+    parser.add_argument(
+        "--moved",
+        action="store_true",
+        help="only objects that this instance served before their label was changed to "
+        "another instance",
+    )
+    parser.add_argument(
+        "--object",
+        type=values.kind_and_name,
+        metavar="KIND/NAME",
+        help="only this one, such as lldapuser/bob",
+    )
+    parser.add_argument(
+        "--invitations",
+        action="store_true",
+        help="only withdraw unused invitations; the operator can keep running",
+    )
+    parser.add_argument("--dry-run", action="store_true", help="only say what would be released")
+
+
+def add_purge(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `purge`."""
+    which = parser.add_mutually_exclusive_group(required=True)
+    which.add_argument("--user", metavar="NAME", help="The username of the account.")
+    which.add_argument("--group", metavar="NAME", help="The name that the group had.")
+    parser.add_argument("--dry-run", action="store_true", help="Only say what would be deleted.")

@@ -1,0 +1,87 @@
+"""The flags of `export` and `import-bootstrap`."""
+
+import argparse
+
+from controller.commands.flags import values
+
+
+def add_export(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `export`."""
+    parser.add_argument(
+        "--undeclared", action="store_true", help="Leave out whatever has an object already."
+    )
+    _add_output(parser)
+    for thing in ("user", "group", "attribute"):
+        parser.add_argument(
+            f"--{thing}",
+            action="append",
+            default=[],
+            metavar="PATTERN",
+            help=f"Only such {thing}s (wildcards: * ?). Repeatable.",
+        )
+    parser.add_argument(
+        "--secrets", action="store_true", help="Also write an empty Secret per user, to fill in."
+    )
+    parser.add_argument(
+        "--invite",
+        action="store_true",
+        help="Let only the exported objects adopt the accounts and groups without an owner.",
+    )
+    parser.add_argument(
+        "--for",
+        dest="invited",
+        type=values.object_key,
+        metavar="NAMESPACE/NAME",
+        help="With --invite and one exact --user or --group: invite this object, and write no "
+        "manifests.",
+    )
+
+
+def add_import_bootstrap(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `import-bootstrap`."""
+    parser.add_argument(
+        "directory", type=values.path, metavar="DIR", help="The folder with the four folders below."
+    )
+    for part in ("group-schemas", "user-schemas", "group-configs", "user-configs"):
+        variable = f"{part.upper().replace('-', '_')}_DIR"
+        parser.add_argument(
+            f"--{part}",
+            metavar="DIR",
+            help=f"Default: ${variable}, else {part}.",
+        )
+    _add_output(parser)
+    parser.add_argument(
+        "--passwords",
+        action="store_true",
+        help="Write the users' passwords into Secrets, readable by all who see the output.",
+    )
+    parser.set_defaults(invite=False, invited=None)
+
+
+def _add_output(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--output",
+        type=values.folder,
+        metavar="DIR",
+        help="Write DIR/NAMESPACE/KIND/NAME.yaml, keeping edits.",
+    )
+    parser.add_argument(
+        "--dry-run", action="store_true", help="Say what would be written, and write nothing."
+    )
+    parser.add_argument(
+        "-n",
+        "--namespace",
+        metavar="NAME",
+        help="Of the objects. Default: that of the built-in groups.",
+    )
+    parser.add_argument(
+        "--groups-in-users",
+        action="store_true",
+        help="Write spec.groups instead of LldapMemberships.",
+    )
+    parser.add_argument(
+        "--deletion-policy",
+        choices=("Delete", "Retain"),
+        metavar="WHAT",
+        help="Delete or Retain the entry when its object is deleted.",
+    )

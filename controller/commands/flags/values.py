@@ -1,0 +1,81 @@
+"""Parses the values of flags. Each function imports what it needs only when it gets a value."""
+
+# ruff: noqa: PLC0415
+
+import argparse
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from controller.api import Kind
+    from controller.commands.plan.selector import Selector
+
+# In kubectl, `plan` and `access`, --output names a format.
+_FORMATS = frozenset({"-", "yaml", "yml", "json", "text", "csv", "markdown", "wide", "name"})
+
+
+def not_empty(text: str) -> str:
+    """Refuse what an unset shell variable gives, which could otherwise mean "everything"."""
+    if not text.strip():
+        raise argparse.ArgumentTypeError("is empty. Give it a value")
+    return text
+
+
+def namespace(text: str) -> str:
+    """Refuse all but a name, because the API server reads an empty one as all namespaces."""
+    from controller.configuration import values
+
+    try:
+        return values.namespace(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
+
+
+def path(text: str) -> "Path":
+    """Parse the path of a file or folder."""
+    from pathlib import Path
+
+    return Path(text)
+
+
+def folder(text: str) -> "Path":
+    """Parse the folder of --output."""
+    found = path(not_empty(text))
+    if text.lower() in _FORMATS and not found.is_dir():
+        raise argparse.ArgumentTypeError(
+            "it names a folder, not a format. Leave it out for YAML on standard output, or write "
+            f"./{text} for a folder of that name"
+        )
+    return found
+
+
+def selector(text: str) -> "Selector":
+    """Parse a label selector."""
+    from controller.commands.plan.selector import parse_selector
+
+    return parse_selector(text)
+
+
+def kind_and_name(text: str) -> "tuple[Kind, str]":
+    """Parse KIND/NAME."""
+    from controller.api import KINDS
+
+    word, _, name = text.partition("/")
+    for kind in KINDS:
+        if name and word.lower() in {kind.kind.lower(), kind.plural, kind.short}:
+            return kind, name
+    raise argparse.ArgumentTypeError("write the kind and the name, such as lldapuser/bob")
+
+
+def object_key(text: str) -> tuple[str, str]:
+    """Parse NAMESPACE/NAME."""
+    from controller.commands.migrate.output import OBJECT_NAME
+
+    space, _, name = text.partition("/")
+    try:
+        if OBJECT_NAME.fullmatch(name):
+            return namespace(space), name
+    except argparse.ArgumentTypeError:
+        pass
+    raise argparse.ArgumentTypeError("write the object's namespace and name, such as people/bob")

@@ -1,0 +1,31 @@
+"""Finds the users and groups of lldap that have an owner or an invitation."""
+
+from collections.abc import Collection, Iterator
+
+from controller.ownership.mark import Invitation, Mark, mark_of
+from lldap import Directory, Group, User
+
+
+def marked(
+    directory: Directory, instance: str, clusters: Collection[str]
+) -> Iterator[tuple[User | Group, Mark]]:
+    """Yield the users and groups that have marks of one instance of these clusters."""
+    targets: list[User | Group] = [*directory.users, *directory.groups]
+    for target in targets:
+        mark = mark_of(target.attributes)
+        if isinstance(mark, Mark) and mark.instance == instance and mark.cluster in clusters:
+            yield target, mark
+
+
+def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group, Invitation]]:
+    """Yield the users and groups that have an invitation for an object of the instance."""
+    targets: list[User | Group] = [*directory.users, *directory.groups]
+    for target in targets:
+        mark = mark_of(target.attributes)
+        if isinstance(mark, Invitation) and mark.instance == instance:
+            yield target, mark
+
+
+def words_of(target: User | Group) -> str:
+    """Name the user or group for a message."""
+    return f"user {target.id}" if isinstance(target, User) else f"group {target.display_name}"

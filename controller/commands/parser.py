@@ -1,0 +1,180 @@
+"""Builds the parser of the command line from the table of commands."""
+
+import argparse
+from collections.abc import Collection, Sequence
+from itertools import pairwise
+from typing import Any, NoReturn
+
+from controller.commands.flags.values import namespace, not_empty
+from controller.commands.table import COMMANDS, PROGRAM, Command
+from controller.version import VERSION
+
+MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
+SHELLS = ("bash", "zsh")
+
+# The settings that the help of a command shows, with their value and a short meaning.
+_OF_THE_CLUSTER = {
+    "lldap_instance": ("NAME", "The operator's instance, if there are several."),
+    "kubeconfig": ("FILE", "The kubeconfig to use."),
+}
+_OF_FILES = {
+    "lldap_admin_username": ("NAME", "The operator's account in lldap. Default: admin."),
+    "lldap_instance": ("NAME", "The instance that is to serve the objects."),
+    "lldap_virtual_group_namespace": ("NAME", "The namespace of the built-in groups."),
+}
+
+
+class _Formatter(argparse.HelpFormatter):
+    """Keeps the lines of a text that has several, such as a list of examples."""
+
+    def __init__(self, prog: str) -> None:
+        super().__init__(prog, max_help_position=26)
+
+    def _format_action_invocation(self, action: argparse.Action) -> str:
+        """Name the value once, as Python does since 3.13: `-n, --namespace NAME`."""
+        if len(action.option_strings) < 2:
+            return super()._format_action_invocation(action)
+        last = super()._format_action_invocation(action).rpartition(", ")[2]
+        return ", ".join([*action.option_strings[:-1], last])
+
+    def _fill_text(self, text: str, width: int, indent: str) -> str:
+        fill = super()._fill_text
+        lines = text.split("\n")
+        return "\n".join(each if each[:1] == " " else fill(each, width, indent) for each in lines)
+
+
+class _Parser(argparse.ArgumentParser):
+    """Says what is wrong in one line; the usage, which is a screenful, only when asked for it."""
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - as argparse takes them
+        super().__init__(*args, **{"allow_abbrev": False, "formatter_class": _Formatter, **kwargs})
+        self.register("type", None, not_empty)  # This applies to options that name no type.
+
+    def error(self, message: str) -> NoReturn:
+        self.exit(MISTAKE, f"{self.prog}: {message}; see {self.prog} --help\n")
+
+
+class _CommandParser(_Parser):
+    """Takes paths on both sides of an option, and refuses a mistake under the command's name."""
+
+    def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:  # noqa: ANN401
+        found, rest = super().parse_known_args(args, namespace)
+        while rest and hasattr(found, "paths"):
+            more, left = super().parse_known_args(rest)
+            if not more.paths:
+                break
+            found.paths, rest = [*found.paths, *more.paths], left
+        for option, value in pairwise(args or ()):
+            if option.startswith("--") and not value.strip():
+                self.error(f"argument {option}: is empty. Give it a value")
+        if rest:
+            self.error(f"unrecognized arguments: {' '.join(rest)}")
+        return found, rest
+
+
+def new_parser(
+    program: str = PROGRAM, only: Collection[str] = COMMANDS, *, hidden: bool = True
+) -> argparse.ArgumentParser:
+    """Return the parser. Only the commands in `only` get their flags.
+
+    The `hidden` flags of the operator's settings are slow to load, and help does without them.
+    """
+    parser: argparse.ArgumentParser = _Parser(
+        program,
+        description="Manages users, groups, memberships and attributes of lldap as "
+        "Kubernetes objects.",
+        epilog=f"See {program} COMMAND --help for options and examples.",
+    )
+    parser.add_argument("--version", action="version", version=VERSION)
+    commands = parser.add_subparsers(
+        title="commands",
+        dest="command",
+        required=True,
+        metavar="COMMAND",
+        parser_class=_CommandParser,
+    )
+    commands.type = str  # Else an empty value of any option would be blamed on COMMAND.
+    parser.set_defaults(program=program)
+    for name, command in COMMANDS.items():
+        own = commands.add_parser(
+            name,
+            help=command.summary,
+            description=command.description,
+            epilog=f"Exit codes: {command.exit_codes}.",
+        )
+        if name not in only:
+            continue
+        if name == "run":
+            from controller.configuration.config import add_flags  # noqa: PLC0415 - slow
+
+            add_flags(own)
+        else:
+            _add_flags(own, command)
+            if hidden:
+                _add_hidden_settings(own, command)
+    completion = commands.add_parser(
+        "completion",
+        help="print the completion script for bash or zsh",
+        description=f"Prints the script that completes {PROGRAM} and kubectl-lldap. kubectl's own "
+        "completion covers kubectl lldap.",
+        epilog="examples:\n"
+        + "\n".join(f"  source <({program} completion {shell})" for shell in SHELLS),
+    )
+    completion.add_argument("shell", choices=SHELLS)
+    commands.add_parser("version", help="print the version", description="Prints the version.")
+    topics = commands.add_parser("help", help="show the help of a command")
+    topics.add_argument("topic", nargs="?", choices=list(commands.choices), metavar="COMMAND")
+    return parser
+
+
+def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
+    """Add what the help of a command shows."""
+    parser.usage = f"%(prog)s [OPTIONS] {command.operands}".rstrip()
+    examples = [f"  {parser.prog} {each}".rstrip() for each in command.examples]
+    parser.epilog = "\n".join(["examples:", *examples, "", parser.epilog or ""])
+    if command.add_flags:
+        command.add_flags(parser)
+    has_cluster = command.takes("kubeconfig")
+    for name, (value, meaning) in (_OF_THE_CLUSTER if has_cluster else _OF_FILES).items():
+        if command.takes(name):
+            parser.add_argument(
+                f"--{name.replace('_', '-')}", type=str, metavar=value, help=meaning
+            )
+    if has_cluster:
+        parser.add_argument(
+            "--context", metavar="NAME", help="The context of the kubeconfig to use."
+        )
+    if command.finds_operator:
+        # Where a command has no namespace of objects, -n is the operator's, as in flux.
+        parser.add_argument(
+            *([] if "namespace" in _destinations(parser) else ["-n"]),
+            "--operator-namespace",
+            type=namespace,
+            metavar="NS",
+            help="Look for the operator only in this namespace.",
+        )
+
+
+def _add_hidden_settings(parser: argparse.ArgumentParser, command: Command) -> None:
+    """Accept the other settings, which `run --help` lists."""
+    from controller.configuration.config import VARIABLES, flag_of  # noqa: PLC0415 - slow
+
+    shown = _destinations(parser)
+    for name in VARIABLES:
+        if command.takes(name) and name not in shown:
+            parser.add_argument(flag_of(name), type=str, help=argparse.SUPPRESS)
+
+
+def _destinations(parser: argparse.ArgumentParser) -> set[str]:
+    return {action.dest for action in parser._actions}  # noqa: SLF001 - argparse has no other list
+
+
+def command_first(words: Sequence[str]) -> list[str]:
+    """Move the options that kubectl also takes before its command behind the command."""
+    start = 0
+    while start < len(words):
+        option, has_value, _ = words[start].partition("=")
+        if option not in {"--context", "--kubeconfig", "--namespace", "-n"}:
+            return [words[start], *words[:start], *words[start + 1 :]]
+        start += 1 if has_value else 2
+    return list(words)

@@ -1,0 +1,58 @@
+"""Both servers as `plan` and `access` get them: for reading only."""
+
+import datetime
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Final, NoReturn
+
+from controller.commands.servers import Servers
+from controller.configuration.config import mistaken, require_own_namespace
+from controller.configuration.rules import Rules
+from controller.configuration.values import read_hash_key
+from informers import ApiFailure, RestClient
+from lldap import Session
+from lldap.passwords import Passwords
+
+BIND_THE_ROLE: Final = (
+    "Bind the ClusterRole lldap-operator-plan of deploy/plan-role to your account"
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Sources:
+    """The real cluster and lldap, behind clients that refuse writes, and the settings."""
+
+    rules: Rules
+    rest: RestClient
+    session: Session
+    passwords: Passwords
+    hash_key: bytes | None
+    now: datetime.datetime
+
+
+@contextmanager
+def connect_sources(servers: Servers) -> Iterator[Sources]:
+    """Connect when the block begins. Raises ConfigError and ApiFailure."""
+    servers.use_operator()
+    servers.before_lldap_write = refuse_write
+    key_file = servers.config.lldap_password_hash_key_file
+    require_own_namespace(servers.environ, servers.flags)
+    if servers.cluster.mistake is not None:
+        why = f"is not set, and the namespace kube-system cannot be read. {BIND_THE_ROLE}"
+        raise mistaken("LLDAP_CLUSTER_ID", why)
+    if servers.cluster.value is None:
+        raise ApiFailure(servers.cluster.check())
+    yield Sources(
+        rules=servers.rules,
+        rest=servers.rest.fenced(refuse_write),
+        session=servers.session,
+        passwords=servers.passwords,
+        hash_key=None if key_file is None else read_hash_key(key_file),
+        now=servers.clock.now(),
+    )
+
+
+def refuse_write(_seconds: float) -> NoReturn:
+    """Stop a request that would write, before it is sent."""
+    raise RuntimeError("plan writes nothing")

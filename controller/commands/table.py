@@ -1,0 +1,129 @@
+"""The table of commands, from which come their parsers, help and completion.
+
+A command's module is imported only to run it.
+"""
+
+import argparse
+from collections.abc import Callable
+from typing import NamedTuple
+
+from controller.commands.flags import entries, manifests, migrate
+
+PROGRAM = "lldap-operator"
+PLUGIN = "kubectl lldap"
+
+_ALL = ("",)
+_OF_THE_CLUSTER = ("kubeconfig", "call_seconds", "lldap_instance")
+_OF_THE_INSTANCE = (*_OF_THE_CLUSTER, "lldap_", "watch_namespaces")
+
+
+class Command(NamedTuple):
+    """Describes one command."""
+
+    module: str
+    """The module below `controller.commands` that has `main(arguments, servers)`."""
+    summary: str
+    description: str
+    exit_codes: str
+    examples: tuple[str, ...] = ()
+    add_flags: Callable[[argparse.ArgumentParser], None] | None = None
+    operands: str = ""
+    settings: tuple[str, ...] = _ALL
+    """Prefixes of the settings that it takes as flags. `kubeconfig` adds --context."""
+    finds_operator: bool = True
+    """Whether it takes --operator-namespace."""
+
+    def takes(self, setting: str) -> bool:
+        """Tell whether it has a flag for that setting."""
+        return setting.startswith(self.settings)
+
+
+COMMANDS = {
+    "run": Command(
+        "run",
+        "run the operator",
+        "Runs the operator for one lldap until it is stopped. Every flag is also an environment "
+        "variable: --lldap-url is LLDAP_URL. It needs that URL, and the password in "
+        "LLDAP_ADMIN_PASSWORD or in a file.",
+        "0 after SIGTERM or Ctrl-C, 1 when the Lease was lost or a thread died, 2 when the "
+        "configuration cannot be used",
+    ),
+    "doctor": Command(
+        "doctor.command",
+        "check lldap, the cluster and the configuration",
+        "Checks everything that the operator needs, with the operator's own settings, and says "
+        "what to do. Changes nothing.",
+        "0 nothing is wrong, 1 something is, 2 the checks could not start",
+        ("", "--context prod --lldap-instance team"),
+    ),
+    "release": Command(
+        "release",
+        "end the operator's ownership, and delete nothing",
+        "Removes the operator's finalizers and status from its objects, and its owner attributes "
+        "from lldap. Entries leave the recycle bin, and stay disabled or renamed. Nothing is "
+        "deleted. Stop the operator first, or it adopts the accounts again.",
+        "0 all was released, 1 something was not, 2 the command could not start",
+        ("--all --dry-run", "-n people"),
+        entries.add_release,
+    ),
+    "purge": Command(
+        "purge",
+        "delete a user or group in the recycle bin at once",
+        "Deletes one account, with its generated Secret, or one group that is in the recycle bin. "
+        "This cannot be undone.",
+        "0 deleted, 1 not in the recycle bin or not deleted, 2 the command could not start",
+        ("--user carol --dry-run", "--group book-club"),
+        entries.add_purge,
+    ),
+    "validate": Command(
+        "validate.command",
+        "find the mistakes in manifests",
+        "Reports all mistakes in manifests. Needs no cluster, lldap or settings.",
+        "0 no mistakes, 1 mistakes or no object, 2 a wrong command line",
+        ("people.yaml groups/", "-k clusters/home/people"),
+        manifests.add_validate,
+        operands="PATH ...",
+        settings=("lldap_virtual_group_namespace",),
+        finds_operator=False,
+    ),
+    "plan": Command(
+        "plan.command",
+        "say what applying manifests would do",
+        "Says what applying manifests would do to people and groups. Changes nothing.",
+        "0 nothing to do, 1 changes, 2 an error",
+        ("-f people.yaml", "-k people --prune -o markdown"),
+        manifests.add_plan,
+        operands="PATH ...",
+        settings=_OF_THE_INSTANCE,
+    ),
+    "access": Command(
+        "access.command",
+        "list who is in which group, and why",
+        "Lists who is in which group, why, and until when. Changes nothing.",
+        "0 listed, 1 an unknown user or group, 2 an error",
+        ("--user alice", "-o csv > access.csv"),
+        entries.add_access,
+        settings=_OF_THE_INSTANCE,
+    ),
+    "export": Command(
+        "migrate.commands",
+        "write manifests for what a running lldap holds",
+        "Writes manifests of what lldap holds. Only --invite changes anything there.",
+        "0 complete, 1 something was left out, 2 wrong input, 3 lldap or the output failed",
+        ("-n people --groups-in-users > people.yaml", "--user alice --dry-run"),
+        migrate.add_export,
+        settings=_OF_THE_INSTANCE,
+    ),
+    "import-bootstrap": Command(
+        "migrate.commands",
+        "convert the files of lldap's bootstrap.sh into manifests",
+        "Writes manifests for a folder of lldap's bootstrap.sh, without a network.",
+        "0 complete, 1 something was left out, 2 wrong input, 3 the output failed",
+        ("bootstrap -n people", "bootstrap --output manifests"),
+        migrate.add_import_bootstrap,
+        operands="DIR",
+        settings=("lldap_admin_username", "lldap_instance", "lldap_virtual_group_namespace"),
+        finds_operator=False,
+    ),
+}
+"""The commands in the order of `--help`. The parser adds `completion`, `version` and `help`."""
