@@ -8,6 +8,7 @@ import io
 import os
 import sys
 from collections.abc import Sequence
+from contextlib import redirect_stderr
 
 from controller.commands.output import complain, say, with_checked_output
 from controller.commands.parser import MISTAKE, command_first, new_parser
@@ -61,19 +62,21 @@ def _command(words: list[str], program: str) -> int:
 def _run(arguments: argparse.Namespace) -> int:
     from importlib import import_module
 
+    from controller.commands.advice import AdviceStream, with_context
     from controller.configuration.config import ConfigError
 
     gc.set_threshold(*GC_THRESHOLDS)
+    flags = vars(arguments)
     module = import_module(f"controller.commands.{COMMANDS[arguments.command].module}")
     try:
         if arguments.command == "run":  # The operator has connections of its own.
             return int(module.main(arguments))
         from controller.commands.servers import open_servers
 
-        with open_servers(vars(arguments)) as servers:
+        with redirect_stderr(AdviceStream(sys.stderr, flags)), open_servers(flags) as servers:
             return int(module.main(arguments, servers))
     except ConfigError as error:
-        complain(str(error))
+        complain(with_context(str(error), flags))
         return MISTAKE
 
 

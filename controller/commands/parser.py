@@ -147,8 +147,9 @@ def _add_flags(parser: argparse.ArgumentParser, command: Command) -> None:
     if command.finds_operator:
         # Where a command has no namespace of objects, -n is the operator's, as in flux.
         parser.add_argument(
-            *([] if "namespace" in _destinations(parser) else ["-n"]),
+            *([] if "namespace" in _destinations(parser) else ["-n", "--namespace"]),
             "--operator-namespace",
+            dest="operator_namespace",
             type=namespace,
             metavar="NS",
             help="Look for the operator only in this namespace.",

@@ -30,7 +30,12 @@ class UnknownNameError(Exception):
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command on the standard streams."""
-    return run_access(arguments, connect_sources(servers), partial(say, flush=False), complain)
+    code = run_access(arguments, connect_sources(servers), partial(say, flush=False), complain)
+    if arguments.operator_namespace and servers.operator:  # People type -n by habit.
+        complain(
+            f"the settings are of {servers.operator}. If that is not your operator, leave -n out"
+        )
+    return code
 
 
 def run_access(

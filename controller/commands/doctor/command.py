@@ -6,6 +6,7 @@ import sys
 from collections.abc import Callable
 
 from controller.commands import colour
+from controller.commands.advice import with_context
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
 from controller.commands.doctor.deployment import check_deployment
@@ -17,10 +18,11 @@ from controller.commands.servers import Servers
 from controller.configuration.values import Adoption
 
 
-def main(_arguments: argparse.Namespace, servers: Servers) -> int:
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command on standard output."""
     servers.use_operator()
-    return run_doctor(servers, colour.coloured(say, colour.DOCTOR, sys.stdout, os.environ))
+    painted = colour.coloured(say, colour.DOCTOR, sys.stdout, os.environ)
+    return run_doctor(servers, lambda line: painted(with_context(line, vars(arguments))))
 
 
 def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:

@@ -29,7 +29,7 @@ def check_deployment(
         found = f"the operator is {tag[1]} and this command is {VERSION}, so a plan may be wrong"
         findings.note("version", found, "install the same version of both")
     if not operator.replicas:
-        fix = f"{kubectl} scale deployment {operator.name} --replicas=2"
+        fix = f"{kubectl} scale deployment {operator.name} --replicas=1"
         findings.wrong("operator", f"{operator} is scaled to 0", fix)
     elif not operator.ready_replicas:
         fix = f"{kubectl} get pods, and {kubectl} logs deployment/{operator.name}"

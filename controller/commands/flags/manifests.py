@@ -59,6 +59,8 @@ def _add_inputs(parser: argparse.ArgumentParser, assumed: str = "default") -> No
         metavar="PATH",
         help="The same as PATH. May be repeated.",
     )
+    # Folders are always read with their subfolders. People copy -R from kubectl apply.
+    parser.add_argument("-R", "--recursive", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument(
         "-k",
         "--kustomize",

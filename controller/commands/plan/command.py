@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import BinaryIO, Final
 
 from controller.commands import colour
+from controller.commands.advice import with_context
 from controller.commands.output import complain, say
 from controller.commands.plan.formats import FORMATS, format_errors
 from controller.commands.plan.planning import make_plan
@@ -77,7 +78,8 @@ def run_plan(
         return ERROR
     if arguments.output != "text":
         plan.warnings.extend(each.replace(Level.WARNING.value, "", 1) for each in remarks)
-    say(FORMATS[arguments.output](plan))
+    text = FORMATS[arguments.output](plan)
+    say(with_context(text, vars(arguments)) if arguments.output == "text" else text)
     return CHANGES if plan.has_changes else NOTHING_TO_DO
 
 

@@ -58,8 +58,13 @@ def find_operator(reader: Reader, instance: str | None, namespace: str | None) -
         raise DiscoveryError(f"there are several operators. Choose one with {option}:{listing}")
     if operators:
         raise NoOperatorError(f"no operator serves the instance {instance}. There are:{listing}")
+    if namespace:
+        raise NoOperatorError(
+            f"no operator was found in namespace {namespace}. Leave the namespace out: it says "
+            "where the operator runs, and does not select objects"
+        )
     raise NoOperatorError(
-        f"no operator was found in {f'namespace {namespace}' if namespace else 'the cluster'}. "
+        "no operator was found in the cluster. "
         f"Check --context, name the operator's namespace with {_NAME_IT}, or set LLDAP_URL"
     )
 

@@ -142,7 +142,7 @@ def test_options_may_stand_between_paths_and_before_the_command(said, tmp_path, 
     monkeypatch.chdir(tmp_path)
     for name in ("a", "b", "c", "-d"):
         Path(f"{name}.yaml").write_text(GROUP.replace("NAME", name.strip("-")))
-    words = "-n x validate a.yaml --allow-external b.yaml -f c.yaml -- -d.yaml"
+    words = "-n x validate a.yaml --allow-external b.yaml -R -f c.yaml -- -d.yaml"
     assert said(*words.split())[:2] == (0, "4 objects, 0 mistakes, 0 warnings\n")
 
 

@@ -168,3 +168,16 @@ def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(laptop
     assert (code, bed.mutations(), foreseen.count("would be deleted")) == (0, before, 2)
     assert laptop.run("purge", "--user=app") == (0, foreseen.replace("would be", "was"), WHERE)
     assert laptop.run("access", "--user=app")[0] == 1
+
+
+def test_advice_on_both_streams_has_the_context(laptop):
+    laptop.cluster.one("Deployment")["spec"]["replicas"] = 0
+    out = laptop.run("doctor", "--namespace", "lldap-operator")[1]
+    assert "kubectl --context prod -n lldap-operator scale deployment" in out
+    assert "`kubectl lldap doctor --context prod`" in laptop.run("purge", "--user=bob")[2]
+
+
+def test_access_says_what_a_namespace_means(laptop):
+    assert "Leave the namespace out" in laptop.run("access", "-n", "people")[2]
+    code, _, err = laptop.run("access", "-n", "lldap-operator")
+    assert (code, "Deployment lldap-operator/lldap-operator" in err) == (0, True)
