@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy
 from controller.login.amendments import Amend, Notice, decide_amendment
@@ -66,12 +66,22 @@ PasswordAction = (
 )
 
 
-def decide_password(facts: LoginFacts) -> PasswordAction | None:
-    """Return the next thing to do. After one of the first three, gather the facts again."""
+class PasswordPlan(NamedTuple):
+    """The actions in their order, and the facts with the record that an amendment would leave."""
+
+    actions: list[PasswordAction]
+    facts: LoginFacts
+
+
+def plan_password(facts: LoginFacts) -> PasswordPlan:
+    """Return what a reconcile would do, as far as that is known before lldap answers."""
+    actions = []
     for decide in PASSWORD_DECISIONS:
         if (action := decide(facts)) is not None:
-            return action
-    return None
+            actions.append(action)
+            if isinstance(action, Amend):
+                facts = facts.with_record(action.record)
+    return PasswordPlan(actions, facts)
 
 
 def decide_undone(facts: LoginFacts) -> ReportUndone | None:
@@ -92,7 +102,7 @@ def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
     return _decide_secret(facts) if facts.policy is PasswordPolicy.GENERATE_ONCE else None
 
 
-def describe(facts: LoginFacts, action: PasswordAction | None) -> str:
+def describe(facts: LoginFacts, action: PasswordAction) -> str:
     """Return the words of a dry run. An action that only keeps records has none."""
     is_generated = facts.policy in GENERATING
     match action:

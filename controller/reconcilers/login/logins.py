@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.privileges import refuse_protected
 from controller.harness import Outcome
-from controller.login.amendments import Amend, Notice, decide_amendment
+from controller.login.amendments import Amend, Notice
 from controller.login.decision import (
     PASSWORD_DECISIONS,
     CheckGenerated,
@@ -17,10 +17,9 @@ from controller.login.decision import (
     SetFirst,
     TryOutSecret,
     decide_by_policy,
-    decide_key,
-    decide_undone,
     describe,
     initial_record,
+    plan_password,
 )
 from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
@@ -119,44 +118,38 @@ class Logins:
         facts = self.observer.facts(task)
         if task.created and facts.record is None:  # A dry run only imagines the account.
             facts = facts.with_record(self.initial_record(task))
-        changes = []
-        if (amend := decide_amendment(facts)) is not None:
-            changes.append(ChangePassword(describe(facts, amend), amend))
-            facts = facts.with_record(amend.record)
-        if (undone := decide_undone(facts)) is not None:
-            changes.append(ChangePassword(describe(facts, undone), undone))
-        action = decide_by_policy(facts)
-        if isinstance(action, SetFirst):
+        actions, facts = plan_password(facts)
+        if any(isinstance(each, SetFirst) for each in actions):
             refuse_protected(task.declarations, task.resource.namespace, task.user)
+        if actions:
+            return [ChangePassword(describe(facts, each), each) for each in actions]
         is_behind = derive_status(facts).fields != facts.status.fields
-        if action or decide_key(facts) or is_behind or why_not_set(facts):
-            changes.append(ChangePassword(describe(facts, action), action))
-        return changes
+        return [ChangePassword("", None)] if is_behind or why_not_set(facts) else []
 
     def apply_password(self, task: LoginPass, _planned: Sequence[Change]) -> Outcome | None:
         """Make the password what the policy says, and return what to wait for, if anything.
 
-        It gathers the facts anew for each decision, because only lldap knows the result of
-        FollowKey.
+        It decides anew after each action, because only lldap knows the result of FollowKey.
         """
-        outcome = None
+        outcome, facts = None, self.observer.facts(task)
         try:
             for decide in PASSWORD_DECISIONS:
-                facts = self.observer.facts(task)
-                outcome = self._run(task, facts, decide(facts))
-            if note := why_not_set(self.observer.facts(task)):
+                if (action := decide(facts)) is not None:
+                    try:
+                        outcome = self._run(task, facts, action)
+                    finally:
+                        facts = self.observer.facts(task)
+            if note := why_not_set(facts):
                 self._warn(task, Notice(EventReason.PASSWORD_NOT_SET, note))
             return outcome
         finally:
-            task.resource.status = derive_status(self.observer.facts(task)).fields
+            task.resource.status = derive_status(facts).fields
 
     def _warn(self, task: LoginPass, *notices: Notice) -> None:
         for reason, words in notices:
             self.events.warning(task.resource, reason, f"{task.words}: {words}")
 
-    def _run(
-        self, task: LoginPass, facts: LoginFacts, action: PasswordAction | None
-    ) -> Outcome | None:
+    def _run(self, task: LoginPass, facts: LoginFacts, action: PasswordAction) -> Outcome | None:
         match action:
             case Amend():
                 self._warn(task, *action.warnings)

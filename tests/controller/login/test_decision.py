@@ -10,7 +10,7 @@ from controller.login.decision import (
     KeepGenerated,
     SetFirst,
     TryOutSecret,
-    decide_password,
+    plan_password,
 )
 from controller.login.lock import ClearLockOut, Enable, LockOut, decide_lock
 from controller.login.record import PasswordRecord, Stage, reset_digest
@@ -183,12 +183,12 @@ LOCKS = {
 
 @pytest.mark.parametrize(("given", "expected"), PASSWORDS.values(), ids=list(PASSWORDS))
 def test_what_happens_to_the_password(given, expected):
-    assert decide_password(given) == expected
+    assert plan_password(given).actions == ([expected] if expected else [])
 
 
 @pytest.mark.parametrize(("given", "record", "warnings"), AMENDMENTS.values(), ids=list(AMENDMENTS))
 def test_what_happens_to_the_record(given, record, warnings):
-    action = decide_password(given)
+    action = plan_password(given).actions[0]
     assert (str(action.record), [each.reason for each in action.warnings]) == (record, warnings)
     assert decide_amendment(given.with_record(action.record)) is None
 
