@@ -62,7 +62,7 @@ def _with_status(user: Object, uuid: str, known: Object) -> Object:
     status["managed"] = ["displayName", "email"]
     status["conditions"][0]["message"] = (
         f"user {name} is in lldap as declared. It has no password yet. For a first one, use "
-        '"Forgot password" in lldap, have an lldap admin set it, or change passwordPolicy to '
+        '"Forgot password" in lldap, have an lldap admin set it, or set passwordPolicy to '
         "GenerateOnce"
     )
     head = {key: user[key] for key in ("apiVersion", "kind")}

@@ -64,7 +64,9 @@ class FirstPasswords:
         if is_resumed and self._has_lost_secret(task, before):
             return self._give_up(task)
         if _is_generated(task):
-            self.generated.ensure(task)
+            # A Secret that this object has not written may be left from a namesake, who knows it.
+            is_written = is_resumed or is_reset or PasswordStatus(task.resource.status).binding
+            self.generated.ensure(task, renew=not is_written)
         secret = self.secret.read(task)
         is_set = is_resumed and self.secret.prove(task, secret)
         if not is_set:

@@ -90,17 +90,18 @@ class GeneratedSecrets:
 
     # --- writing ---------------------------------------------------------------------------
 
-    def ensure(self, task: LoginPass, *, create: bool = True) -> bool:
+    def ensure(self, task: LoginPass, *, create: bool = True, renew: bool = False) -> bool:
         """Write what the Secret lacks. Under a new name it gets the password of the old one.
 
-        With `create` off no new password is made. Return whether there is a password.
+        With `create` off no new password is made, and with `renew` one is made in any case. Return
+        whether there is a password.
         """
         user, name, key = task.resource, task.secret.name, task.secret.key
         found, former = self._read(user, name), self._former(user)
         own = [found] if found is not None and self._is_own(user, found) else []
         is_original = found is not None and self._is_current(user, found) and not _is_copy(found)
         source = next(iter(own if is_original else [*former, *own]), None)
-        old = _password(source, key)
+        old = None if renew else _password(source, key)
         if not (old or create):
             return False
         if found is not None and found.deleting:  # Its password may be that of a deleted account.

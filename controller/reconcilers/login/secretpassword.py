@@ -21,7 +21,7 @@ from controller.login.record import (
 )
 from controller.login.status import PasswordStatus, as_word, secret_version
 from controller.login.transitions import Transition, advance
-from controller.login.verdict import key_changed_note
+from controller.login.verdict import how_to_generate, key_changed_note
 from controller.ownership.signature import Signer
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
@@ -67,7 +67,9 @@ class SecretPasswords:
         if found is None:
             words = f"{name} does not exist: create it with the key {reference.key}"
             if task.spec.password_policy not in GENERATING:
-                words += ", or set passwordPolicy to GenerateOnce to have a first password made"
+                words += (
+                    f", or {how_to_generate(self.observer.facts(task))} to have a password made"
+                )
             raise fail(Reason.SECRET_NOT_FOUND, words)
         encoded = (found.get("data") or {}).get(reference.key)
         if encoded is None:

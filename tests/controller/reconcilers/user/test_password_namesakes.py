@@ -1,0 +1,52 @@
+"""A first password is new to its account, and the advice on how to get one works."""
+
+import pytest
+
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from tests.behaviour.access import password_in
+from tests.support.accounts import with_password, without_dates
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+USER, ONCE = "LldapUser", {"passwordPolicy": "GenerateOnce"}
+
+
+@pytest.mark.parametrize("secret", ["alex-password", "another-name"])
+@pytest.mark.parametrize("at_first", [ONCE, {"passwordPolicy": "Ignore"}])
+@pytest.mark.parametrize("deletion", ["Retain", "Delete"])
+def test_a_namesake_does_not_get_the_password_of_a_leaver(deletion, at_first, secret):
+    bed = Bed(recycle_bin_seconds=86_400, deletion_delay_seconds=300)
+    bed.user("alex", deletionPolicy=deletion, **ONCE)
+    bed.run(3)
+    leavers = password_in(bed, "alex-password")
+    bed.delete(USER, "alex")
+    bed.run(3)
+    Directory(bed).delete_user("alex")
+    bed.run(20, step=10)
+    for policy in (at_first, ONCE):
+        bed.user("alex", passwordSecretRef={"name": secret}, **policy)
+        bed.run(3)
+    assert bed.login("alex", leavers) == 401
+    assert bed.login("alex", password_in(bed, secret)) == 200
+
+
+@pytest.mark.parametrize("has_dates", [True, False])
+@pytest.mark.parametrize(
+    ("policy", "is_adopted"),
+    [("Manage", False), ("Manage", True), ("InitialOnly", False), ("Ignore", False)],
+)
+def test_the_advice_to_use_generate_once_still_works_later(policy, is_adopted, has_dates):
+    bed = Bed()
+    bed.lldap.hooks += [] if has_dates else [without_dates]
+    if is_adopted:
+        Directory(bed).make_user("carol")
+    with_password(bed, "carol", policy)
+    bed.run(3)
+    advice = bed.message(USER, "carol")
+    assert "set passwordPolicy to GenerateOnce" in advice
+    needs_reset = RESET_PASSWORD_ANNOTATION in advice
+    assert needs_reset == (is_adopted or not has_dates)
+    bed.run(180, step=30)
+    bed.user("carol", annotations={RESET_PASSWORD_ANNOTATION: "1"} if needs_reset else {}, **ONCE)
+    bed.run(3)
+    assert bed.login("carol", password_in(bed, "carol-password")) == 200
