@@ -10,6 +10,11 @@ def add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--undeclared", action="store_true", help="Leave out whatever has an object already."
     )
+    parser.add_argument(
+        "--access-only",
+        action="store_true",
+        help="Leave names, pictures and editable attributes to the people. Writes spec.groups.",
+    )
     _add_output(parser)
     for thing in ("user", "group", "attribute"):
         parser.add_argument(

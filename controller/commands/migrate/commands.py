@@ -12,11 +12,12 @@ from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.commands.connections import whole_directory
 from controller.commands.migrate import bootstrap, export
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
+from controller.commands.migrate.consequences import note_consequences
 from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
 from controller.commands.migrate.manifest import KINDS
 from controller.commands.migrate.manifests import Content, Place, manifests
-from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
 from controller.commands.output import complain
@@ -83,13 +84,14 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     if folder is not None and not arguments.dry_run:
         folder.check()
     read = _read_lldap if arguments.command == "export" else _read_folder
-    content = read(arguments, servers, place, report)
+    existing = folder.existing if folder else Existing()
+    content = read(arguments, servers, place, existing, report)
     if arguments.deletion_policy:
         content = replace(content, deletion_policy=DeletionPolicy(arguments.deletion_policy))
-    existing = folder.existing if folder else None
     made = manifests(
         content, place, report, groups_in_users=arguments.groups_in_users, existing=existing
     )
+    note_consequences(made, content, existing, report)
     is_operators = place.namespace in {place.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
     if made and not arguments.namespace and is_operators:
         report.note(
@@ -100,7 +102,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     parts = [counted(counts[kind], thing) for kind, thing in KINDS.items() if counts[kind]]
     report.say(f"manifests: {', '.join(parts) or 'none'}")
     if folder is not None:
-        folder.write(made, Merger(content), dry_run=arguments.dry_run)
+        folder.write(made, content, dry_run=arguments.dry_run)
     elif not arguments.dry_run:
         print_documents(made, out)
     if arguments.invite:
@@ -116,7 +118,14 @@ def _invite_one(arguments: argparse.Namespace, servers: Servers, report: Report)
     names = [*arguments.user, *arguments.group]
     if not arguments.invite or len(names) != 1:
         raise mistaken("--for", "needs --invite, and exactly one --user or --group.")
-    for option in ("output", "attribute", "secrets", "undeclared", "deletion_policy"):
+    for option in (
+        "output",
+        "attribute",
+        "secrets",
+        "undeclared",
+        "access_only",
+        "deletion_policy",
+    ):
         if getattr(arguments, option):
             raise mistaken("--for", f"writes no manifests: leave out {flag_of(option)}.")
     kind = LLDAP_USER if arguments.user else LLDAP_GROUP
@@ -149,9 +158,15 @@ def _read_declared(servers: Servers, report: Report) -> Declared:
 
 
 def _read_lldap(
-    arguments: argparse.Namespace, servers: Servers, place: Place, report: Report
+    arguments: argparse.Namespace,
+    servers: Servers,
+    place: Place,
+    existing: Existing,
+    report: Report,
 ) -> Content:
-    selection = export.Selection(arguments.user, arguments.group, arguments.attribute)
+    selection = export.Selection(
+        arguments.user, arguments.group, arguments.attribute, arguments.access_only
+    )
     declared = partial(_read_declared, servers, report) if arguments.undeclared else None
     return export.read_content(
         servers.client,
@@ -161,11 +176,16 @@ def _read_lldap(
         report,
         secrets=arguments.secrets,
         read_declared=declared,
+        existing=existing,
     )
 
 
 def _read_folder(
-    arguments: argparse.Namespace, servers: Servers, _place: Place, report: Report
+    arguments: argparse.Namespace,
+    servers: Servers,
+    _place: Place,
+    existing: Existing,
+    report: Report,
 ) -> Content:
     flags = vars(arguments)
     names = {
@@ -175,7 +195,9 @@ def _read_folder(
     given = [part for part in PARTS if flags[part.replace("-", "_")]]
     folder = BootstrapFolder(arguments.directory, names, report, required=given)
     own = servers.setting("lldap_admin_username")
-    return bootstrap.read_content(folder, own, report, passwords=arguments.passwords)
+    content = bootstrap.read_content(folder, own, report, passwords=arguments.passwords)
+    existing.match(content.directory)
+    return content
 
 
 def _place(arguments: argparse.Namespace, servers: Servers) -> Place:

@@ -2,12 +2,13 @@
 
 import codecs
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
-from controller.api import API_VERSION, KINDS
+from controller.access.specs import has_disabled_address
+from controller.api import API_VERSION, KINDS, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_MEMBERSHIP, Target
 from controller.commands.migrate.manifest import KINDS as KIND_WORDS
 from controller.commands.migrate.manifest import SECRET
 from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
@@ -18,9 +19,14 @@ from controller.commands.reading.files import (
     read_bytes,
     walk_files,
 )
+from controller.commands.reading.variables import may_become, variables_in
 from controller.configuration import values
-from controller.kubernetes.cache import targets_of
+from controller.kubernetes.cache import attribute_claim, pair, targets_of
 from controller.kubernetes.resource import instance_of
+from controller.ownership.binned import binned
+from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.mark import Mark, mark_of
+from lldap import Directory
 
 FOLDERS: Final = {kind: f"{words.lower().replace(' ', '-')}s" for kind, words in KIND_WORDS.items()}
 _ENCODINGS: Final = {
@@ -75,10 +81,47 @@ class Existing:
         paths = walk_files(folder) if folder is not None and folder.is_dir() else ()
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
+        self.stale: list[Written] = []
+        """The objects for which `match` has found nothing."""
         for file in self.files.values():
             for body in (each for part in file.documents for each in objects_in(part.value)):
                 if _is_of_instance(body, instance):
                     self._objects[_identity(body)].append(Written(file, body))
+
+    def match(self, source: Directory) -> None:
+        """Find out which objects are stale, and what those with a variable for a name stand for."""
+        if not self._objects:
+            return
+        known = dict(_identities(source))
+        # A disabled account is in none of its declared groups.
+        dormant = tuple(pair(user.id, "") for user in source.users if has_disabled_address(user))
+        for identity, objects in list(self._objects.items()):
+            kind, claim = identity[0], identity[-1]
+            if kind == SECRET or identity in known or claim.startswith(dormant):
+                continue
+            if not variables_in(claim):
+                self.stale += objects
+                continue
+            for written in objects:
+                name = str(written.body["metadata"].get("name"))
+                meant = [
+                    other
+                    for other, owner in known.items()
+                    if other[0] == kind
+                    and other not in self._objects
+                    and may_become(claim, other[1])
+                    and (not owner or may_become(name, owner))
+                ]
+                if len(meant) == 1:
+                    self._objects[meant[0]].append(written)
+
+    def objects(self) -> set[Written]:
+        """Return all objects of the instance."""
+        return {each for objects in self._objects.values() for each in objects}
+
+    def find_entry(self, entry: Entry) -> Written | None:
+        """Find an object for an account or group."""
+        return next(iter(self._objects.get((kind_of(entry).kind, name_of(entry)), ())), None)
 
     def find(self, body: Mapping[str, Any], namespace: str) -> Written | None:
         """Find the written form of a manifest, preferring its namespace and usual folder."""
@@ -93,13 +136,30 @@ class Existing:
         )
 
 
+def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Yield all that an object can stand for; an account or group with its object's likely name."""
+    entries: list[Entry] = [*source.users, *source.groups]
+    for entry in entries:
+        if not binned(entry):
+            mark, name = mark_of(entry.attributes), name_of(entry)
+            yield (kind_of(entry).kind, name), mark.name if isinstance(mark, Mark) else name
+    for group in source.groups:
+        for user in group.members:
+            yield (LLDAP_MEMBERSHIP.kind, pair(user, group.display_name)), ""
+    for target, names in ((Target.USER, source.schema.user), (Target.GROUP, source.schema.group)):
+        for name in names:
+            yield (LLDAP_ATTRIBUTE_SCHEMA.kind, attribute_claim(target, name)), ""
+
+
 def _is_of_instance(body: Fields, instance: str) -> bool:
     metadata, kind = body.get("metadata"), str(body.get("kind"))
     if not isinstance(metadata, dict) or not isinstance(metadata.get("labels") or {}, dict):
         return False
     is_ours = body.get("apiVersion") == API_VERSION and kind in _TARGETS
     return kind == SECRET or (
-        is_ours and isinstance(body.get("spec"), dict) and instance_of(body) == instance
+        is_ours
+        and isinstance(body.get("spec"), dict)
+        and may_become(str(instance_of(body)), instance)
     )
 
 

@@ -12,13 +12,15 @@ from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
 from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.fitting import Fitting
 from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.manifests import Content, Place
+from controller.commands.migrate.profile import editable_attributes
 from controller.commands.migrate.report import Report, entry_words, user_words
 from controller.commands.words import quoted
-from controller.ownership.binned import binned, describe_binned
-from controller.ownership.entries import Entry
+from controller.ownership.binned import binned, describe_binned, describe_stay
+from controller.ownership.entries import Entry, name_of
 from lldap import (
     Attributes,
     AttributeSchema,
@@ -45,12 +47,14 @@ class Selection:
     """Selects by patterns such as `team-*`, which ignore letter case.
 
     With patterns for users alone, the groups that they are in belong; for groups alone, their
-    members; of attributes, those in which what is selected has a value.
+    members; of attributes, those in which what is selected has a value. `access_only` leaves out
+    people's profiles, and leavers whom no pattern for users selects.
     """
 
     users: Sequence[str] = ()
     groups: Sequence[str] = ()
     attributes: Sequence[str] = ()
+    access_only: bool = False
 
 
 def read_content(
@@ -62,6 +66,7 @@ def read_content(
     *,
     secrets: bool,
     read_declared: Callable[[], Declared] | None = None,
+    existing: Existing | None = None,
 ) -> Content:
     """Read the selected part of lldap. Each picture or long text takes one more request.
 
@@ -71,21 +76,30 @@ def read_content(
     directory, own = whole_directory(client, own_user), user_key(own_user)
     # The objects are listed after lldap, or an owner that has just come would seem to be gone.
     declared = read_declared() if read_declared else Declared()
-    fitting = Fitting(directory, declared, place, report, undeclared=read_declared is not None)
+    existing = existing or Existing()
+    existing.match(directory)
+    fitting = Fitting(
+        directory, declared, place, report, existing, undeclared=read_declared is not None
+    )
     report.note(
         f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
         "object manages, and left out"
     )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     names = {str(group.id): group.display_name for group in directory.groups}
-    directory = _without_recycle_bin(directory, report)
     directory = fitting.without_declared_users(_selected(directory, selection, report))
+    keep = bool(selection.users) or not selection.access_only
+    directory = fitting.without_leavers(directory, keep=keep)
+    if selection.access_only:  # No picture is read then, or reported as too large.
+        editable = editable_attributes(directory.schema)
+        directory = replace(directory, users=[_without(each, editable) for each in directory.users])
     directory = _whole(directory, selection, client, report)
     directory, includes = _without_included_members(directory, names, report)
     content = Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
-        disabled=_disabled_users(directory, report),
+        disabled=_disabled_users(directory, existing, report),
+        access_only=selection.access_only,
         includes=includes,
     )
     return fitting.fit(content)
@@ -107,14 +121,14 @@ def _without_recycle_bin(directory: Directory, report: Report) -> Directory:
     )
 
 
-def _disabled_users(directory: Directory, report: Report) -> set[str]:
-    disabled = {user.id for user in directory.users if has_disabled_address(user)}
-    for user in sorted(disabled):
+def _disabled_users(directory: Directory, existing: Existing, report: Report) -> set[str]:
+    disabled = {user.id: user for user in directory.users if has_disabled_address(user)}
+    for user in sorted(key for key, each in disabled.items() if not existing.find_entry(each)):
         report.note(
             f"{user_words(user)} is disabled, so lldap has neither its address nor its groups: "
             "take them from its LldapUser or its former manifest"
         )
-    return disabled
+    return set(disabled)
 
 
 def _without_included_members(
@@ -142,10 +156,11 @@ def _without_included_members(
 
 
 def _selected(directory: Directory, selection: Selection, report: Report) -> Directory:
+    whole, directory = directory, _without_recycle_bin(directory, report)
     ids = {user.id for user in directory.users}
     by_name = {group_key(group.display_name): group for group in directory.groups}
-    users = _matching("user", ids, map(user_key, selection.users), report)
-    groups = _matching("group", by_name, map(group_key, selection.groups), report)
+    users = _matching("user", ids, map(user_key, selection.users), report, whole.users)
+    groups = _matching("group", by_name, map(group_key, selection.groups), report, whole.groups)
     if selection.users and not selection.groups:
         groups = {name for name, group in by_name.items() if group.members & users}
     elif selection.groups and not selection.users:
@@ -158,19 +173,36 @@ def _selected(directory: Directory, selection: Selection, report: Report) -> Dir
 
 
 def _matching(
-    kind: str, names: Collection[str], patterns: Iterable[str], report: Report
+    kind: str,
+    names: Collection[str],
+    patterns: Iterable[str],
+    report: Report,
+    entries: Sequence[Entry] = (),
 ) -> set[str]:
     wanted = list(patterns)
     found = set() if wanted else set(names)
     for pattern in wanted:
         matching = {name for name in names if fnmatchcase(name, pattern)}
         if not matching:
-            report.left_out(f"{kind} {quoted(pattern)}", "lldap has none of this name: correct it")
+            report.left_out(f"{kind} {quoted(pattern)}", why_absent(pattern, entries))
         found |= matching
     return found
 
 
+def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
+    """Say why nothing has a name: it is misspelt, or its entry is in the recycle bin."""
+    for entry in entries:
+        state = binned(entry)
+        if state and any(fnmatchcase(e, pattern) for e in (name_of(entry), group_key(state.name))):
+            return f"{describe_stay(entry, state)}: apply its former manifest to restore it"
+    return "lldap has none of this name: correct it"
+
+
 # --- values -------------------------------------------------------------------------------------
+
+
+def _without(user: User, names: Collection[str]) -> User:
+    return replace(user, attributes={k: v for k, v in user.attributes.items() if k not in names})
 
 
 def _whole(directory: Directory, selection: Selection, client: Client, report: Report) -> Directory:
@@ -185,6 +217,8 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
         return _size(value) <= LARGEST_OBJECT and any(fnmatchcase(name, each) for each in patterns)
 
     def without_unneeded(each: _Model) -> _Model:
+        if selection.access_only and isinstance(each, User):
+            each = _without(each, editable_attributes(directory.schema))
         needed = {name: value for name, value in each.attributes.items() if is_needed(name, value)}
         return replace(each, attributes={**digested(each.attributes), **needed})
 

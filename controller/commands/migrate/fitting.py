@@ -7,10 +7,12 @@ from dataclasses import replace
 from controller.access.grants import Grant, Source, parse_record, stored_values
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, Target
 from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifests import Content, Place
 from controller.commands.migrate.report import Report, entry_words, group_words
 from controller.commands.words import counted, list_names
 from controller.kubernetes.cache import attribute_claim
+from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Mark, Origin, mark_of
@@ -30,6 +32,7 @@ class Fitting:
         declared: Declared,
         place: Place,
         report: Report,
+        existing: Existing,
         *,
         undeclared: bool,
     ) -> None:
@@ -37,6 +40,7 @@ class Fitting:
         self._declared = declared
         self._place = place
         self._report = report
+        self._existing = existing
         self._undeclared = undeclared
         self._groups = {group.id: group for group in whole.groups}
 
@@ -44,16 +48,18 @@ class Fitting:
         """Leave out the users that have objects. Such groups stay, for their other members."""
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
+        elsewhere = sum(not self._existing.find_entry(each) for each in found)
         if not self._undeclared:
-            if found:
+            if elsewhere:
                 self._report.note(
-                    f"accounts and groups that have an object already: {len(found)}. Their "
+                    f"accounts and groups that have an object already: {elsewhere}. Their "
                     "manifests replace an object of the same name, and otherwise say Conflict: "
                     "--undeclared leaves them out"
                 )
             return selected
-        if found:
-            self._report.note(f"left out, because they have an object already: {len(found)}")
+        self._note_undeclared_members(selected)
+        if elsewhere:
+            self._report.note(f"left out, because they have an object already: {elsewhere}")
         for entry in found:
             claimant = self._declared.claimant(kind_of(entry), name_of(entry))
             if claimant and not isinstance(mark_of(entry.attributes), Mark):
@@ -62,6 +68,42 @@ class Fitting:
                     "names it. That object has not adopted it, and its condition Ready says why"
                 )
         return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
+
+    def _note_undeclared_members(self, selected: Directory) -> None:
+        """Name the groups that people with a file here were given in lldap."""
+        records = {
+            user.id: parse_record(stored_values(user))
+            for user in selected.users
+            if self._existing.find_entry(user) and isinstance(mark_of(user.attributes), Mark)
+        }
+        if added := sorted(
+            f"{user} in {group.display_name}"
+            for group in selected.groups
+            for user in group.members & records.keys()
+            if not records[user].reasons_for(group)
+        ):
+            self._report.note(
+                f"members that were added in lldap, and stay undeclared: {list_names(added)}. To "
+                "write that into their files, export without --undeclared"
+            )
+
+    def without_leavers(self, selected: Directory, *, keep: bool) -> Directory:
+        """Name the accounts whose object and file were deleted. With `keep` they are exported."""
+        leavers = {
+            user.id
+            for user in selected.users
+            if last_owner(user) and not (self._is_declared(user) or self._existing.find_entry(user))
+        }
+        if leavers:
+            result = (
+                "They get a manifest again: give it disabled: true if the person has left"
+                if keep
+                else "They are left out, and can log in unless they were disabled. To manage or "
+                "disable one, export it with --user NAME"
+            )
+            names = list_names(sorted(leavers))
+            self._report.note(f"accounts whose object was deleted: {names}. {result}")
+        return replace(selected, users=[u for u in selected.users if keep or u.id not in leavers])
 
     def fit(self, content: Content) -> Content:
         """Add to the content what the manifests must leave out, and what they must keep."""
@@ -74,6 +116,8 @@ class Fitting:
         return replace(
             content,
             as_read=entries,
+            whole=self._whole,
+            without_password=self._without_password(directory) if content.access_only else (),
             groups_without_manifest=left_out,
             omitted_memberships=omitted,
             omitted_schemas={
@@ -90,6 +134,21 @@ class Fitting:
             once_created={each.uuid for each in entries if _was_created(each)},
             taken_names=declared.taken_names(self._place.namespace, everything),
         )
+
+    def _without_password(self, directory: Directory) -> set[str]:
+        found = {
+            user.id
+            for user in directory.users
+            if (record := read_record(user))
+            and record.stage in {Stage.NONE, Stage.LOST}
+            and not record.is_outdated(user)
+        }
+        if found:
+            self._report.note(
+                f"these accounts have no password, and get none: {list_names(sorted(found))}. For "
+                "a first password, write passwordPolicy: GenerateOnce"
+            )
+        return found
 
     def _with_own_attributes(self, directory: Directory) -> Directory:
         """Give back the operator's attributes, which the content lacks."""

@@ -1,11 +1,13 @@
 """`export --invite`: reserves accounts and groups in lldap for objects."""
 
+import glob
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.migrate.declared import Declared
+from controller.commands.migrate.export import why_absent
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.report import Report, entry_words
 from controller.commands.words import counted, list_names, quoted
@@ -75,7 +77,7 @@ class Inviter:
         entry = next((each for each in entries if name_of(each) == key), None)
         what = f"the invitation of {'user' if is_user else 'group'} {quoted(name)}"
         if entry is None:
-            self._report.left_out(what, "lldap has none of this name: correct it")
+            self._report.left_out(what, why_absent(glob.escape(key), entries))
         elif key in ({user_key(own_user)} if is_user else BUILT_IN_GROUPS):
             self._report.left_out(what, "no object can adopt it: choose another one")
         else:

@@ -21,16 +21,18 @@ from controller.api import (
     PasswordPolicy,
 )
 from controller.api import Target as ApiTarget
+from controller.api.names import ProfilePolicy
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import SECRET, Manifest, fit
 from controller.commands.migrate.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
+from controller.commands.migrate.profile import PROFILE_POLICY, editable_attributes, without_profile
 from controller.commands.migrate.report import Report, group_words, user_words
 from controller.commands.words import quoted
 from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, names_in
 from controller.ownership.entries import Entry, virtual_name
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
-from lldap.names import BUILT_IN_GROUPS, group_key, member_of_problem
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
 
 PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
@@ -82,6 +84,27 @@ class Content:
     """By kind, the names of the objects that exist, each with the name in lldap that it owns."""
     deletion_policy: DeletionPolicy | None = None
     """The policy that was asked for, of all users and groups."""
+    whole: Directory | None = None
+    """All of lldap, whatever was selected. A bootstrap folder has none."""
+    access_only: bool = False
+    without_password: Collection[str] = ()
+    """The users to whom GenerateOnce would give a first password at once."""
+
+    @property
+    def source(self) -> Directory:
+        """All that lldap or the bootstrap folder has."""
+        return self.whole or self.directory
+
+    @property
+    def editable(self) -> frozenset[str]:
+        """The attributes that belong to a person's profile."""
+        return editable_attributes(self.source.schema)
+
+    @property
+    def admins(self) -> frozenset[str]:
+        """The members of lldap_admin, also if that group was not selected."""
+        found = (e.members for e in self.source.groups if group_key(e.display_name) == LLDAP_ADMIN)
+        return next(found, frozenset())
 
     @property
     def members(self) -> dict[str, frozenset[str]]:
@@ -118,6 +141,7 @@ def manifests(
     """
     making = _Making(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}
+    groups_in_users |= content.access_only
     memberships = list(making.memberships(users, groups_in_users=groups_in_users))
     groups = making.groups(users)
     parts = (making.schemas(), making.secrets(users), groups, users.values(), memberships)
@@ -145,6 +169,7 @@ class _Making:
         self._place = place
         self._report = report
         self._existing = existing
+        self._spared = content.admins if content.access_only else frozenset()
         self._groups = {group_key(each.display_name): each for each in content.directory.groups}
         self._names = self._object_names(LLDAP_GROUP, "group").give(
             self._groups.keys() - BUILT_IN_GROUPS
@@ -213,15 +238,22 @@ class _Making:
     def users(self) -> Iterator[Manifest]:
         users = {user.id: user for user in self._content.directory.users}
         names = self._object_names(LLDAP_USER, "user", LONGEST_OF_USERS).give(users)
+        editable = self._content.editable
         for key, user in sorted(users.items()):
             spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
+            if self._content.access_only:
+                spec = without_profile(spec, editable)
+                spec[PROFILE_POLICY] = ProfilePolicy.INITIAL_ONLY.value
             if key in self._content.disabled:
                 spec["disabled"] = True
             yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
         policy = self._content.deletion_policy
-        if policy is None and entry.uuid in self._content.once_created:
+        if policy and entry.id in self._spared:
+            policy = DeletionPolicy.RETAIN
+        is_new = self._existing.find_entry(entry) is None
+        if policy is None and is_new and entry.uuid in self._content.once_created:
             policy = DeletionPolicy.RETAIN
             self._report.note(
                 "accounts and groups that an operator has created get deletionPolicy: Retain, so "
@@ -235,6 +267,9 @@ class _Making:
         spec: dict[str, Any] = {"passwordPolicy": policy.value}
         if user in self._content.passwords:
             spec["passwordSecretRef"] = {"name": f"{name}-password", "key": PASSWORD_KEY}
+        elif self._content.access_only and user not in self._content.without_password:
+            # It leaves the password alone as Ignore does, and allows `reset-password`.
+            spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
         return spec
 
     def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:

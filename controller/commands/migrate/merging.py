@@ -5,12 +5,20 @@ Only what the source can tell, and was asked for, is changed. All else is the pe
 
 import base64
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, PasswordPolicy
-from controller.api.names import ALL_NAMESPACES
+from controller.api.names import ALL_NAMESPACES, ProfilePolicy
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
+from controller.commands.migrate.placeholders import keep_placeholders
+from controller.commands.migrate.profile import (
+    NAMES,
+    PROFILE_POLICY,
+    is_convertible,
+    without_profile,
+)
+from controller.commands.reading.variables import is_substituted
 from controller.kubernetes.cache import names_in
 from controller.login.record import GENERATING
 from lldap import AttributeSchema, InvalidValue
@@ -18,8 +26,6 @@ from lldap.names import attribute_key, group_key
 from lldap.values import equal
 
 Spec = dict[str, Any]
-
-_NAMES: Final = ("displayName", "firstName", "lastName")
 
 
 class Merger:
@@ -30,9 +36,32 @@ class Merger:
         self._members = content.members
         self._has_all_memberships = content.has_all_memberships
         self._is_policy_asked_for = content.deletion_policy is not None
+        self._access_only = content.access_only
+        self._editable = content.editable
 
-    def merge(self, written: dict[str, Any], manifest: Manifest) -> dict[str, Any]:
-        """Return the written object with the changes that the manifest brings."""
+    def merge(self, written: Spec, manifest: Manifest) -> tuple[Spec, list[str]]:
+        """Return the written object with the changes that the manifest brings.
+
+        Also return the fields that stay as they are, because their variables do not fit.
+        """
+        if self._access_only and manifest.kind == LLDAP_USER.kind:
+            written = {**written, "spec": self._convert(written["spec"], manifest.body["spec"])}
+        merged = self._merge_values(written, manifest)
+        misfits: list[str] = []
+        if is_substituted(written):
+            merged = keep_placeholders(written, merged, "", misfits)
+        return merged, misfits
+
+    def _convert(self, spec: Spec, new: Spec) -> Spec:
+        """Leave the profile to its person. Without the policy, lldap would lose the values."""
+        if not is_convertible(spec):
+            return spec
+        spec = without_profile(spec, self._editable) | {PROFILE_POLICY: new[PROFILE_POLICY]}
+        if spec.get("passwordPolicy") == PasswordPolicy.IGNORE and "passwordSecretRef" not in spec:
+            spec["passwordPolicy"] = new["passwordPolicy"]
+        return spec
+
+    def _merge_values(self, written: Spec, manifest: Manifest) -> Spec:
         if manifest.kind == SECRET:
             return _merge_secret(written, manifest)
         spec, new = dict(written["spec"]), manifest.body["spec"]
@@ -48,9 +77,14 @@ class Merger:
         return {**written, "spec": spec}
 
     def _merge_user(self, spec: Spec, new: Spec) -> None:
-        for name in _NAMES:
-            _set_field(spec, name, new.get(name))
-        _merge_attributes(spec, new, self._schema.user)
+        schemas = self._schema.user
+        if self._access_only or spec.get(PROFILE_POLICY) == ProfilePolicy.INITIAL_ONLY:
+            new = without_profile(new, self._editable)
+            schemas = {name: each for name, each in schemas.items() if name not in self._editable}
+        else:
+            for name in NAMES:
+                _set_field(spec, name, new.get(name))
+        _merge_attributes(spec, new, schemas)
         has_secret = spec.get("passwordSecretRef") or spec.get("passwordPolicy") in GENERATING
         if "passwordSecretRef" in new and not has_secret:
             spec["passwordSecretRef"] = new["passwordSecretRef"]
@@ -90,6 +124,8 @@ def _union(written: list[str], new: list[str]) -> list[str]:
 
 
 def _merge_attributes(spec: Spec, new: Spec, schemas: Mapping[str, AttributeSchema]) -> None:
+    if not all(isinstance(entry, dict) for entry in spec.get("attributes") or ()):
+        return  # A variable stands for the list, or for one of its entries.
     fresh = {entry["name"]: entry for entry in new.get("attributes", ())}
     entries = []
     for entry in spec.get("attributes") or ():

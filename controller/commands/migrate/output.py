@@ -10,13 +10,16 @@ from pathlib import Path
 from typing import Any, Final, TextIO
 
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_USER, InvalidSpec
-from controller.api.specs import read_object
+from controller.api.specs import find_violations
 from controller.commands.migrate.editing import edit_document
 from controller.commands.migrate.existing import FOLDERS, Existing, File, Written
+from controller.commands.migrate.leftovers import note_new_files, note_stale_files
 from controller.commands.migrate.manifest import SECRET, Manifest
+from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.report import Report
 from controller.commands.reading.files import is_encrypted, objects_in
+from controller.commands.reading.variables import find_variables
 from controller.commands.words import counted, list_names
 
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
@@ -64,8 +67,9 @@ class Folder:
         if not os.access(self._path, os.W_OK | os.X_OK):
             raise OutputError(f"{self._path}: no file can be made there")
 
-    def write(self, manifests: Sequence[Manifest], merger: Merger, *, dry_run: bool) -> None:
+    def write(self, manifests: Sequence[Manifest], content: Content, *, dry_run: bool) -> None:
         """Write what is new or differs, or only say so. Raises OutputError."""
+        merger = Merger(content)
         created: dict[Path, Manifest] = {}
         updates: dict[File, list[tuple[Written, Manifest]]] = defaultdict(list)
         for manifest in manifests:
@@ -87,10 +91,11 @@ class Folder:
         files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
         verb = "to write" if dry_run else "written"
         self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
+        note_new_files(created, self.existing, self._report)
         if changed:
             paths = list_names(sorted(str(file.path) for file in changed))
             self._report.note(f"changed to match lldap, also where you had edited: {paths}")
-        self._report_others([file for file in self.existing.files.values() if file not in updates])
+        note_stale_files(manifests, content, self.existing, self._report)
 
     def name_of(self, manifest: Manifest) -> str | None:
         """Return the name that the object has in this folder, or None if it has no usable one."""
@@ -132,27 +137,24 @@ class Folder:
 
     def _merge(self, written: Written, manifest: Manifest, merger: Merger) -> dict[str, Any]:
         what = f"changes of {manifest.kind} {manifest.name} in {written.file.path}"
-        try:
-            if manifest.kind != SECRET:
-                read_object(_SPECS[manifest.kind], written.body["spec"], "spec")
-        except InvalidSpec as error:
+        if manifest.kind != SECRET and (error := _mistake_in(written.body)):
             self._report.left_out(what, f"{error}; correct the file")
             return written.body
-        merged = merger.merge(written.body, manifest)
+        merged, misfits = merger.merge(written.body, manifest)
+        for path in misfits:
+            why = f"{path} differs whatever its variable stands for: change the field by hand"
+            self._report.left_out(what, why)
         if merged != written.body and is_encrypted(written.body):
             self._report.left_out(what, "the file is encrypted: change it with sops")
             return written.body
         return merged
 
-    def _report_others(self, files: Sequence[File]) -> None:
-        others = sorted(
-            str(file.path) for file in files if file.path.parent.name in FOLDERS.values()
-        )
-        if others:
-            self._report.note(
-                f"{counted(len(others), 'file')} there that this run does not write, for entries "
-                f"that are gone or were not selected: {list_names(others)}"
-            )
+
+def _mistake_in(body: Mapping[str, Any]) -> InvalidSpec | None:
+    """Return the first mistake of a spec that no variable explains."""
+    unknown = dict(find_variables(body["spec"], "spec"))
+    errors = find_violations(_SPECS[body["kind"]], body["spec"], "spec")
+    return next((each for each in errors if each.field not in unknown), None)
 
 
 def _require_readable(file: File) -> None:

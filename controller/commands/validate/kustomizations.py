@@ -16,6 +16,7 @@ from controller.api import GROUP
 from controller.commands.reading.documents import UnreadableError, read_documents
 from controller.commands.reading.files import decode_text, list_in, mapping_in, read_bytes
 from controller.commands.validate.findings import FileObject
+from controller.commands.words import list_names
 
 KUSTOMIZATION_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 FLUX_GROUP: Final = "kustomize.toolkit.fluxcd.io/"
@@ -56,6 +57,7 @@ class Kustomizations:
         self._by_folder: dict[Path, Kustomization | None] = {}
         self._given: list[Kustomization] = []
         self._flux_files: set[Path] = set()
+        self._paths: dict[Kustomization, dict[Path, None]] = {}
         self._files: dict[Kustomization, list[Path]] = {}
 
     def add_file(self, file: Path) -> None:
@@ -114,6 +116,16 @@ class Kustomizations:
                 changing[given] = True
         return list(changing)
 
+    def lacking(self, file: Path) -> Kustomization | None:
+        """Return the nearest kustomization above a file, unless one above it lists the file."""
+        above: list[Kustomization] = []
+        for folder in file.parents:
+            above += filter(None, [self._in(folder)])
+            if os.path.lexists(folder / ".git"):
+                break
+        is_listed = any(file in self._paths_of(each) for each in above)
+        return above[0] if above and not is_listed else None
+
     def _unlisted(
         self, inputs: Mapping[Path, Sequence[FileObject]]
     ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
@@ -155,11 +167,27 @@ class Kustomizations:
         """Return a kustomization and its components, which change its objects too."""
         return self._below(top, ["components"])
 
+    def _paths_of(self, top: Kustomization) -> dict[Path, None]:
+        """Return in order all that a kustomization includes, whether it exists or not."""
+        if top not in self._paths:
+            paths = (path for each in self._below(top) for path in _included(each, _INCLUDES))
+            self._paths[top] = dict.fromkeys(paths)
+        return self._paths[top]
+
     def _files_of(self, top: Kustomization) -> list[Path]:
         if top not in self._files:
-            paths = (path for each in self._below(top) for path in _included(each, _INCLUDES))
-            self._files[top] = list(dict.fromkeys(filter(os.path.isfile, paths)))
+            self._files[top] = list(filter(os.path.isfile, self._paths_of(top)))
         return self._files[top]
+
+
+def describe_unlisted(files: Iterable[Path]) -> Iterator[str]:
+    """Say for each kustomization which of these new files it has yet to list."""
+    kustomizations, unlisted = Kustomizations(lambda _: ()), defaultdict(list)
+    for file in sorted(Path(os.path.realpath(each)) for each in files):
+        if found := kustomizations.lacking(file):
+            unlisted[os.path.relpath(found.file)].append(str(file.relative_to(found.folder)))
+    for name, paths in unlisted.items():
+        yield f"{name} applies only what it lists. Add to its resources: {list_names(paths)}"
 
 
 def _read(file: Path, folder: Path) -> Kustomization:

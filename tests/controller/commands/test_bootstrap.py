@@ -343,7 +343,8 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     ran = command(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
     assert (ran.code, ran.kinds) == (0, ["LldapUser"])
     assert "USER_SCHEMAS_DIR is skipped" in ran.said
-    assert command(folder, "--namespace=").code == 2
+    with pytest.raises(SystemExit, match="2"):
+        command(folder, "--namespace=")
 
 
 @pytest.mark.parametrize("parts", [["user"], ["user", "group"]])

@@ -98,7 +98,7 @@ def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
     bed.user("max", disabled=True)
     bed.start()
     bed.run(5)
-    assert 'user "ida" is disabled' in export().said
+    assert 'user "max" is disabled' in export().said
     assert ida.read_text() == IDA
     assert "  disabled: true\n" in (tmp_path / "people/users/max.yaml").read_text()
 

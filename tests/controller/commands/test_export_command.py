@@ -10,7 +10,6 @@ import yaml
 
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
 from lldap import Directory, Schema
@@ -116,7 +115,7 @@ def test_files_of_what_is_gone_are_named_and_left(bed, url, tmp_path):
     client_of(bed).delete_user("alice")
     found = exported(url, f"--output={tmp_path}")
     assert found.code == 0
-    assert "note: 1 file there that this run does not write" in found.said
+    assert "note: these files declare what lldap lacks" in found.said
     assert (tmp_path / "lldap-operator/users/alice.yaml").exists()
 
 
@@ -157,8 +156,8 @@ def secret(name="pw"):
 
 
 def write_secret(path):
-    merger = Merger(Content(directory=Directory([], [], Schema()), passwords={}))
-    Folder(path, "default", Report(io.StringIO())).write([secret()], merger, dry_run=False)
+    content = Content(directory=Directory([], [], Schema()), passwords={})
+    Folder(path, "default", Report(io.StringIO())).write([secret()], content, dry_run=False)
 
 
 def test_a_secret_s_file_is_its_owner_s_alone_also_where_one_was_everybody_s(tmp_path):

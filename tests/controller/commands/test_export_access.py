@@ -1,0 +1,218 @@
+"""`export --access-only`, and what a repeated export says."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.reallldap.__main__ import real_bed
+from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.support.bed import Bed
+from tests.support.household import fill_lldap
+from tests.support.manifestfiles import validate
+from tests.support.migration import apply_text, client_of, export
+
+RELEASED = Path(__file__).parents[2] / "data/export-0.4.0"
+BEN = Path("team-a/users/ben.yaml")
+GUIDE = ("--undeclared", "--access-only")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def started(bed):
+    bed.start(rules={"virtual_group_namespace": "team-a", "recycle_bin_seconds": 86400})
+    fill_lldap(bed)
+    bed.run(20, step=5)
+    return bed
+
+
+@pytest.fixture
+def bed():
+    return started(Bed())
+
+
+def run(bed, *flags):
+    return export(bed, "--output=.", "-n", "team-a", *flags)
+
+
+def apply(bed):
+    for file in sorted(Path("team-a").rglob("*.yaml")):
+        apply_text(bed, file.read_text())
+    bed.run(20, step=5)
+
+
+def spec(name):
+    return yaml.safe_load(Path(f"team-a/users/{name}.yaml").read_text())["spec"]
+
+
+def notes(found):
+    return [e for e in found.said.splitlines() if "note:" in e and "logged in" not in e]
+
+
+def test_it_declares_access_and_no_profile(bed):
+    assert notes(run(bed, *GUIDE)) == []
+    assert spec("ben") == {
+        "username": "ben",
+        "email": "ben@example.org",
+        "attributes": [{"name": "uidnumber", "value": ["5001"]}],
+        "passwordPolicy": "GenerateOnce",
+        "profilePolicy": "InitialOnly",
+        "groups": ["family"],
+    }
+    assert "attributes" not in spec("ann")
+    assert validate(paths=["."])[1][-1] == "5 objects, 0 mistakes, 0 warnings"
+    apply(bed)
+    assert not any("register" in each for each in bed.operations())
+    for flags in (GUIDE, ["--access-only"], []):
+        again = run(bed, *flags)
+        assert "0 new files and 0 changed files" in again.said
+        assert notes(again) == []
+
+
+def test_without_the_flag_the_files_are_those_of_0_4_0(bed):
+    (note,) = notes(run(bed, "--undeclared", "--groups-in-users"))
+    assert "ann, ben. --access-only leaves" in note
+    for file in Path().rglob("*.yaml"):
+        assert file.read_text() == (RELEASED / file).read_text()
+
+
+def convert(bed):
+    shutil.copytree(RELEASED, ".", dirs_exist_ok=True)
+    apply(bed)
+    assert "ann, ben. To convert their files" in run(bed, *GUIDE).said
+    assert "0 new files and 2 changed files" in run(bed, "--access-only").said
+    assert not {"displayName", "lastName", "attributes"} & spec("ann").keys()
+    assert spec("ann")["passwordPolicy"] == "GenerateOnce"
+    client = client_of(bed)
+    before = client.user("ann"), client.user("ben")
+    apply(bed)
+    assert (client.user("ann"), client.user("ben")) == before
+    client.update_user("ben", insert={"sshkey": ["new"]})
+    bed.run(60, step=10)
+    assert list(client.user("ben").attributes["sshkey"]) == ["new"]
+    assert bed.ready("LldapUser", "ben") == ("True", "Verified")
+
+
+def test_converting_a_folder_of_0_4_0_changes_nothing_in_lldap(bed):
+    convert(bed)
+
+
+@pytest.mark.slow
+@needs_servers
+@pytest.mark.parametrize("version", VERSIONS)
+def test_converting_changes_nothing_in_a_real_lldap(version):
+    with running_lldap(version) as (url, _), real_bed(url, None) as bed:
+        convert(started(bed))
+
+
+def test_a_chosen_policy_and_an_account_without_a_password_stay(bed):
+    bed.user("kim", passwordPolicy="Ignore")
+    bed.run(3)
+    run(bed, "--groups-in-users")
+    BEN.write_text(chosen := BEN.read_text() + "  profilePolicy: Manage\n")
+    assert "no password, and get none: kim" in run(bed, "--access-only").said
+    assert (BEN.read_text(), spec("kim")["passwordPolicy"]) == (chosen, "Ignore")
+
+
+def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
+    assert "out of the group at once" in run(bed).said
+    apply(bed)
+    assert "ben--family.yaml. Apply the users first" in run(bed, "--access-only").said
+    apply(bed)
+    for file in Path("team-a/memberships").iterdir():
+        bed.delete("LldapMembership", file.stem)
+    bed.run(100, step=20)
+    assert "removeUserFromGroup" not in bed.mutations()
+
+
+def test_admins_are_spared_the_policy_delete_or_warned_of(bed):
+    flags = ("--deletion-policy=Delete", "--group=family")
+    assert "manage lldap: ann." in run(bed, *flags).said
+    assert "manage lldap: ann." in run(bed, "--access-only").said
+    assert spec("ann")["deletionPolicy"] == "Delete"
+    assert "cannot lock you out: ann." in run(bed, "--access-only", *flags).said
+    assert [spec(each)["deletionPolicy"] for each in ("ann", "ben")] == ["Retain", "Delete"]
+
+
+@pytest.mark.parametrize("flags", [(*GUIDE, "--user=ben"), ("--undeclared",), ()])
+def test_a_leaver_never_comes_back_in_silence(bed, flags):
+    run(bed, *GUIDE)
+    apply(bed)
+    BEN.unlink()
+    bed.delete("LldapUser", "ben")
+    bed.run(5)
+    assert "deleted: ben. They are left out" in run(bed, *GUIDE).said
+    assert not BEN.exists()
+    said = run(bed, *flags).said
+    assert "deleted: ben. They get a manifest again" in said
+    assert f"# new: {BEN}\n" in said
+
+
+def test_changes_in_the_web_ui_are_named(bed):
+    run(bed, *GUIDE)
+    apply(bed)
+    Path("kustomization.yaml").write_text("resources: [team-a/users/dora.yaml]")
+    client = client_of(bed)
+    client.add_user_to_group("ann", client.create_group_with_details("chess").id)
+    client.create_user("dora", "dora@example.org")
+    client.delete_user("ben")
+    member, unlisted, stale = notes(run(bed, *GUIDE, "--dry-run"))
+    assert "undeclared: ann in chess." in member
+    assert unlisted.endswith("Add to its resources: team-a/groups/chess.yaml")
+    assert f"recycle bin: {BEN}." in stale
+
+
+@pytest.mark.parametrize("flags", [(), ("--invite", "--for=team-a/x")])
+def test_a_group_in_the_bin_is_said_to_be_there(bed, flags):
+    bed.group("chess")
+    bed.run(3)
+    uuid = bed.get("LldapGroup", "chess")["status"]["uuid"]
+    bed.delete("LldapGroup", "chess")
+    bed.run(400, step=100)
+    for name in ("Chess", f"recycle-bin-{uuid}"):
+        said = export(bed, f"--group={name}", *flags).said.splitlines()
+        assert ["is in the recycle bin" in e for e in said if "not carried" in e] == [True]
+
+
+@pytest.mark.parametrize(
+    ("value", "variable", "code"),
+    [
+        ("example.org", "${SECRET_DOMAIN}", 0),
+        ("ben@example.org", "benny@${SECRET_DOMAIN}", 1),
+        ("ben@example.org", "<path:people/ben#mail>", 0),
+        ("Example", "${SURNAME:=x}", 0),
+        ("username: ben", "username: ${WHO}", 0),
+        ("- family", "- ${GROUP}", 0),
+        ("displayName: family", "displayName: ${GROUP}", 0),
+        ("5001", "${UID}", 0),
+        ("5001", "6${UID}", 1),
+        ("- old", "- ${KEY}", 0),
+        ("name: sshkey", "name: ${ATTRIBUTE}", 0),
+        ("  groups:", "  disabled: ${OFF}\n  groups:", 0),
+        ("  groups:", "  firstName: ${FIRST}\n  groups:", 1),
+    ],
+)
+def test_no_value_replaces_a_variable(bed, value, variable, code):
+    run(bed, "--groups-in-users")
+    texts = {e: e.read_text().replace(value, variable) for e in Path().rglob("*.yaml")}
+    assert any(variable in text for text in texts.values())
+    for file, text in texts.items():
+        file.write_text(text)
+    assert run(bed, "--groups-in-users").code == code
+    assert {each: each.read_text() for each in Path().rglob("*.yaml")} == texts
+
+
+def test_other_changes_arrive_beside_a_variable_and_new_files_are_warned_of(bed):
+    run(bed, *GUIDE)
+    BEN.write_text(BEN.read_text().replace("- family", "- fam${END}"))
+    client = client_of(bed)
+    client.add_user_to_group("ben", client.create_group_with_details("chess").id)
+    client.update_user("ann", email="${TOKEN}@example.org")
+    said = run(bed, "--access-only").said
+    assert spec("ben")["groups"] == ["fam${END}", "chess"]
+    assert "hold real values, while other files use ${END}" in said
+    assert "variable's value: LldapUser ann" in said
