@@ -15,6 +15,7 @@ from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.marks import invited, marked, words_of
 from controller.commands.servers import Servers
+from controller.commands.unixids import ADVICE, describe_shared_ids
 from controller.commands.words import SHOWN, list_names
 from controller.configuration.rules import Rules
 from controller.harness import Resource, Service
@@ -71,6 +72,8 @@ class ObjectChecks:
         self._recycle_bin(rules)
         self._privileged_accounts(uids, rules)
         if self._directory is not None:
+            for shared in describe_shared_ids([*self._directory.users, *self._directory.groups]):
+                self._findings.note("Unix ids", shared, ADVICE)
             ours = (each for _, each in objects if instance_of(each.raw) == rules.instance)
             check_server_key(ServerKey(self._servers.session), ours, self._findings)
 

@@ -16,6 +16,7 @@ from controller.commands.plan.simulation import PlanClock, Simulation
 from controller.commands.plan.staging import Staging
 from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
 from controller.commands.sources import Sources
+from controller.commands.unixids import ADVICE, describe_shared_ids
 from controller.commands.validate.findings import Findings
 from controller.commands.validate.loading import Loaded
 from controller.harness import Resource
@@ -68,6 +69,9 @@ def _simulate(
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
         may_be_deleted=[PossibleDeletion(*each) for each in sorted(staging.may_be_deleted.items())],
     )
+    after = simulation.lldap.picture
+    shared = describe_shared_ids([*after.users.values(), *after.groups.values()])
+    plan.warnings.extend(f"{each}: {ADVICE}" for each in shared)
     if is_outdated:
         plan.unknown.append(
             "which of these changes are yours: objects kept changing while they were read. Plan "

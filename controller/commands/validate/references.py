@@ -22,6 +22,7 @@ from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.reading.variables import may_become
+from controller.commands.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
 from controller.commands.validate.findings import FileObject, Findings
 from controller.commands.words import quoted
 from controller.harness import Resource
@@ -31,7 +32,14 @@ from controller.login.record import GENERATING
 from controller.ownership.entries import claim_of, is_built_in, virtual_name
 from controller.reconcilers.entry.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
-from lldap.names import BUILT_IN_GROUPS, email_key, group_key, member_of_problem, user_key
+from lldap.names import (
+    BUILT_IN_GROUPS,
+    attribute_key,
+    email_key,
+    group_key,
+    member_of_problem,
+    user_key,
+)
 from lldap.values import parse
 
 MAX_NESTED_GROUPS: Final = 1000  # every group walks through all that lie below it
@@ -91,6 +99,8 @@ class References:
         """Report all mistakes and warnings."""
         self._check_addresses()
         self._check_generated_secrets()
+        self._check_unix_ids(LLDAP_USER)
+        self._check_unix_ids(LLDAP_GROUP)
         for user in self._objects[LLDAP_USER]:
             self._check_attributes(user, Target.USER)
             for path, name in _entries(user, "groups", str):
@@ -128,6 +138,21 @@ class References:
             if _clash(first, user, "spec.email"):
                 why = f"{first.where('spec.email')} has this address too: give each its own"
                 self._findings.mistake(user, "spec.email", why)
+
+    def _check_unix_ids(self, kind: Kind) -> None:
+        name = ID_ATTRIBUTES[kind.kind]
+        holders = (
+            ((each, path), entry["value"])
+            for each in self._claims[kind].values()
+            for path, entry in _entries(each, "attributes", dict)
+            if attribute_key(str(entry.get("name"))) == name
+            and isinstance(entry.get("value"), list)
+        )
+        for (first, first_path), *others in find_shared_ids(holders).values():
+            for each, path in others:
+                if _clash(first, each, "spec.attributes"):
+                    why = f"{first.where(first_path)} has this {name} too: {ADVICE}"
+                    self._findings.warning(each, path, why)
 
     def _check_generated_secrets(self) -> None:
         owners: dict[str, FileObject] = {}

@@ -1,0 +1,50 @@
+"""`validate`, `plan` and `doctor` warn of a Unix id that two accounts or two groups have."""
+
+import pytest
+
+from tests.controller.commands.test_doctor import ward  # noqa: F401 - a fixture
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+from tests.support.manifestfiles import group, schema, user, validate
+from tests.support.planning import apply, plan
+
+SCHEMAS = [schema("uidnumber", "Integer"), schema("gidnumber", "Integer", "Group")]
+
+
+def numbers(**values):
+    return {"attributes": [{"name": name, "value": [text]} for name, text in values.items()]}
+
+
+def test_validate_compares_numbers_but_no_variables_and_no_primary_groups():
+    objects = [
+        user("a", **numbers(uidnumber="5001")),
+        user("b", disabled=True, **numbers(uidNumber="05001")),
+        *(user(name, **numbers(uidnumber="${UID}", gidnumber="5001")) for name in "cd"),
+        *(group(name, **numbers(gidnumber="5001")) for name in "ef"),
+    ]
+    code, lines = validate(objects, "--allow-external")
+    users, groups = (each for each in lines if "warning:" in each)
+    assert code == 0
+    assert "default/b: spec.attributes[0]: LldapUser default/a" in users
+    assert "default/f: spec.attributes[0]: LldapGroup default/e" in groups
+
+
+def test_plan_counts_disabled_accounts_and_those_in_the_bin():
+    bed, same = Bed(recycle_bin_seconds=86400), numbers(uidnumber="5001")
+    apply(bed, [*SCHEMAS, user("a", **same), user("b", disabled=True, **same)])
+    bed.delete("LldapUser", "a")
+    bed.run(400, step=100)
+    said = plan(bed, [user("c", **same)])[1]
+    assert "warning: a (in the recycle bin), b (disabled), c have the same uidnumber" in said
+    assert plan(bed, SCHEMAS)[0] == 0
+    assert "the same" not in plan(bed, [user("b", disabled=True, **numbers(uidnumber="5002"))])[1]
+
+
+@pytest.mark.slow
+def test_doctor_names_accounts_that_have_no_object_too(ward):  # noqa: F811
+    directory = Directory(ward.lldap)
+    directory.make_attribute("uidnumber")
+    for name in "ab":
+        directory.make_user(name, uidnumber="5001")
+    code, said = ward.doctor()
+    assert (code, "a, b have the same uidnumber" in said) == (0, True)
