@@ -459,7 +459,11 @@ def require_own_namespace(environ: Mapping[str, str], flags: Mapping[str, str | 
     name = "LLDAP_VIRTUAL_GROUP_NAMESPACE"
     in_a_pod = "KUBERNETES_SERVICE_HOST" in environ or environ.get("POD_NAMESPACE")
     if not (in_a_pod or environ.get(name) or flags.get(name.lower())):
-        why = "is not set. Write the namespace of the operator, where lldap's built-in groups are."
+        why = (
+            "is not set. Give --lldap-virtual-group-namespace with the namespace of lldap's "
+            "built-in groups: people with the setup for one admin, otherwise by default the "
+            "operator's. `kubectl get lldapgroups -A` shows them."
+        )
         raise mistaken(name, why)
 
 

@@ -157,6 +157,7 @@ class BootstrapFolder:
         self._path = path
         self._report = report
         self._used: set[Path] = set()
+        self._stand_ins: dict[Path, str] = {}
         self._has_json = False
         try:
             self._folders = {part: self._folder(part, folders.get(part)) for part in PARTS}
@@ -211,15 +212,31 @@ class BootstrapFolder:
 
     def read_named(self, name: str, limit: int) -> bytes:
         """Read at most `limit` + 1 bytes of the file that a user names. Raises NoFile."""
-        for path in self._candidates(name):
+        exact = list(self._candidates(name))
+        for path in (*exact, *self._endings(name)):
             try:
                 if path.is_file():
+                    if path not in exact:
+                        self._stand_in(path, name)
                     self._used.add(path.resolve())
                     with path.open("rb") as file:
                         return file.read(limit + 1)
             except (OSError, ValueError):
                 raise NoFile("the file that it names cannot be read") from None
-        raise NoFile("the file that it names is not here")
+        raise NoFile(f"the file that it names is not here: {self._where_to_put()}")
+
+    def _stand_in(self, path: Path, name: str) -> None:
+        """Let a file stand for one path only, or two people would get one password."""
+        shown = quoted(str(path))
+        if self._stand_ins.setdefault(path, name) != name:
+            raise NoFile(f"{shown} already stands for another path: {self._where_to_put()}")
+        self._report.note(f"{quoted(name)} is not here: {shown} is read in its place")
+
+    def _where_to_put(self) -> str:
+        return (
+            f"copy it into {quoted(str(self._path))} under the end of its path, such as "
+            "secrets/NAME for /run/secrets/NAME"
+        )
 
     def _folder(self, part: str, given: str | None) -> Path:
         if not given:  # bootstrap.sh takes an empty variable for an unset one.
