@@ -8,6 +8,7 @@ from typing import Final
 from controller.access.generated import is_generated
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_MEMBERSHIP
 from controller.commands.plan.managers import (
+    FLUX,
     TOOL_LABELS,
     application_of,
     find_appliers,
@@ -16,6 +17,7 @@ from controller.commands.plan.managers import (
 from controller.commands.plan.selector import Selector
 from controller.commands.reading.files import mapping_in
 from controller.commands.reading.variables import variables_in
+from controller.commands.validate.kustomizations import Unapplied
 from controller.harness import Object, Resource
 from controller.reconcilers.common.publisher import list_names
 
@@ -82,6 +84,14 @@ class Pruning:
             why = "the files have no object there"
             self._undecided[why].append(f"the objects of namespace {live.namespace}")
         return is_near and is_ours
+
+    def doubt(self, live: Resource, file: str, unapplied: Unapplied) -> None:
+        """Note an object whose manifest is in a file that its tool may pass over."""
+        counts = not unapplied.only_with_flux or f"{FLUX}/name" in _labels(live.raw)
+        if counts and self._is_candidate(live) and is_from_a_manifest(live):
+            self.possible[f"{live.kind} {live.key}"] = (
+                f"it is in {file}, but {unapplied.why}. To be sure, plan only what your tool builds"
+            )
 
     def prunes_secret(self, live: Resource) -> bool:
         """Return whether a Secret is deleted: it was applied together with the files' objects."""

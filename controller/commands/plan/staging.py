@@ -65,6 +65,9 @@ class Staging:
             self._apply(file, found.raw if found else None)
         namespaces = {each.resource.namespace for each in files if self._serves(each.resource)}
         pruning = Pruning(scope, namespaces, declared)
+        for file in (each for each in files if each.file in loaded.unapplied):
+            if found := live.get((file.resource.kind, file.resource.key)):
+                pruning.doubt(found, file.file, loaded.unapplied[file.file])
         self._prune(served, pruning)
         if scope.prune and scope.selector:
             unselected = Pruning(replace(scope, selector=None), namespaces, declared)

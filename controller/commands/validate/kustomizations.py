@@ -7,7 +7,7 @@ give `-k`.
 import os
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
@@ -48,6 +48,15 @@ class Kustomization:
         return Path(os.path.realpath(self.folder / str(name).replace("\0", "")))
 
 
+@dataclass(frozen=True, slots=True)
+class Unapplied:
+    """Why a file of the inputs may never get to the cluster."""
+
+    why: str
+    only_with_flux: bool = False
+    """The file is outside all paths of Flux, which matters only if Flux has applied it."""
+
+
 class Kustomizations:
     """The kustomizations among the inputs, and those that they include."""
 
@@ -74,9 +83,57 @@ class Kustomizations:
         folder = next((root / path for root in real.parents if os.path.isdir(root / path)), None)  # noqa: PTH112 - it never raises
         if folder is not None:
             folder = Path(os.path.realpath(folder))
-            below = [] if self._in(folder) else [e for e in inputs if e.is_relative_to(folder)]
+            below = [] if self._in(folder) else self._scan(folder, inputs)
             fields = {"resources": below or [folder], "namespace": spec.get("targetNamespace")}
             self._given.append(Kustomization(str(file), folder, spec | fields, is_flux=True))
+
+    def _scan(self, folder: Path, inputs: Iterable[Path]) -> list[Path]:
+        """List what Flux finds in a folder: YAML files, and subfolders with a kustomization."""
+        found = []
+        for file in (each for each in inputs if each.is_relative_to(folder)):
+            above = (folder / each for each in reversed(file.relative_to(folder).parents))
+            if inner := next(filter(self._in, above), None):
+                found.append(inner)
+            elif file.suffix in {".yaml", ".yml"}:
+                found.append(file)
+        return list(dict.fromkeys(found))
+
+    def find_unapplied(self, files: Collection[Path]) -> dict[Path, Unapplied]:
+        """Return the files to which no chain of kustomizations leads from the top."""
+        flux = [each for each in self._given if each.is_flux]
+        plain = {each.folder: each for each in self._given if not each.is_flux}
+        tops = [each for each in plain.values() if plain.keys().isdisjoint(each.folder.parents)]
+        built = {file for each in tops for file in self._files_of(each)}
+        reached, found = self._reached_by(flux), {}
+        for file in (each for each in files if each not in reached):
+            if above := [each for each in flux if file.is_relative_to(each.folder)]:
+                owner = max(above, key=lambda each: len(each.folder.parts))
+                is_listed = file in self._paths_of(owner)
+                what = "is in no kustomization's resources" if is_listed else "does not reach it"
+                found[file] = Unapplied(f"the Flux Kustomization in {owner.file} {what}")
+            elif file not in built and (top := [e for e in tops if file.is_relative_to(e.folder)]):
+                found[file] = Unapplied(f"{top[0].file} does not include it")
+            elif flux:
+                why = "no Flux Kustomization of the input reaches it"
+                found[file] = Unapplied(why, only_with_flux=True)
+        return found
+
+    def _reached_by(self, flux: Sequence[Kustomization]) -> set[Path]:
+        """Return the files of those Flux Kustomizations that are applied themselves."""
+        files = {each: Path(os.path.realpath(each.file)) for each in flux}
+        folders = {each.folder for each in flux}
+        waiting = [
+            each
+            for each, file in files.items()
+            if file in self._paths_of(each)
+            or ((folders - {each.folder}).isdisjoint(file.parents) and not self.lacking(file))
+        ]
+        reached: set[Path] = set()
+        while waiting:
+            new = self._paths_of(waiting.pop()).keys() - reached
+            reached |= new
+            waiting += [each for each, file in files.items() if file in new]
+        return reached
 
     def patch_files(self) -> set[Path]:
         """Return the files that hold patches, which are not whole objects."""

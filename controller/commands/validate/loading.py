@@ -4,6 +4,7 @@ import io
 import os
 import re
 import shlex
+from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -27,6 +28,7 @@ from controller.commands.validate.kustomizations import (
     KUSTOMIZATION_NAMES,
     Kustomization,
     Kustomizations,
+    Unapplied,
 )
 from controller.commands.validate.manifests import (
     OUR_KINDS,
@@ -56,6 +58,8 @@ class Loaded:
     """The files that may declare further objects, but were not read or not understood."""
     skipped: dict[str, str] = field(default_factory=dict)
     """The files that seem to have objects which were not read, each with the reason."""
+    unapplied: dict[str, Unapplied] = field(default_factory=dict)
+    """The files that were read, and that Flux or Kustomize may pass over."""
     needs_build: bool = False
     """Whether Kustomize or Helm may change, add or leave out one of the objects."""
 
@@ -101,14 +105,18 @@ class _Loader:
                 kustomizations.add_file(file)
             else:
                 files[real] = self._by_real_path[real] = self._read_file(file)
-        with_objects = [real for real, manifests in files.items() if manifests.objects]
+        others = {r for r, m in files.items() if not (m.objects or m.flux_kustomizations)}
+        relevant = [real for real in listed if real not in others]
         for manifests in files.values():
             for spec in manifests.flux_kustomizations:
-                kustomizations.add_flux(Path(manifests.name), spec, with_objects)
+                kustomizations.add_flux(Path(manifests.name), spec, relevant)
         for patch in kustomizations.patch_files():
             files.pop(patch, None)
         if changing := kustomizations.mark_changes({r: m.objects for r, m in files.items()}):
             self._ask_for_build(changing)
+        else:
+            found = kustomizations.find_unapplied([r for r, m in files.items() if m.objects])
+            self._warn_of_unapplied({files[real].name: each for real, each in found.items()})
         for manifests in files.values():
             self.add(manifests)
         if any(m.objects for real, m in self._by_real_path.items() if real not in listed):
@@ -257,6 +265,18 @@ class _Loader:
         )
         self._findings.add(first.file, 0, why, Level.WARNING)
         self._loaded.needs_build = True
+
+    def _warn_of_unapplied(self, files: dict[str, Unapplied]) -> None:
+        self._loaded.unapplied = files
+        first = {each: file for file, each in reversed(files.items())}
+        for each, count in Counter(files.values()).items():
+            if not each.only_with_flux:
+                others = f", like {count - 1} more," if count > 1 else ""
+                why = (
+                    f"this file{others} may not be applied: {each.why}. Add what is missing to a "
+                    "kustomization's resources, or give only the folder that you apply"
+                )
+                self._findings.add(first[each], 0, why, Level.WARNING)
 
     def _ask_for_helm(self, chart: Path) -> None:
         why = (
