@@ -96,7 +96,9 @@ def _partial(obj: Object) -> Object:
 
 COMPUTED: dict[str, Callable[[Object], Value]] = {
     "Data": lambda secret: len(secret.get("data", {})),
-    "Object": lambda event: "{kind}/{name}".format(**event["involvedObject"]).lower(),
+    "Object": lambda event: "/".join(
+        event.get("involvedObject", {}).get(key, "").lower() for key in ("kind", "name")
+    ),
 }
 
 

@@ -16,6 +16,7 @@ from sandbox.apiserver.store import Change, Store, TooOldError
 
 BOOKMARK_SECONDS = 60.0
 BEFORE_END_SECONDS = 2.0  # the last bookmark comes this long before the watch times out
+INITIAL_EVENTS_END = "k8s.io/initial-events-end"
 
 
 class Watch:
@@ -34,7 +35,7 @@ class Watch:
         clock: Clock,
         is_current: Callable[[], bool],
     ) -> None:
-        """Raises StatusError for a number that is none."""
+        """Raises StatusError for a number that is none, or options that do not fit together."""
         self._store = store
         self._selection = selection
         self._view = view
@@ -47,10 +48,32 @@ class Watch:
         self._end = clock.monotonic() + timeout if timeout else float("inf")
         self._next_bookmark = self._bookmark_after(clock.monotonic())
         self._revision = parse_number(request.query, "resourceVersion")
-        if not self._revision:
-            stored, self._revision = store.snapshot(selection.resource.storage)
-            self._tell("ADDED", *(obj for obj in stored if selection.contains(obj)))
+        _check_version_match(request)
+        if request.flag("sendInitialEvents"):
+            self._stream_list()
+        elif "sendInitialEvents" in request.query:
+            self._revision = self._revision or store.revision
+        elif not self._revision:
+            self._tell_present_state()
         self._told = self._revision
+
+    def _stream_list(self) -> None:
+        """From 1.35 on, kubectl asks for this instead of a list, and waits for the bookmark."""
+        if self._revision > self._store.revision:
+            self._fail(errors.version_too_large(self._revision, self._store.revision))
+            return
+        self._tell_present_state()
+        if self._bookmarks:
+            end = with_metadata(self._bookmark(), annotations={INITIAL_EVENTS_END: "true"})
+            self._pending.append(_line("BOOKMARK", self._view.one(end)))
+
+    def _tell_present_state(self) -> None:
+        stored, self._revision = self._store.snapshot(self._selection.resource.storage)
+        self._tell("ADDED", *filter(self._selection.contains, stored))
+
+    def _fail(self, error: errors.StatusError) -> None:
+        self._pending.append(_line("ERROR", error.status()))
+        self._ended = True
 
     def read(self) -> bytes | None:
         """See Stream."""
@@ -71,8 +94,7 @@ class Watch:
             changes, self._revision = self._store.changes(storage, self._revision)
         except TooOldError as error:
             message = f"too old resource version: {self._revision} ({error.oldest})"
-            self._pending.append(_line("ERROR", errors.expired(message).status()))
-            self._ended = True
+            self._fail(errors.expired(message))
             return
         for change in changes:
             for kind, stored in self._events(change):
@@ -110,6 +132,19 @@ class Watch:
         resource = self._selection.resource
         metadata = {"resourceVersion": str(self._revision)}
         return {"kind": resource.kind, "apiVersion": resource.api_version, "metadata": metadata}
+
+
+def _check_version_match(request: Request) -> None:
+    match = request.query.get("resourceVersionMatch", "")
+    if "sendInitialEvents" in request.query:
+        wanted = "NotOlderThan"
+        message = f"sendInitialEvents requires setting resourceVersionMatch to {wanted}"
+    else:
+        wanted = ""
+        message = "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
+    if match != wanted:
+        cause = errors.forbidden_value("resourceVersionMatch", message)
+        raise errors.invalid(kind="ListOptions", group="meta.k8s.io", name="", causes=[cause])
 
 
 def _line(kind: str, obj: Object) -> bytes:

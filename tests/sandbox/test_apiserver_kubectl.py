@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import subprocess
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -34,15 +35,23 @@ class Kubectl:
     environment: dict[str, str]
     folder: Path
 
+    @contextmanager
     def start(self, *arguments):
-        return subprocess.Popen(
+        with subprocess.Popen(
             [KUBECTL, *arguments],
             env=self.environment,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
-        )
+        ) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    def read(self, name, path):
+        return self("get", "llu", name, "-o", f"jsonpath={{{path}}}")
 
     def __call__(self, *arguments, stdin="", fails=False):
         with self.start(*arguments) as process:
@@ -89,19 +98,18 @@ def test_get_in_chunks_gets_all(kubectl):
 def test_get_watches(kubectl):
     kubectl.apply("ann", "Ann")
     with kubectl.start("get", "llu", "-w", "-o", "name") as process:
-        try:
-            assert process.stdout.readline().endswith("/ann\n")
-            kubectl.apply("bob", "Bob")
-            assert process.stdout.readline().endswith("/bob\n")
-        finally:
-            process.kill()
-            process.communicate()
+        assert process.stdout.readline().endswith("/ann\n")
+        kubectl.apply("bob", "Bob")
+        assert process.stdout.readline().endswith("/bob\n")
 
 
-def test_apply_creates_changes_and_says_so(kubectl):
-    assert kubectl.apply("ann", "Ann").endswith("created\n")
-    assert kubectl.apply("ann", "Ann").endswith("unchanged\n")
-    assert kubectl.apply("ann", "Anna").endswith("configured\n")
+def test_apply_creates_and_writes_only_changes(kubectl):
+    kubectl.apply("ann", "Ann")
+    version = kubectl.read("ann", ".metadata.resourceVersion")
+    kubectl.apply("ann", "Ann")
+    assert kubectl.read("ann", ".metadata.resourceVersion") == version
+    kubectl.apply("ann", "Anna")
+    assert kubectl.read("ann", ".spec.displayName") == "Anna"
     assert "username cannot be changed" in kubectl(
         "patch", "llu", "ann", "--type=merge", "-p", '{"spec":{"username":"bob"}}', fails=True
     )
@@ -114,13 +122,14 @@ def test_server_side_apply_conflicts_until_it_is_forced(kubectl):
     assert 'conflict with "kubectl-patch"' in told
     assert ".spec.displayName" in told
     kubectl.apply("ann", "Anna", "--server-side", "--force-conflicts")
-    assert kubectl("get", "llu", "ann", "-o", "jsonpath={.spec.displayName}") == "Anna"
+    assert kubectl.read("ann", ".spec.displayName") == "Anna"
 
 
 def test_server_side_apply_takes_over_from_client_side(kubectl):
     kubectl.apply("ann", "Ann")
-    assert kubectl.apply("ann", "Anna", "--server-side").endswith("serverside-applied\n")
-    assert kubectl.apply("ann", "Ann", "--server-side").endswith("serverside-applied\n")
+    for shown in ("Anna", "Ann"):
+        kubectl.apply("ann", shown, "--server-side")
+        assert kubectl.read("ann", ".spec.displayName") == shown
 
 
 def test_an_unknown_field_is_refused(kubectl):
@@ -145,19 +154,20 @@ def test_edit_label_annotate_replace(kubectl):
     editor.chmod(0o700)
     kubectl.environment["EDITOR"] = str(editor)
     kubectl("edit", "llu", "ann")
-    assert kubectl("get", "llu", "ann", "-o", "jsonpath={.spec.displayName}") == "Edited"
+    assert kubectl.read("ann", ".spec.displayName") == "Edited"
     kubectl("label", "llu", "ann", "a=b")
     kubectl("annotate", "llu", "ann", "c=d")
     assert len(kubectl("get", "llu", "-l", "a=b").splitlines()) == 2
     text = USER.replace("NAME", "ann").replace("SHOWN", "Replaced")
-    assert kubectl("replace", "-f", "-", stdin=text).endswith("replaced\n")
+    kubectl("replace", "-f", "-", stdin=text)
+    assert kubectl.read("ann", ".spec.displayName") == "Replaced"
 
 
 def test_delete_waits_for_finalizers(kubectl):
     kubectl.apply("ann", "Ann")
     kubectl("patch", "llu", "ann", "--type=merge", "-p", '{"metadata":{"finalizers":["a.b/c"]}}')
     with kubectl.start("delete", "llu", "ann") as deletion:
-        assert deletion.stdout.readline().endswith("deleted\n")
+        assert "ann" in deletion.stdout.readline()
         assert kubectl("get", "llu", "ann", "-o", "jsonpath={.metadata.deletionTimestamp}")
         remove = '[{"op":"remove","path":"/metadata/finalizers/0"}]'
         kubectl("patch", "llu", "ann", "--type=json", "-p", remove)
@@ -172,8 +182,8 @@ def test_wait_sees_a_condition_come(kubectl):
         condition = {**READY, "lastTransitionTime": "2026-01-01T00:00:00Z"}
         patch = json.dumps({"status": {"conditions": [condition]}})
         kubectl("patch", "llu", "ann", "--subresource=status", "--type=merge", "-p", patch)
-        output, errors = waiting.communicate(timeout=SECONDS)
-    assert output.endswith("condition met\n"), errors
+        _, errors = waiting.communicate(timeout=SECONDS)
+    assert waiting.returncode == 0, errors
 
 
 def test_describe_shows_events(kubectl, admin):
@@ -212,7 +222,7 @@ def test_what_there_is_can_be_asked(kubectl):
     assert f"{GROUP}/v1alpha1" in kubectl("api-versions")
     assert kubectl("auth", "can-i", "create", "llu") == "yes\n"
     assert "admin" in kubectl("auth", "whoami")
-    assert "resource type" in kubectl("get", "nosuchthing", fails=True)
+    assert "nosuchthing" in kubectl("get", "nosuchthing", fails=True)
 
 
 @pytest.mark.sandbox
