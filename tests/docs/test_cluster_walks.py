@@ -15,7 +15,7 @@ from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.docsetups import make_family, own_password
-from tests.support.helm import CHART, HELM, NO_HELM
+from tests.support.helm import CHART, HELM, NO_HELM, is_helm_3
 from tests.support.lldap_session import log_in
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
@@ -77,6 +77,10 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
     before = run(reader, OBJECTS), reader.nodes.lldap.directory()
     (values,) = (block for block in blocks(HELM_PAGE) if block.file)
     (reader.shell.folder / values.file).write_text(values.text)
+    if is_helm_3():
+        above_the_block = HELM_PAGE.read_text().partition(SWITCH)[2].partition("```")[0]
+        assert "With Helm 3, leave out `--force-conflicts`" in above_the_block
+        reader.shell.replacements[" --force-conflicts"] = ""
     reader.go(HELM_PAGE, start=SWITCH)
     run(reader, "kubectl lldap doctor")
     assert (run(reader, OBJECTS), reader.nodes.lldap.directory()) == before
@@ -85,9 +89,10 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
     crd = newer / "files/crds/lldapusers.yaml"
     crd.write_text(crd.read_text().replace("name: Email", "name: Mail"))
     upgrade = "helm upgrade lldap-operator newer -n lldap-operator -f values.yaml"
-    code, output = reader.shell.run(upgrade, lambda: None)
-    assert code == 1
-    assert "conflict" in output
+    if not is_helm_3():
+        code, output = reader.shell.run(upgrade, lambda: None)
+        assert code == 1
+        assert "conflict" in output
     run(reader, f"{upgrade} --force-conflicts")
     assert "Mail" in run(reader, "kubectl get crds -o jsonpath={..additionalPrinterColumns}")
 
@@ -102,7 +107,7 @@ def test_one_admin_moves_in_loses_the_namespace_people_and_backs_out(reader):
     reader.go(start, start="## 2. Export", stop="## Back out")
     run(reader, "kubectl delete namespace people --timeout=60s")
     run(reader, APPLY_AGAIN)
-    run(reader, "kubectl -n people wait --for=create lldapgroup/default--lldap-admin")
+    run(reader, "until kubectl -n people get lldapgroup/default--lldap-admin; do sleep 0.2; done")
     run(reader, "kubectl -n people wait --for=condition=GroupsReady lldapuser/alice")
     assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
     reader.go(start, start="## Back out")

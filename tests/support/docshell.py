@@ -82,7 +82,7 @@ class Shell:
 
         Readers have it on a forwarded port, which stands in the pages.
         """
-        self._lldap = lldap
+        self.replacements = {FORWARDED: lldap}  # what the reader changes in a command
         self.typed = ADMIN_PASSWORD  # what the reader types when a command asks
         self.folder = folder / "work"
         self.folder.mkdir()
@@ -115,10 +115,12 @@ class Shell:
     def run(self, text, meanwhile):
         """Run a block, calling `meanwhile` all the time; its exit code and what it said."""
         state = self._state
+        for written, meant in self.replacements.items():
+            text = text.replace(written, meant)
         script = (
             f"[ -f {state} ] && . {state}\n"
             f"trap '{{ export -p; declare -f; }} > {state}' EXIT\nset -euo pipefail\n"
-            f"{text.replace(FORWARDED, self._lldap)}"
+            f"{text}"
         )
         keyboard = state.with_name("keyboard")
         keyboard.write_text(f"{self.typed}\n")

@@ -41,6 +41,10 @@ def helm(*arguments, values=None):
     return ran.stdout
 
 
+def is_helm_3():
+    return helm("version", "--template={{.Version}}").startswith("v3.")
+
+
 def render(release="lldap-operator", namespace="lldap-operator", chart=CHART, **values):
     """The manifests of a release."""
     flags = (f"--namespace={namespace}", "--kube-version=1.30.0")

@@ -14,7 +14,7 @@ DEPLOY = ROOT / "deploy"
 
 def _kubectl():
     """The one on PATH; some vendors' only finds out which of those beside it to run."""
-    found = shutil.which("kubectl.1.32") or shutil.which("kubectl") or ""
+    found = shutil.which("kubectl") or ""
     beside = Path(found).resolve().with_name("kubectl.1.32")
     return str(beside) if found and beside.exists() else found
 
