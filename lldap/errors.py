@@ -80,6 +80,10 @@ class Unclassified(LldapError):
 class LoginRefused(LldapError):
     """lldap refused the operator's own user name and password."""
 
+    def __init__(self, message: str, *, server_text: str = "", username: str = "") -> None:
+        super().__init__(message, server_text=server_text)
+        self.username = username
+
 
 class Forbidden(LldapError):
     """The operator's own account may not do this, with a token that is fresh."""

@@ -1,5 +1,6 @@
 """Calls to lldap in one session that all threads share."""
 
+import copy
 import logging
 import re
 import threading
@@ -132,6 +133,7 @@ class Session:
         # The generation of a login that a path of /auth refused right after it was made. There a
         # 401 can mean "not allowed", in the same words, and then the next login is refused too.
         self._refused_generation = 0
+        self._refused: tuple[Credentials, LoginRefused] | None = None
 
     @property
     def generation(self) -> int:
@@ -144,6 +146,11 @@ class Session:
         """When the newest login was made, on the clock's monotonic time; None before the first."""
         with self._lock:
             return self._newest.time if self._newest else None
+
+    def refusal(self) -> LoginRefused | None:
+        """Return the error of the last login, if lldap refused the credentials as they are now."""
+        refused = self._refused
+        return copy.copy(refused[1]) if refused and refused[0] == self._credentials() else None
 
     def renew(self) -> Login:
         """Log in anew, for instance because roles may have changed; a login under way will do."""
@@ -306,7 +313,13 @@ class Session:
         with self._observed(self._observe_login, LOGIN):
             credentials = self._credentials()
             call = _Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
-            token = _object(call.asked, self._send(call, _JSON, deadline)).get("token")
+            self._refused = None
+            try:
+                token = _object(call.asked, self._send(call, _JSON, deadline)).get("token")
+            except LoginRefused as error:
+                error.username = credentials.username
+                self._refused = credentials, copy.copy(error)  # The copy has no traceback.
+                raise
             now = self._clock.monotonic()
             return Login.of(self.generation + 1, credentials.username, now, token)
 

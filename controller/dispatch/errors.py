@@ -29,6 +29,8 @@ from lldap.passwords import PasswordNotConfirmed, UnsupportedServer
 
 Text = Callable[[BaseException], str]
 
+_WAY_BACK_IN = "If you cannot log in either, see docs/run/locked-out.md"
+
 
 @dataclass(frozen=True, slots=True)
 class Row:
@@ -58,6 +60,15 @@ def _unreachable(error: BaseException) -> str:
     )
 
 
+def _login_refused(error: BaseException) -> str:
+    assert isinstance(error, LoginRefused)
+    return (
+        f"lldap refuses the operator's login as {error.username or 'its account'} "
+        "(LLDAP_ADMIN_USERNAME). In lldap's web UI, create that account if it is missing, add it "
+        f"to lldap_admin, and give it the password in the operator's Secret. {_WAY_BACK_IN}"
+    )
+
+
 def _lldap_said(error: BaseException) -> str:
     assert isinstance(error, LldapError)
     return f": {quoted(error.server_text)}" if error.server_text else ""
@@ -75,16 +86,13 @@ TABLE = (
         lambda error: f"the operator cannot read its password for lldap: {error}",
         closes_gate=True,
     ),
-    Row(
-        LoginRefused,
-        Reason.FORBIDDEN,
-        lambda _: "lldap refuses the operator's login: check LLDAP_ADMIN_USERNAME and its password",
-        closes_gate=True,
-    ),
+    Row(LoginRefused, Reason.FORBIDDEN, _login_refused, closes_gate=True),
     Row(
         NotAdmin,
         Reason.FORBIDDEN,
-        lambda _: "the operator's account is not in lldap_admin: put it there in lldap",
+        lambda _: (
+            f"the operator's account is not in lldap_admin: put it there in lldap. {_WAY_BACK_IN}"
+        ),
         closes_gate=True,
     ),
     Row(
