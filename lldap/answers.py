@@ -144,6 +144,11 @@ def group_names(raw: list[Any]) -> dict[int, str]:
     return dict(_tuples(raw))
 
 
+def group_uuids(user: Mapping[str, Any]) -> dict[str, str]:
+    """Return the uuids of a user's groups by their names. Raises WRONG_SHAPE."""
+    return {_text(each["displayName"]): _text(each["uuid"]) for each in user["groups"]}
+
+
 def schema(raw: Mapping[str, Any]) -> Schema:
     """Return the attributes that users and groups may have. Raises WRONG_SHAPE."""
     return Schema(
@@ -234,6 +239,9 @@ class _Reader:
     def user_with_groups(self, values: list[Any]) -> tuple[User, list[Any]]:
         return self.user(values), values[8]
 
+    def user_without_attributes(self, values: list[Any]) -> tuple[User, list[Any]]:
+        return self.user([*values[:7], []]), values[7]
+
     def group(self, values: list[Any]) -> Group:
         display_name, uuid = map(_text, values[1:3])
         attributes = self._attributes(values[4], {})
@@ -321,6 +329,7 @@ _MAKERS: dict[tuple[str, ...], Callable[[_Reader, list[Any]], object]] = {
     ("id", "displayName"): _Reader.id_and_name,
     _USER: _Reader.user,
     (*_USER, "groups"): _Reader.user_with_groups,
+    (*_USER[:-1], "groups"): _Reader.user_without_attributes,
     _GROUP: _Reader.group,
     (*_GROUP, "users"): _Reader.group_with_members,
     _ATTRIBUTE_SCHEMA: _Reader.attribute_schema,

@@ -10,7 +10,7 @@ A list can lack attributes (see `lldap.lists`). What this module returns has bee
 """
 
 import threading
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -21,7 +21,7 @@ from lldap.answers import ListedUser, understood
 from lldap.classify import Asked
 from lldap.errors import AnswerTooLarge, BadAnswer, OutcomeUnknown, Unavailable
 from lldap.lists import Columns, confirms
-from lldap.models import Directory, Group, digested_size
+from lldap.models import Directory, Group, User, digested_size
 from lldap.session import Session
 
 PAGED_READ = 500
@@ -40,6 +40,12 @@ USERS_TOGETHER = 10_000
 
 BATCH_BYTES = 6 * 2**20
 """Of long values in one answer, as planned. An answer of twice the size is dropped unread."""
+
+PHOTO_BYTES = 2**13
+"""An account with more bytes of long values counts as one with a photo. SSH keys are shorter."""
+
+Cached = Callable[[str], tuple[User | None, frozenset[int]]]
+"""Gives a user and the ids of its groups, as they were read before."""
 
 _USER_BYTES = 2**11  # allowed on top for each user that is expected
 _LARGE_ACCOUNT = 2**19  # bytes of long values
@@ -73,9 +79,18 @@ class BulkReader:
         is_large = self._sizes.get(user_id, 0) > _LARGE_ACCOUNT
         return self._large_read if is_large else nullcontext()
 
-    def directory(self, known: set[str]) -> Directory:
-        """Read all users, groups and attributes. `known` are users that probably exist."""
-        found = None if self._ids_first or self._was_cut_off else self._read_as_planned(known)
+    def photo_sizes(self) -> dict[str, int]:
+        """Return the bytes of long values of each account with a photo, as of the last read."""
+        return {user: size for user, size in self._sizes.copy().items() if size > PHOTO_BYTES}
+
+    def directory(self, known: set[str], cached: Cached | None = None) -> Directory:
+        """Read all users, groups and attributes. `known` are users that probably exist.
+
+        With `cached`, an account with a photo is read whole only if its fields or groups differ.
+        """
+        found = None
+        if not (self._ids_first or self._was_cut_off):
+            found = self._read_as_planned(known, list(self._unchanged(cached)) if cached else [])
         data, users = found or self._read_by_ids(known)
         # MariaDB finds josé by the id jose too, so two pages can have the same user.
         users = list({listed[0].id: listed for listed in users}.values())
@@ -87,6 +102,19 @@ class BulkReader:
         self._page = _page_size(users)
         data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: answers.directory(raw, users), data)
+
+    def _unchanged(self, cached: Cached) -> Iterator[ListedUser]:
+        """Yield the cached accounts with photos that a list without attributes agrees with."""
+        read = partial(answers.listed_users, lists=["users"])
+        for batch in self._batches(sorted(self.photo_sizes())):
+            for page in _pages(batch, self._page).values():
+                document = documents.USERS_WITHOUT_ATTRIBUTES
+                data = self._session.graphql(document, {"filters": page}, Asked("directory"))
+                for listed, groups in understood("directory", read, data):
+                    user, cached_groups = cached(listed.id)
+                    is_same = user and user == replace(listed, attributes=user.attributes)
+                    if user and is_same and cached_groups == set(groups):
+                        yield user, groups
 
     def _complete_groups(self, data: dict[str, Any]) -> list[Group]:
         """Return the groups of an answer, or of a later one if they may lack attributes.
@@ -108,16 +136,20 @@ class BulkReader:
         sampled = sum(digested_size(user.attributes) for user, _ in self.users(ids[::step]))
         return step * sampled > _limit(len(ids))
 
-    def _read_as_planned(self, known: set[str]) -> _Listed | None:
+    def _read_as_planned(
+        self, known: set[str], unchanged: Sequence[ListedUser] = ()
+    ) -> _Listed | None:
         """Read in as few requests as the known sizes allow. Return None if that was too much."""
-        sizes = self._sizes.copy()
+        skipped = {user.id for user, _ in unchanged[:NAMED_IDS]}
+        sizes = {user: size for user, size in self._sizes.copy().items() if user not in skipped}
+        known = known - skipped
         large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
         page = self._page
         others = known - large if len(known) * _PAGE >= PAGED_READ * page else set()
-        named = [*sorted(large), *sorted(others)][:NAMED_IDS]
+        named = [*sorted(large), *sorted(others)][: NAMED_IDS - len(skipped)]
         apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
-        users = list(self.users(apart))
-        lists = {**_pages(along, page), "rest": _all_but(named)}
+        users = [*unchanged, *self.users(apart)]
+        lists = {**_pages(along, page), "rest": _all_but([*sorted(skipped), *named])}
         try:
             data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
         except Unavailable as error:

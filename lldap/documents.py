@@ -109,6 +109,15 @@ def _user_with_groups(user: Selector) -> None:
     user.groups().__fields__("id", "display_name")
 
 
+def _user_without_attributes(user: Selector) -> None:
+    user.__fields__(*_USER)
+    user.groups().id()
+
+
+def _group_uuids(user: Selector) -> None:
+    user.groups().__fields__("display_name", "uuid")
+
+
 def _id(selector: Selector) -> None:
     selector.id()
 
@@ -150,6 +159,10 @@ API_VERSION = _document(schema.Query, "api_version", lambda _: None)
 USER = _document(schema.Query, "user", _user_with_groups)
 USER_IDS = _document(schema.Query, "users", _id)
 ALL_IDS = replace(USER_IDS, min_seconds=DIRECTORY_SECONDS)
+USERS_WITHOUT_ATTRIBUTES = replace(
+    _document(schema.Query, "users", _user_without_attributes), min_seconds=DIRECTORY_SECONDS
+)
+GROUP_UUIDS_OF_USER = _document(schema.Query, "user", _group_uuids)
 GROUP_NAMES = _document(schema.Query, "groups", _id_and_name)
 GROUP = _document(schema.Query, "group", _group_with_members)
 GROUP_WITHOUT_MEMBERS = _document(schema.Query, "group", _group)

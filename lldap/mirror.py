@@ -97,7 +97,7 @@ class Mirror:
 
     @property
     def age(self) -> float | None:
-        """Return the seconds since the cached read began, or None before the first read."""
+        """Return the seconds since the last read with all attributes began, or None."""
         with self._lock:
             since = self._shown_since
         return None if since is None else self._clock.monotonic() - since
@@ -115,11 +115,19 @@ class Mirror:
         """
         return self._read(reader, expected, is_poll=False)
 
-    def poll(self, reader: Client, expected: Iterable[str] = ()) -> Differences:
-        """Do what `refresh` does without a new generation, and return what others have changed."""
-        return self._read(reader, expected, is_poll=True).differences
+    def poll(
+        self, reader: Client, expected: Iterable[str] = (), *, photos: bool = True
+    ) -> Differences:
+        """Do what `refresh` does without a new generation, and return what others have changed.
 
-    def _read(self, reader: Client, expected: Iterable[str], *, is_poll: bool) -> Refreshed:
+        Without `photos`, an account with a photo keeps its cached attributes, the password's date
+        among them, unless its names, address or groups have changed.
+        """
+        return self._read(reader, expected, is_poll=True, photos=photos).differences
+
+    def _read(
+        self, reader: Client, expected: Iterable[str], *, is_poll: bool, photos: bool = True
+    ) -> Refreshed:
         with self._refreshing:
             began = self._clock.monotonic()
             with self._lock:
@@ -127,13 +135,20 @@ class Mirror:
                 ids_help = is_poll or self._slow or not self._generation
                 known = [*self._picture.users, *expected] if ids_help else []
             try:
-                directory = reader.read_directory(known)
+                if photos or self._shown_since is None:
+                    directory, since = reader.read_directory(known), began
+                else:
+                    directory = reader.read_directory_without_photos(known, self._with_groups)
+                    since = self._shown_since
                 self._require_admin(directory)
-                return self._take_over(Picture.of(directory, self._index), began, is_poll=is_poll)
+                return self._take_over(Picture.of(directory, self._index), since, is_poll=is_poll)
             finally:
                 with self._lock:
                     self._changes = None
                     self._slow |= self._clock.monotonic() - began > SLOW_READ_SECONDS
+
+    def _with_groups(self, user_id: str) -> tuple[User | None, frozenset[int]]:
+        return self.user(user_id), self.groups_of(user_id)
 
     def _require_admin(self, directory: Directory) -> None:
         for group in directory.groups:
@@ -141,8 +156,8 @@ class Mirror:
                 return
         raise NotAdmin(f"{self._own_user} is not in {LLDAP_ADMIN}")
 
-    def _take_over(self, fresh: Picture, began: float, *, is_poll: bool) -> Refreshed:
-        """Show `fresh`, which may be of before or after each of our own changes since `began`."""
+    def _take_over(self, fresh: Picture, since: float, *, is_poll: bool) -> Refreshed:
+        """Show `fresh`, which may be of before or after each of our own changes during its read."""
         with self._lock:
             changes = self._changes or []
             for change in changes:
@@ -151,7 +166,7 @@ class Mirror:
             if self._shown_since is not None:
                 differences.add(self._picture, fresh)
             self._picture, fresh = fresh, self._picture  # the old one is freed after the lock
-            self._shown_since = began
+            self._shown_since = since
             self._generation += not is_poll
             changed = {
                 kind: frozenset(change.name for change in changes if change.kind == kind)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import Any, TypedDict, TypeVar, Unpack
 
 from lldap import answers, documents
-from lldap.bulk import BulkReader
+from lldap.bulk import BulkReader, Cached
 from lldap.classify import Asked
 from lldap.documents import Document
 from lldap.errors import NotFound, Unsupported
@@ -81,6 +81,18 @@ class Client:
         """
         return self._bulk.directory({user_key(user) for user in known})
 
+    def read_directory_without_photos(self, known: Iterable[str], cached: Cached) -> Directory:
+        """Do the same, but take the attributes of accounts with photos from `cached`.
+
+        Such an account is read whole if its names, address, uuid or groups have changed.
+        """
+        return self._bulk.directory({user_key(user) for user in known}, cached)
+
+    @property
+    def photo_bytes(self) -> int:
+        """Return how many bytes `read_directory_without_photos` saves, as of the last read."""
+        return sum(self._bulk.photo_sizes().values())
+
     def account_states(self, user_ids: Iterable[str]) -> dict[str, AccountState]:
         """Return the states of those users that exist, by their ids as lldap stores them.
 
@@ -106,6 +118,13 @@ class Client:
         """Read the ids and names of the groups that the operator's own account is in."""
         return self.user_groups(self._session.login().username)
 
+    def own_group_uuids(self) -> dict[str, str]:
+        """Read the uuids of those groups by their names, without the account's attributes."""
+        own = self._session.login().username
+        return self._call(
+            documents.GROUP_UUIDS_OF_USER, _user_id(own), answers.group_uuids, user=own
+        )
+
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
         """Read a user, and the ids and names of its groups. Raises NotFound.
 
@@ -118,10 +137,8 @@ class Client:
                 raise NotFound(f"lldap has no user {user_id}, but one with a similar id")
             return _that_user(user, user_id), answers.group_names(groups)
 
-        # The only argument in which lldap decodes per cent signs.
-        argument = {"userId": user_id.replace("%", "%25")}
         with self._bulk.lock_if_large(user_key(user_id)):
-            return self._call(documents.USER, argument, read, user=user_id)
+            return self._call(documents.USER, _user_id(user_id), read, user=user_id)
 
     def find_user_by_email(self, email: str) -> str | None:
         """Return the id of the user with that e-mail in any letter case, or None."""
@@ -310,6 +327,11 @@ class Client:
         """Send a document, and return what `read` makes of the answer."""
         data = self._session.graphql(document, variables, Asked(document.name, **named))
         return answers.understood(document.name, read, data.get(document.name))
+
+
+def _user_id(user_id: str) -> dict[str, str]:
+    """Return the argument of the query `user`, the only one in which lldap decodes per cent."""
+    return {"userId": user_id.replace("%", "%25")}
 
 
 def _confirmed(success: Mapping[str, object]) -> None:

@@ -6,9 +6,11 @@ from collections.abc import Callable, Iterable
 
 from controller.dispatch.gate import CHECK_SECONDS
 from controller.process.clock import Clock
-from lldap import Client, Mirror, NotAdmin, Session
+from lldap import Client, LoginRefused, Mirror, NotAdmin, NotFound, Session
 from lldap.differences import Differences
 from lldap.names import LLDAP_ADMIN
+
+LONGEST_LOGIN_PAUSE = 120.0  # Each refused login costs lldap a key stretching and lines of its log.
 
 
 class Connection:
@@ -43,11 +45,17 @@ class Connection:
         self._on_refresh = on_refresh
         self._clock = clock
         self._is_admin = True  # as far as it is known
+        self._refused_since: float | None = None
+        self._next_login_at = 0.0
         self._reading = threading.Lock()  # guards the writes of all below
         self._server: str | None = None  # the uuid of lldap_admin at the last refresh
         self._durations: deque[float] = deque(maxlen=2)
         self.read_at = clock.monotonic()
         """When the last bulk read ended."""
+        self.photos_read_at = self.read_at
+        """When the last bulk read with all attributes ended."""
+        self.photo_bytes = 0
+        """How many bytes a poll without photos saves."""
         self.read_seconds = 0.0
         """How long the quicker of the last two bulk reads took: one slow read may be chance."""
 
@@ -55,8 +63,7 @@ class Connection:
         """Raise if the operator lacks its rights, and read all of lldap if it is another one."""
         if self._clock.monotonic() < self.read_at + CHECK_SECONDS:
             return  # A bulk read has just shown both.
-        admins = self._require_admin()
-        if self._client.group(admins).uuid != self._server:
+        if self._require_admin() != self._server:
             self.refresh()
 
     def probe(self) -> None:
@@ -65,10 +72,19 @@ class Connection:
         A new login, whose token has the roles as they are now, and the operator's own groups. An
         account that was seen to lack its rights is not logged in again and again until it has
         them: lldap answers for its groups from the database, whatever the token says.
+
+        After a refused login the pause doubles, until the password in the Secret changes.
         """
+        now, refusal = self._clock.monotonic(), self._session.refusal()
+        if refusal is None or self._refused_since is None:
+            self._refused_since = now
+        elif now < self._next_login_at:
+            raise refusal
+        self._next_login_at = now + min(now - self._refused_since, LONGEST_LOGIN_PAUSE)
         if not self._is_admin:
             self._require_admin()
         self._session.renew()
+        self._refused_since = None
         self._require_admin()
         self._refresh(lambda _: None)  # Every object is compared when the gate opens.
 
@@ -76,12 +92,12 @@ class Connection:
         """Read all of lldap into the mirror. Changes that are made meanwhile are kept."""
         self._refresh(self._on_differences)
 
-    def poll(self) -> None:
+    def poll(self, *, photos: bool = True) -> None:
         """Do the same without the work that follows a refresh, such as testing passwords."""
         with self._reading:
             began = self._clock.monotonic()
-            differences = self._mirror.poll(self._client, self._expected())
-            self._note_read(began)
+            differences = self._mirror.poll(self._client, self._expected(), photos=photos)
+            self._note_read(began, photos=photos)
             if self._mirror.server_uuid == self._server:
                 self._on_differences(differences)
                 return
@@ -99,16 +115,21 @@ class Connection:
         if before not in {None, self._server}:
             self._on_replaced()
 
-    def _note_read(self, began: float) -> None:
-        self.read_at = self._clock.monotonic()
+    def _note_read(self, began: float, *, photos: bool = True) -> None:
+        self.read_at, self.photo_bytes = self._clock.monotonic(), self._client.photo_bytes
+        if photos:
+            self.photos_read_at = self.read_at
         self._durations.append(self.read_at - began)
         self.read_seconds = min(self._durations)
 
-    def _require_admin(self) -> int:
-        """The id of lldap_admin, by the operator's own groups as they are now."""
-        groups = self._client.own_groups()
-        found = [group_id for group_id, name in groups.items() if name == LLDAP_ADMIN]
-        self._is_admin = bool(found)
-        if not found:
+    def _require_admin(self) -> str:
+        """Return the uuid of lldap_admin, by the operator's own groups as they are now."""
+        try:
+            uuid = self._client.own_group_uuids().get(LLDAP_ADMIN)
+        except NotFound:  # A token outlives its account.
+            own = self._session.login().username
+            raise LoginRefused(f"lldap has no account {own}", username=own) from None
+        self._is_admin = uuid is not None
+        if uuid is None:
             raise NotAdmin(f"the operator's own account is not in {LLDAP_ADMIN}")
-        return found[0]
+        return uuid

@@ -186,7 +186,7 @@ def test_polling_can_be_switched_off(bed, setting):
     bed.rest()
     bed.set_email("bob", "other@example.org")
     bed.run(500, step=5)
-    assert set(bed.calls) == set(CHECK)
+    assert set(bed.calls) == {"user"}
     assert bed.operator.poller.interval == 0
 
 

@@ -1,0 +1,51 @@
+"""The operator is patient with a refused login, and says what to do."""
+
+import pytest
+
+from controller.commands.connections import AdminCredentials
+from lldap import Session
+from tests.support.accounts import LOGIN, calls_of
+from tests.support.bed import Bed
+from tests.support.directory import Directory
+
+RIGHT = "kubernetes's own password"
+
+
+def start(readings):
+    """Run as `kubernetes`. `readings` are those of the password file."""
+    bed, own = Bed(own_user="kubernetes"), AdminCredentials(lambda: readings, "kubernetes")
+    Directory(bed).make_user("kubernetes", "lldap_admin")
+    options = {"clock": bed.clock, "call_seconds": 8, "retry_login": own.switch_reading}
+    bed.start(session=Session(bed.lldap_transport, own, **options))
+    return bed
+
+
+@pytest.mark.parametrize("readings", [["wrong"], ["wrong", "wrong\n"]])
+def test_a_day_has_few_refused_logins_and_a_corrected_secret_is_tried_at_once(readings):
+    readings = list(readings)
+    bed = start(readings)
+    end = bed.clock.monotonic() + 86_400
+    while bed.clock.monotonic() < end:
+        bed.clock.advance(bed.operator.gate.step())
+    assert 600 < len(calls_of(bed, LOGIN)) < 1_500
+    readings[:] = [RIGHT]
+    bed.operator.gate.step()
+    assert bed.operator.gate.is_open
+
+
+@pytest.mark.parametrize("is_demoted_first", [False, True])
+def test_a_deleted_account_is_named_and_works_within_two_minutes_of_its_return(is_demoted_first):
+    bed = start([RIGHT])
+    bed.run(5)
+    if is_demoted_first:
+        Directory(bed).remove("kubernetes", "lldap_admin")
+        bed.run(10)
+    Directory(bed).delete_user("kubernetes")
+    bed.run(1000, step=20)
+    bed.user("alice")
+    bed.run(3)
+    for words in ("login as kubernetes", "if it is missing", "docs/run/locked-out.md"):
+        assert words in bed.message("LldapUser", "alice")
+    Directory(bed).make_user("kubernetes", "lldap_admin")
+    bed.run(125, step=5)
+    assert bed.ready("LldapUser", "alice") == ("True", "Verified")

@@ -1,0 +1,70 @@
+"""Polls leave photos off the wire, and still notice what decides access."""
+
+import pytest
+
+from tests.controller.watching.test_polling import POLL, Office
+from tests.support.pictures import picture
+
+DAY, RESYNC = 86_400, 600
+
+
+def office(photo_bytes=480_000):
+    """Six accounts have a photo, the operator's own among them."""
+    bed = Office()
+    for name in ("carol", "dave", "erin"):
+        bed.directory.make_user(name)
+    for name in ("admin", "alice", "bob", "carol", "dave", "erin"):
+        bed.directory.set_attribute(name, "avatar", picture(photo_bytes))
+    bed.rest()
+    return bed
+
+
+@pytest.mark.parametrize("photo_bytes", [14_000, 290_000, 480_000])
+def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes):
+    bed, sizes = office(photo_bytes), []
+
+    def count(call, forward):
+        response = forward(call)
+        sizes.append(len(response.body))
+        return response
+
+    bed.lldap.hooks.append(count)
+    bed.run(RESYNC, step=5)
+    assert 6 * photo_bytes < sum(sizes) < 1e9 * RESYNC / DAY
+    assert bed.mutations() + bed.api_writes() == []
+
+
+def test_members_addresses_and_accounts_are_noticed_by_the_next_poll():
+    bed = office()
+    bed.list_seconds, declared = 0.15, bed.email("bob")  # lldap loads the photos all the same.
+    bed.rest()
+    assert bed.operator.poller.interval == POLL
+    bed.directory.add("carol", "staff")
+    bed.directory.make_user("finn", "staff")
+    bed.directory.delete_user("alice")
+    bed.set_email("bob", "other@example.org")
+    bed.run(POLL + 1)
+    assert bed.directory.members("wiki") == {"alice", "carol", "finn"}
+    assert bed.email("bob") == declared
+
+
+def test_only_an_account_with_a_photo_waits_for_its_attributes():
+    bed, names = office(100_000), ("bob", "finn")
+    bed.user("finn")
+    bed.settle()
+    bed.operator.directory.refresh()
+    for name in names:
+        bed.directory.set_mark(name, None)
+    bed.run(POLL)
+    assert [name for name in names if bed.directory.mark(name)] == ["finn"]
+    bed.run(120, step=5)
+    assert bed.directory.mark("bob")
+
+
+def test_a_disabled_account_with_a_photo_loses_a_new_password_within_a_minute():
+    bed = office()
+    bed.user("bob", disabled=True)
+    bed.rest()
+    bed.lldap.set_password("bob", "from an open session")
+    bed.run(60, step=5)
+    assert bed.login("bob", "from an open session") == 401
