@@ -7,7 +7,7 @@ import argparse
 from collections.abc import Callable
 from typing import NamedTuple
 
-from controller.commands.flags import entries, manifests, migrate
+from controller.commands.flags import entries, manifests, migrate, people
 
 PROGRAM = "lldap-operator"
 PLUGIN = "kubectl lldap"
@@ -47,6 +47,54 @@ COMMANDS = {
         "LLDAP_ADMIN_PASSWORD or in a file.",
         "0 after SIGTERM or Ctrl-C, 1 when the Lease was lost or a thread died, 2 when the "
         "configuration cannot be used",
+    ),
+    "create": Command(
+        "create.command",
+        "write the manifest of a new user, group or application",
+        "Prints a manifest, or adds it to the folder of an export. Applies nothing.",
+        "0 written, 1 it exists or was not written, 2 wrong input",
+        (
+            "user carol --email carol@example.org --group family",
+            "application wiki -n apps --output accounts",
+        ),
+        people.add_create,
+        operands="KIND NAME",
+        settings=_OF_THE_CLUSTER,
+        finds_operator=False,
+    ),
+    "password": Command(
+        "people.password",
+        "print a generated password",
+        "Waits until the generated password of an account works, and prints it.",
+        "0 printed, 1 there is none, 2 an error",
+        ("carol", "svc-wiki --timeout 5m"),
+        people.add_account,
+        operands="NAME",
+        settings=_OF_THE_CLUSTER,
+        finds_operator=False,
+    ),
+    "reset-password": Command(
+        "people.reset",
+        "give a person a new first password",
+        "Replaces a person's password with a new first password, and prints that.",
+        "0 reset, 1 refused or not done in time, 2 an error",
+        ("carol", "carol --yes"),
+        people.add_confirmed,
+        operands="NAME",
+        settings=_OF_THE_CLUSTER,
+        finds_operator=False,
+    ),
+    "disable": Command(
+        "people.disable",
+        "lock a person out",
+        "Sets spec.disabled so that Flux and Argo CD keep it, and waits until the account has lost "
+        "its password and groups.",
+        "0 disabled, 1 refused or not done in time, 2 an error",
+        ("carol", "carol --yes"),
+        people.add_confirmed,
+        operands="NAME",
+        settings=_OF_THE_CLUSTER,
+        finds_operator=False,
     ),
     "doctor": Command(
         "doctor.command",

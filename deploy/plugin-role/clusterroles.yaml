@@ -1,4 +1,4 @@
-# What `kubectl lldap` needs to read. docs/run/plugin.md says how to bind these roles.
+# What `kubectl lldap` needs. docs/run/plugin.md says how to bind these roles.
 # Bind this one with a ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -62,3 +62,18 @@ rules:
   - apiGroups: [""]
     resources: [pods/portforward]
     verbs: [get, create]
+---
+# For `password`, `reset-password` and `disable`, which need none of the roles above. Bind it with a
+# RoleBinding in the namespace of your people, and never in the operator's. Its holder can take over
+# every account of that namespace, an admin's too.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: lldap-operator-help-desk
+rules:
+  - apiGroups: [lldap-operator.lukidoescode.com]
+    resources: [lldapusers]
+    verbs: [get, list, patch]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get]

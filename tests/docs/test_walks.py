@@ -90,17 +90,19 @@ def test_a_reader_gets_through_the_page(page, tmp_path):
 @pytest.mark.slow
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 def test_the_commands_for_a_reset_print_no_password_if_the_reset_is_ignored(tmp_path):
-    page = DOCS / "guides/joining-and-leaving.md"
+    page = DOCS / "reference/commands.md"
     (reset,) = (each.text for each in blocks(page) if "passwordResetAt" in each.text)
     with walk(tmp_path, setup=setup_of(page)) as reader:
-        reader.go(page, stop="## A forgotten password")
+        reader.go(page)
         bed = reader.bed
-        bed.merge("LldapUser", "carol", {"spec": {"disabled": True}}, "people")
+        bed.merge("LldapUser", "bob", {"spec": {"disabled": True}}, "people")
         bed.run(3)
-        password = b64decode(bed.get("Secret", "carol-password", "people")["data"]["password"])
-        pasted = "set +e\n" + reset.replace(" wait ", " wait --timeout=2s ")
+        password = b64decode(bed.get("Secret", "bob-password", "people")["data"]["password"])
+        pasted = "set +e\n" + reset.replace("$(date +%s)", "again").replace(
+            " wait ", " wait --timeout=2s "
+        )
         code, output = reader.shell.run(pasted, bed.step)
-        assert "has reset nothing" in bed.message("LldapUser", "carol", "people")
+        assert "has reset nothing" in bed.message("LldapUser", "bob", "people")
         assert (code, password.decode() in output) == (1, False)
 
 

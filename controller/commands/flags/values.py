@@ -32,6 +32,16 @@ def namespace(text: str) -> str:
         raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
 
 
+def seconds(text: str) -> float:
+    """Parse a time such as 30, 30s or 2m."""
+    from controller.configuration import values
+
+    try:
+        return values.positive_seconds(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error).removesuffix(".")) from None
+
+
 def path(text: str) -> "Path":
     """Parse the path of a file or folder."""
     from pathlib import Path

@@ -84,10 +84,10 @@ class Folder:
         changed = {file: text for file, text in texts.items() if text is not None}
         if not dry_run:
             for path, manifest in created.items():
-                _write(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
+                write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
             for file, text in changed.items():
                 is_secret = any(manifest.kind == SECRET for _, manifest in updates[file])
-                _write(file.path, file.encode(text), is_secret=is_secret)
+                write_file(file.path, file.encode(text), is_secret=is_secret)
         files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
         verb = "to write" if dry_run else "written"
         self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
@@ -169,7 +169,8 @@ def _with_objects(value: Any, merged: Mapping[int, object]) -> object:  # noqa: 
     return {**value, "items": [_with_objects(item, merged) for item in value["items"]]}
 
 
-def _write(path: Path, content: bytes, *, is_secret: bool) -> None:
+def write_file(path: Path, content: bytes, *, is_secret: bool) -> None:
+    """Replace a file in one step. Raises OutputError."""
     target = path.resolve()  # a link stays one
     temporary = target.with_name(f".{os.getpid()}.tmp")
     try:

@@ -1,0 +1,1 @@
+"""`create` writes the manifests that the guides recommend."""

@@ -1,0 +1,86 @@
+"""Makes the manifest of a person, a group or an application from a command line."""
+
+import argparse
+import json
+from typing import Any, Final
+
+from controller.api import (
+    API_VERSION,
+    DEFAULT_INSTANCE,
+    INSTANCE_LABEL,
+    LLDAP_GROUP,
+    LLDAP_USER,
+    Kind,
+    PasswordPolicy,
+)
+from controller.api.names import ProfilePolicy
+from controller.api.specs import find_violations
+from controller.commands.migrate.manifest import Manifest
+from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
+from controller.configuration.config import flag_of, mistaken
+from controller.ownership.entries import is_reserved
+from lldap.names import group_key, user_key
+
+_FLAGS: Final = {"email": "--email", "displayName": "--display-name", "groups": "--group"}
+
+
+def manifest_of(arguments: argparse.Namespace, namespace: str, instance: str) -> Manifest:
+    """Return the manifest. Raises ConfigError for what the API server would refuse."""
+    if arguments.kind == "group":
+        kind, spec, names = LLDAP_GROUP, _group(arguments), ObjectNames("group")
+        key = group_key(spec["displayName"])
+    else:
+        kind, spec, names = LLDAP_USER, _user(arguments), ObjectNames("user", LONGEST_OF_USERS)
+        key = user_key(spec["username"])
+    try:
+        json.dumps(spec, ensure_ascii=False).encode()
+    except UnicodeError:
+        raise mistaken("LANG", "does not fit the command line. Use UTF-8") from None
+    for error in find_violations(kind.spec, spec, "spec"):
+        field = error.field.removeprefix("spec.").partition("[")[0]
+        raise mistaken(_FLAGS.get(field, "NAME") if kind is LLDAP_USER else "NAME", error.reason)
+    return new_manifest(kind, f"{namespace}/{names.give([key])[key]}", spec, instance)
+
+
+def new_manifest(kind: Kind, key: str, spec: dict[str, Any], instance: str) -> Manifest:
+    """Return the manifest of the object NAMESPACE/NAME."""
+    namespace, _, name = key.partition("/")
+    metadata: dict[str, Any] = {"name": name, "namespace": namespace}
+    if instance != DEFAULT_INSTANCE:
+        metadata["labels"] = {INSTANCE_LABEL: instance}
+    return Manifest(
+        {"apiVersion": API_VERSION, "kind": kind.kind, "metadata": metadata, "spec": spec}
+    )
+
+
+def _group(arguments: argparse.Namespace) -> dict[str, Any]:
+    for option in ("email", "display_name", "group"):
+        if getattr(arguments, option):
+            raise mistaken(flag_of(option), "is for users and applications. Leave it out")
+    if is_reserved(arguments.name):
+        raise mistaken("NAME", "begins with lldap_, as lldap's own groups do. Choose another")
+    return {"displayName": arguments.name}
+
+
+def _user(arguments: argparse.Namespace) -> dict[str, Any]:
+    groups = list({group_key(each): each for each in arguments.group or ()}.values())
+    spec = {
+        "username": arguments.name,
+        "email": arguments.email,
+        "displayName": arguments.display_name,
+    }
+    if arguments.kind == "user":
+        if not arguments.email:
+            raise mistaken("--email", "is missing. lldap needs an address for each user")
+        spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
+        spec["profilePolicy"] = ProfilePolicy.INITIAL_ONLY.value
+    else:
+        if not arguments.namespace:
+            raise mistaken("--namespace", "is missing. Name the one in which the application runs")
+        # With its present username, the application would lose its password at once.
+        spec["username"] = name = f"svc-{arguments.name.removeprefix('svc-')}"
+        spec["email"] = arguments.email or f"{name.replace(' ', '-')}@example.org"
+        spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
+        spec["secretTemplate"] = {"annotations": {"reloader.stakater.com/match": "true"}}
+        groups = groups or ["lldap_strict_readonly"]
+    return {field: value for field, value in {**spec, "groups": groups}.items() if value}

@@ -1,0 +1,60 @@
+"""The flags of `create`, and of the commands for one account."""
+
+import argparse
+
+from controller.commands.flags import values
+
+
+def add_create(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `create`."""
+    parser.add_argument(
+        "kind", choices=("user", "group", "application"), metavar="KIND", help="%(choices)s"
+    )
+    parser.add_argument(
+        "name", metavar="NAME", help="The name in lldap. An application gets svc-NAME."
+    )
+    parser.add_argument("--email", metavar="ADDRESS", help="Required for a user.")
+    parser.add_argument("--display-name", metavar="NAME", help="The name that applications show.")
+    parser.add_argument(
+        "--group",
+        action="append",
+        metavar="NAME",
+        help="Repeatable. An application's default is lldap_strict_readonly. One that sets "
+        "passwords needs lldap_password_manager.",
+    )
+    parser.add_argument(
+        "-n",
+        "--namespace",
+        type=values.namespace,
+        metavar="NAME",
+        help="Required for an application: where it runs. Default: that of the people in DIR, "
+        "else people.",
+    )
+    parser.add_argument(
+        "--output", type=values.folder, metavar="DIR", help="Write DIR/NAMESPACE/KIND/NAME.yaml."
+    )
+
+
+def add_account(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of a command that finds an LldapUser and waits for the operator."""
+    parser.add_argument("name", metavar="NAME", help="The username in lldap.")
+    parser.add_argument(
+        "-n",
+        "--namespace",
+        type=values.namespace,
+        metavar="NAME",
+        help="Of the LldapUser. Default: any.",
+    )
+    parser.add_argument(
+        "--timeout",
+        type=values.seconds,
+        default=60.0,
+        metavar="TIME",
+        help="How long to wait for the operator. Default: 60s.",
+    )
+
+
+def add_confirmed(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of such a command that asks first."""
+    add_account(parser)
+    parser.add_argument("-y", "--yes", action="store_true", help="Do not ask.")

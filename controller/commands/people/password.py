@@ -1,0 +1,112 @@
+"""`password` prints a generated password once the operator has tested it."""
+
+import argparse
+import base64
+from typing import Final
+
+from controller.api import PasswordPolicy
+from controller.api.names import RESET_PASSWORD_ANNOTATION, PasswordState
+from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
+from controller.api.reasons import Reason
+from controller.commands.output import say
+from controller.commands.people.users import (
+    PASSING,
+    RefusedError,
+    Users,
+    command_for,
+    describe_state,
+    reason_of,
+    reporting,
+    require_active,
+)
+from controller.commands.servers import Servers
+from controller.harness import Resource
+from controller.kubernetes.client import Kube
+from controller.kubernetes.secrets import Secrets
+from controller.login.record import GENERATING, reset_digest
+from controller.login.status import PasswordStatus
+from controller.ownership.entries import claim_of
+
+_WHY_NONE: Final = {
+    PasswordState.CHANGED.value: "has changed the first password, so its Secret is gone",
+    PasswordState.INITIAL.value: "has a first password, but its Secret was deleted",
+}
+
+
+@reporting
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command and return its exit code."""
+    users = Users(servers)
+    say(wait_for_password(servers, users, users.find(arguments.name)))
+    return 0
+
+
+def wait_for_password(servers: Servers, users: Users, user: Resource) -> str:
+    """Return the generated password when it works. Raises RefusedError."""
+    return next(filter(None, (_tested_password(servers, each) for each in users.watch(user))))
+
+
+def require_enabled(user: Resource) -> None:
+    """Raise RefusedError if the account is to have no password."""
+    if user.spec.get("disabled") or reason_of(user) == Reason.EXPIRED:
+        field = "disabled" if user.spec.get("disabled") else "expiresAt"
+        raise RefusedError(
+            f"{claim_of(user)} is locked out by spec.{field} of LldapUser {user.key}, and gets no "
+            "password. Remove that field first"
+        )
+
+
+def describe_policy(user: Resource) -> str:
+    """Say how the account gets a password under a policy other than GenerateOnce."""
+    policy = user.spec.get("passwordPolicy")
+    secret = f"{user.namespace}/{password_secret_ref(user.raw).get('name')}"
+    match policy:
+        case PasswordPolicy.IGNORE:
+            advice = (
+                "Set a password in lldap's web UI. Or apply passwordPolicy: GenerateOnce, which "
+                f"keeps the present password, and run {command_for('reset-password', user)}"
+            )
+        case PasswordPolicy.GENERATE:
+            advice = f"For a new password, delete Secret {secret}, and restart the application"
+        case _:
+            advice = f"Its password comes from your own Secret {secret}: read or change it there"
+    return f"LldapUser {user.key} has passwordPolicy {policy}. {advice}"
+
+
+def read_secret(servers: Servers, user: Resource) -> Resource | None:
+    """Return the Secret that the user names, if it exists."""
+    rest = servers.rest
+    found = Secrets(rest, Kube(rest)).read(user.namespace, password_secret_ref(user.raw)["name"])
+    return None if found is None else Resource(found)
+
+
+def password_in(secret: Resource | None, user: Resource) -> str:
+    """Return the user's password, or "" if the Secret has none."""
+    data = (secret.raw.get("data") if secret else None) or {}
+    key = password_secret_ref(user.raw).get("key", DEFAULT_KEY)
+    return base64.b64decode(data.get(key, "")).decode(errors="replace")
+
+
+def _tested_password(servers: Servers, user: Resource) -> str:
+    """Return the password, or "" while the operator may still set or test it."""
+    policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
+    require_enabled(user)
+    if policy not in GENERATING:
+        raise RefusedError(describe_policy(user))
+    require_active(user)
+    if reason_of(user) in PASSING:
+        return ""
+    if reason_of(user) != Reason.VERIFIED or status.invalid_date:
+        raise RefusedError(describe_state(user))
+    if policy == PasswordPolicy.GENERATE_ONCE:
+        asked = user.annotations.get(RESET_PASSWORD_ANNOTATION)
+        if asked and reset_digest(asked) != status.observed_reset:
+            return ""
+        if status.state != PasswordState.INITIAL or not status.generated_secret:
+            why = _WHY_NONE.get(status.state or "", "has no password that the operator made")
+            reset = command_for("reset-password", user)
+            raise RefusedError(f"{claim_of(user)} {why}. For a new password, run {reset}")
+    # A Secret is written before its password is set. The status names the version that was tested.
+    secret = read_secret(servers, user)
+    version = secret and {"uid": secret.uid, "resourceVersion": secret.resource_version}
+    return password_in(secret, user) if status.hash and status.secret == version else ""

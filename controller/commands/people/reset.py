@@ -1,0 +1,106 @@
+"""`reset-password` replaces a person's password with a new first password."""
+
+import argparse
+import secrets
+
+from controller.api import PasswordPolicy
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from controller.api.passwordsecret import password_secret_ref
+from controller.api.reasons import Reason
+from controller.commands.output import complain, say
+from controller.commands.people.password import (
+    describe_policy,
+    password_in,
+    read_secret,
+    require_enabled,
+    wait_for_password,
+)
+from controller.commands.people.users import (
+    WORKING,
+    RefusedError,
+    Users,
+    command_for,
+    confirm,
+    describe_state,
+    reason_of,
+    reporting,
+    require_active,
+)
+from controller.commands.servers import Servers
+from controller.commands.words import printable
+from controller.harness import Object, Resource
+from controller.kubernetes.secrets import is_generated
+from controller.login.record import SETTING_ONCE, reset_digest
+from controller.login.status import PasswordStatus
+from controller.ownership.entries import claim_of
+from informers import ApiFailure
+
+
+@reporting
+def main(arguments: argparse.Namespace, servers: Servers) -> int:
+    """Run the command and return its exit code."""
+    users = Users(servers)
+    user = next(filter(_can_be_reset, users.watch(users.find(arguments.name))))
+    _check_secret(servers, user)
+    confirm(servers, f"destroys the password of {claim_of(user)} (LldapUser {user.key})")
+    # A value that was used before resets nothing, so the time alone would not do.
+    value = f"{servers.clock.now():%Y-%m-%dT%H:%M:%SZ}-{secrets.token_hex(3)}"
+    user = users.patch(user, _annotation(value))
+    try:
+        user = next(each for each in users.watch(user) if _is_done(each, value))
+    except BaseException:  # Ctrl-C too: otherwise the password would go when nobody expects it.
+        _withdraw(users, user)
+        raise
+    complain("The password was reset. A browser that is logged in stays logged in.")
+    if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
+        say(password_in(read_secret(servers, user), user))
+    else:
+        say(wait_for_password(servers, users, user))
+    return 0
+
+
+def _can_be_reset(user: Resource) -> bool:
+    """Return False while the operator works on the object. Raises RefusedError."""
+    require_enabled(user)
+    if user.spec.get("passwordPolicy") not in SETTING_ONCE:
+        raise RefusedError(describe_policy(user))
+    require_active(user)
+    if reason_of(user) not in {*WORKING, Reason.VERIFIED}:
+        raise RefusedError(describe_state(user))
+    return reason_of(user) == Reason.VERIFIED
+
+
+def _check_secret(servers: Servers, user: Resource) -> None:
+    """Read the Secret first, so that nobody resets a password that they could not see."""
+    secret = read_secret(servers, user)
+    words = f"Secret {user.namespace}/{password_secret_ref(user.raw)['name']}"
+    if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
+        if not password_in(secret, user):
+            raise RefusedError(f"InitialOnly takes the password from {words}. Put one there first")
+    elif secret is not None and not is_generated(secret):
+        raise RefusedError(
+            f"the operator did not make {words}, and will not write it. Delete it, or name another "
+            f"in spec.passwordSecretRef of LldapUser {user.key}"
+        )
+
+
+def _is_done(user: Resource, value: str) -> bool:
+    status = PasswordStatus(user.recorded)
+    if status.done_reset == reset_digest(value):
+        return True
+    if _can_be_reset(user) and status.observed_reset == reset_digest(value):
+        raise RefusedError(describe_state(user))
+    return False
+
+
+def _withdraw(users: Users, user: Resource) -> None:
+    outcome = "was withdrawn. If the operator had received it already"
+    try:
+        users.patch(user, _annotation(None))
+    except ApiFailure:
+        outcome = "could not be withdrawn. If the operator does it"
+    complain(f"The reset {outcome}, {printable(command_for('password', user))} has the password.")
+
+
+def _annotation(value: str | None) -> Object:
+    return {"metadata": {"annotations": {RESET_PASSWORD_ANNOTATION: value}}}

@@ -1,0 +1,168 @@
+"""`password`, `reset-password` and `disable`."""
+
+import io
+from unittest.mock import Mock
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from sandbox.lldap.faults import refuse
+from tests.support.docsetups import own_password
+from tests.support.kubebed import status_answer
+from tests.support.lldap_session import log_in
+
+BOBS = own_password("bob")
+
+
+def change_bob(admin, **body):
+    admin.bed.merge("LldapUser", "bob", body, "people")
+
+
+def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admin):
+    admin.bed.user("carol", "apps", object="other-name", passwordPolicy="GenerateOnce")
+    code, out, err = admin.run("password Carol")
+    assert (code, err, admin.can_log_in("carol", out)) == (0, "", True)
+    log_in(admin.bed.lldap).register("carol", "her own password", stretch=admin.bed.stretch)
+    admin.bed.run(20)
+    code, out, err = admin.run("password carol")
+    assert (code, out) == (1, "")
+    assert "has changed the first password" in err
+    assert "`kubectl lldap reset-password carol -n apps`" in err
+
+
+def test_a_password_that_is_being_replaced_is_not_printed(admin):
+    bed = admin.bed
+    first = admin.run("reset-password bob --yes")[1]
+    bed.annotate("LldapUser", "bob", RESET_PASSWORD_ANNOTATION, "by hand", "people")
+    second = admin.run("password bob")[1]
+    assert (admin.can_log_in("bob", first), admin.can_log_in("bob", second)) == (False, True)
+    bed.user("wiki", "apps", passwordPolicy="Generate")
+    first = admin.run("password wiki")[1]
+    bed.admin.delete("/api/v1/namespaces/apps/secrets/wiki-password")
+    second = admin.run("password wiki")[1]
+    assert (admin.can_log_in("wiki", first), admin.can_log_in("wiki", second)) == (False, True)
+
+
+def test_an_exported_person_keeps_the_password_until_a_reset_which_needs_no_edit(admin):
+    assert "no password that the operator made" in admin.run("password bob")[2]
+    former = BOBS
+    for _ in range(2):
+        assert admin.can_log_in("bob", former)
+        code, out, err = admin.run("reset-password bob --yes")
+        assert (code, out.strip() in err) == (0, False)
+        admin.apply()
+        assert (admin.can_log_in("bob", former), admin.can_log_in("bob", out)) == (False, True)
+        former = out
+
+
+def test_initial_only_is_reset_to_its_secret(admin):
+    change_bob(admin, spec={"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "own"}})
+    assert "Secret people/own" in admin.run("reset-password bob --yes")[2]
+    admin.bed.secret("own", "what the admin chose", "people")
+    assert admin.run("reset-password bob --yes")[:2] == (0, "what the admin chose\n")
+    assert admin.can_log_in("bob", "what the admin chose")
+
+
+@pytest.mark.parametrize(
+    ("command", "change", "advice"),
+    [
+        ("reset-password", {"spec": {"passwordPolicy": "Ignore"}}, "in lldap's web UI"),
+        ("reset-password", {"spec": {"passwordPolicy": "Generate"}}, "delete Secret"),
+        ("reset-password", {"spec": {"disabled": True}}, "spec.disabled"),
+        ("reset-password", {"spec": {"expiresAt": "2020-01-01"}}, "spec.expiresAt"),
+        ("reset-password", {"spec": {"email": "alice@example.org"}}, "EmailConflict"),
+        ("reset-password", {"spec": {"passwordSecretRef": {"name": "own"}}}, "did not make"),
+        ("reset-password", {"metadata": {"annotations": {DRY_RUN_ANNOTATION: "true"}}}, "dry-run"),
+        ("disable", {"metadata": {"annotations": {PAUSED_ANNOTATION: "true"}}}, "paused"),
+    ],
+)
+def test_what_cannot_work_is_refused_at_once_without_a_change(admin, command, change, advice):
+    bed = admin.bed
+    bed.secret("own", "somebody's secret", "people")
+    change_bob(admin, **change)
+    bed.run(3)
+    before = bed.get("LldapUser", "bob", "people"), bed.clock.now()
+    code, out, err = admin.run(f"{command} bob --yes")
+    assert (code, out, advice in err) == (1, "", True), err
+    assert (bed.get("LldapUser", "bob", "people"), bed.clock.now()) == before
+
+
+@pytest.mark.parametrize("trouble", ["operator runs", "LldapUnavailable", "Forbidden", "Ctrl-C"])
+def test_a_reset_that_failed_does_not_happen_later(admin, trouble):
+    bed, before = admin.bed, admin.bed.api_transport.before
+    admin.is_operator_running = trouble not in {"operator runs", "Ctrl-C"}
+    if trouble == "LldapUnavailable":
+        bed.lldap.hooks.append(refuse)
+    if trouble == "Forbidden":
+        bed.api_transport.before = lambda call: (
+            status_answer(403, "Forbidden") if call.path.endswith("people/secrets") else None
+        )
+    if trouble == "Ctrl-C":
+        admin.wait = Mock(side_effect=SystemExit(130))
+        with pytest.raises(SystemExit):
+            admin.run("reset-password bob --yes")
+    else:
+        code, out, err = admin.run("reset-password bob --yes")
+        assert (code, out, trouble in err, "was withdrawn" in err) == (1, "", True, True), err
+    bed.lldap.hooks.clear()
+    bed.api_transport.before = before
+    if not admin.is_operator_running:
+        bed.start()
+    bed.run(90, step=5)
+    assert admin.can_log_in("bob", BOBS)
+    assert bed.ready("LldapUser", "bob", "people") == ("True", "Verified")
+
+
+@pytest.mark.parametrize("command", ["disable", "reset-password"])
+def test_only_a_yes_on_a_terminal_destroys_the_password(admin, monkeypatch, command):
+    for typed, is_terminal, code in (("y\n", False, 1), ("\n", True, 1), ("Y\n", True, 0)):
+        keyboard = Mock(wraps=io.StringIO(typed), **{"isatty.return_value": is_terminal})
+        monkeypatch.setattr("sys.stdin", keyboard)
+        ended, _, err = admin.run(f"{command} bob")
+        admin.bed.run(3)
+        assert (ended, admin.can_log_in("bob", BOBS)) == (code, bool(code))
+        assert "context home" in err
+        assert "LldapUser people/bob" in err
+
+
+def test_disabling_outlasts_an_apply_and_has_the_manager_that_flux_keeps(admin):
+    code, out, _ = admin.run("disable bob --yes --context=office")
+    assert (code, admin.can_log_in("bob", BOBS)) == (0, False)
+    assert "kubectl --context office -n people patch lldapuser bob" in out
+    admin.apply()
+    assert admin.bed.ready("LldapUser", "bob", "people") == ("True", "Disabled")
+    fields = admin.bed.get("LldapUser", "bob", "people")["metadata"]["managedFields"]
+    managers = [each["manager"] for each in fields if "f:disabled" in str(each)]
+    assert managers == ["flux-client-side-apply"]
+    assert admin.run("disable bob")[0] == 0, "there is nothing to ask the second time"
+    assert "the admin alice" in admin.run("disable alice")[2]
+
+
+def test_disabling_warns_of_a_file_that_undoes_it_and_works_for_an_expired_account(admin):
+    change_bob(admin, spec={"disabled": False, "expiresAt": "2020-01-01"})
+    code, _, err = admin.run("disable bob --yes")
+    assert (code, "the object had `disabled: false`" in err) == (0, True)
+
+
+def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):
+    admin.bed.lldap.hooks.append(refuse)
+    code, out, err = admin.run("disable bob --yes --timeout 10s")
+    assert (code, out, "MAY STILL LOG IN" in err, "LldapUnavailable" in err) == (1, "", True, True)
+    admin.bed.lldap.hooks.clear()
+    admin.bed.run(60, step=5)
+    assert not admin.can_log_in("bob", BOBS)
+
+
+def test_the_object_that_has_the_account_is_meant_and_an_instance_is_never_guessed(admin):
+    for name in ("bobb", "bob@example.org"):
+        assert 'the nearest is "bob"' in admin.run(f"disable {name} --yes")[2]
+    admin.bed.user("bob", "apps")
+    admin.bed.run(3)
+    assert "(LldapUser people/bob)" in admin.run("disable bob")[2]
+    assert "was not disabled" in admin.run("disable bob -n apps --yes")[2]
+    spec = {"username": "bob", "email": "b@example.org", "passwordPolicy": "Ignore"}
+    admin.bed.apply("LldapUser", "bob", spec, "auth", labels={INSTANCE_LABEL: "team"})
+    assert "auth/bob (instance team)" in admin.run("disable bob --yes")[2]
+    assert admin.can_log_in("bob", BOBS)
+    assert admin.run("disable bob --yes --lldap-instance default")[0] == 0

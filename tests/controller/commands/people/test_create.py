@@ -1,0 +1,94 @@
+"""`create` writes what validates and works, and takes nothing away."""
+
+import pytest
+import yaml
+
+from controller.configuration.config import ConfigError
+from tests.support.directory import Directory
+from tests.support.manifestfiles import validate
+
+READERS = "people/groups/default--lldap-strict-readonly.yaml"
+
+
+def files(admin):
+    return {path: path.read_bytes() for path in admin.folder.rglob("*.yaml")}
+
+
+def readers(admin):
+    return set(Directory(admin.bed).members("lldap_strict_readonly"))
+
+
+def test_a_new_person_and_group_validate_and_work(admin):
+    assert admin.create("group Büro")[0] == 0
+    assert admin.create("user no --email c@example.org --group büro --display-name 007")[0] == 0
+    assert not admin.bed.exists("LldapUser", "no", "people")
+    assert validate(paths=[admin.folder])[1][-1] == "5 objects, 0 mistakes, 0 warnings"
+    admin.apply()
+    assert admin.can_log_in("no", admin.run("password no")[1])
+    assert set(Directory(admin.bed).members("Büro")) == {"no"}
+    assert 'the nearest is "family"' in admin.create("user d --email d@b --group famly")[2]
+
+
+def test_printing_needs_no_cluster_and_gives_one_object(admin):
+    out = admin.run("create user carol --email carol@${DOMAIN}", cluster=False)[1]
+    assert yaml.safe_load(out)["spec"] == {
+        "username": "carol",
+        "email": "carol@${DOMAIN}",
+        "passwordPolicy": "GenerateOnce",
+        "profilePolicy": "InitialOnly",
+    }
+    _, out, err = admin.run("create application wiki -n apps --lldap-instance b", cluster=False)
+    assert list(yaml.safe_load(out)["metadata"]["labels"].values()) == ["b"]
+    assert "add apps to spec.allowedNamespaces of the LldapGroup b--lldap-strict-readonly" in err
+    assert validate(out)[0] == 0, validate(out)
+
+
+def test_a_copied_or_second_application_and_a_lost_namespace_take_nothing(admin):
+    bed = admin.bed
+    admin.create("application gate -n auth")
+    admin.apply()
+    text = (admin.folder / "auth/users/svc-gate.yaml").read_text()
+    (admin.folder / "z.yaml").write_text(text.replace("gate", "copy").replace("auth", "apps"))
+    admin.apply()
+    bed.run(90, step=10)
+    assert readers(admin) == {"svc-gate"}
+    group = admin.folder / READERS
+    group.write_bytes(before := b"# mine\r\n" + group.read_bytes().replace(b"\n", b"\r\n"))
+    admin.create("application wiki -n apps", cluster=False)
+    admin.create("application chat -n apps", cluster=False)
+    assert group.read_bytes() == before + b"    - apps\r\n"
+    assert validate(paths=[admin.folder])[0] == 0
+    admin.apply()
+    everybody = {"svc-gate", "svc-copy", "svc-wiki", "svc-chat"}
+    assert readers(admin) == everybody
+    bed.delete_namespace("people")
+    bed.run(700, step=50)
+    assert readers(admin) == everybody
+
+
+@pytest.mark.parametrize("cluster", [True, False])
+def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, cluster):
+    admin.create("application gate -n auth")
+    admin.apply()
+    (admin.folder / READERS).unlink()
+    assert "to do: add apps" in admin.create("application wiki -n apps", cluster=cluster)[2]
+    assert not (admin.folder / READERS).exists()
+
+
+def test_nothing_is_overwritten_or_declared_twice(admin):
+    (admin.folder / "people/users/bob.yaml").rename(admin.folder / "people/users/carol.yaml")
+    before = files(admin)
+    for line in ("BOB --email b@b -n apps", "carol --email c@b", "d --email Bob@example.org"):
+        code, _, err = admin.create(f"user {line}")
+        assert (code, "carol.yaml" in err) == (1, True)
+    for line, blamed in {
+        "user ../a --email a@b": "NAME",
+        "user a\udce9 --email a@b": "LANG",
+        "user a": "--email",
+        "group lldap_admin": "NAME",
+        "group a --group b": "--group",
+        "application a": "--namespace",
+    }.items():
+        with pytest.raises(ConfigError, match=f"{blamed}: "):
+            admin.create(line)
+    assert files(admin) == before
