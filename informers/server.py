@@ -21,6 +21,8 @@ def tls_context(ca_file: str | None = None) -> ssl.SSLContext:
     context = ssl.create_default_context(cafile=ca_file)
     # Python 3.13 sets this flag; many clusters' certificates do not pass it.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    # As in kubectl and Python 3.13, the CA may be an intermediate one.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     return context
 
 

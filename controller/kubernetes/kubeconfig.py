@@ -27,6 +27,24 @@ from informers.server import Server, TlsContexts, http_url
 _LOG = logging.getLogger("controller.cluster")
 
 
+class _Merger(KubeConfigMerger):  # type: ignore[misc]
+    """Skips empty files and documents, as kubectl does."""
+
+    def load_config(self, path: str) -> None:
+        with Path(path).open(encoding="utf-8") as file:
+            config, *more = [each for each in yaml.safe_load_all(file) if each] or [{}]
+        if more:
+            raise _unusable(f"{path} has a second document. Put that into a file of its own")
+        self.config_files[path] = config
+        lists: dict[str, dict[str, ConfigNode]] = {"clusters": {}, "contexts": {}, "users": {}}
+        for source, content in self.config_files.items():
+            for part, found in lists.items():
+                for each in content.get(part) or ():
+                    found.setdefault(each["name"], ConfigNode(part, each, source))
+        merged = {part: list(found.values()) for part, found in lists.items()}
+        self.config_merged = ConfigNode(path, merged, path)
+
+
 class Kubeconfig:
     """Loads the files at `paths`, with `context` or else the one that was current first."""
 
@@ -44,8 +62,7 @@ class Kubeconfig:
 
     def _read(self) -> tuple[KubeConfigMerger, str, ConfigNode]:
         with _blame(f"{self._paths} cannot be read as a kubeconfig"):
-            merger = KubeConfigMerger(os.pathsep.join(_files(self._paths)))
-            # The package takes that of the last file, kubectl that of the first.
+            merger = _Merger(os.pathsep.join(_files(self._paths)))
             current = (each.get("current-context") for each in merger.config_files.values())
             name = self._context = self._context or next(filter(None, current), None)
         if not name:
@@ -77,6 +94,9 @@ class Kubeconfig:
             user = entry["user"] if entry and entry.safe_get("user") else ConfigNode("user", {})
             headers = _impersonation(user.value)
             _drop_empty_fields(cluster, user)
+            for field in ("client-certificate", "client-key"):
+                if field in user and user.path != cluster.path:  # The package looks beside that.
+                    user.value[field] = str(Path(user.path).absolute().parent / user[field])
             if url.scheme == "http":
                 self._withhold_credentials(user, where)
             expires = _choose_credentials(user, cluster, where)
@@ -165,8 +185,15 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
         return math.inf
     try:
         credential = run_plugin(user, cluster)
-    except Exception:  # noqa: BLE001 - its text may quote what the plugin printed
-        advice = "Check that it is installed, and run it by hand to see why"
+    except Exception as error:  # noqa: BLE001 - its text may quote what the plugin printed
+        plugin = user["exec"].value
+        # Its arguments may be secret, also if somebody wrote them into the command.
+        program = repr(str(plugin.get("command")).partition(" -")[0])
+        advice = f"Run {program:.200} by hand to see why"
+        if isinstance(error, FileNotFoundError):
+            words = str(plugin.get("installHint") or "").split()
+            hint = " ".join(filter(str.isprintable, words))
+            advice = f"{program:.200} was not found. {hint[:1000] or 'Install it'}"
         why = f"{where} names a plugin (exec) that gave no credentials. {advice}"
         raise _unusable(why) from None
     del user.value["exec"]
@@ -211,7 +238,7 @@ def _blame(why: str) -> Iterator[None]:
         raise
     except Exception as error:  # noqa: BLE001 - the parsers raise anything
         if isinstance(error, yaml.MarkedYAMLError) and (mark := error.problem_mark):
-            why = f"{mark.name}:{mark.line + 1} is not valid YAML, or begins a second document"
+            why = f"{mark.name}:{mark.line + 1} is not valid YAML"
             if r"'\t'" in (error.problem or ""):
                 why = f"{mark.name}:{mark.line + 1} has a tab. Write spaces"
         elif isinstance(error, UnicodeError):

@@ -22,6 +22,7 @@ from tests.controller.kubernetes.test_run_cluster import (
     statuses,
 )
 from tests.informers.rawserver import Certificate, Peer, RawServer, serve
+from tests.support.certificates import Authority
 
 GOOD = """\
 clusters: [{name: c, cluster: {server: "https://127.0.0.1:1"}}]
@@ -50,8 +51,9 @@ def connected(file, **options):
         GOOD.replace("\n", "\r\n").encode(),
         f"---\n{GOOD}".encode("utf-8-sig"),
         json.dumps(yaml.safe_load(GOOD), indent=2).encode(),
+        f"{GOOD}---\n".encode(),
     ],
-    ids=["CRLF", "byte order mark", "JSON"],
+    ids=["CRLF", "byte order mark", "JSON", "--- at the end"],
 )
 def test_a_file_is_read_as_people_save_it(file, content):
     file.write_bytes(content)
@@ -74,7 +76,7 @@ def test_a_file_is_read_as_people_save_it(file, content):
         ("{server", "{certificate-authority-data: ////, server", "malformed"),
         (":1", ":S3cr3t", "valid port"),
         ("{server", "{insecure-skip-tls-verify: 'false', server", "must be true or false"),
-        ("token: S3cr3t", "exec: {apiVersion: v, command: ./none}", "that it is installed"),
+        ("token: S3cr3t", "exec: {apiVersion: v, command: ./none}", "none' was not found"),
         pytest.param("S3cr3t", "x" * MAX_FILE_BYTES, "larger than 8 MiB", id="large"),
         pytest.param("S3cr3t", "\n      " + "- " * 2000, "cannot be read", id="deep"),
     ],
@@ -316,3 +318,35 @@ def test_with_a_client_certificate_the_plugin_does_not_run(file, tmp_path):
     user = {"client-certificate": str(own.path), "client-key": str(own.key)}
     assert authorization(file, user | plugin(tmp_path, token="t")) is None
     assert not (tmp_path / "runs").exists()
+
+
+def test_a_list_may_have_blank_files_and_a_user_with_certificates_in_another_folder(file, tmp_path):
+    own, client = Certificate(tmp_path), Certificate(tmp_path / "user")
+    context = own.context()
+    context.verify_mode = ssl.CERT_REQUIRED
+    context.load_verify_locations(client.path)
+    user = {"client-certificate": client.path.name, "client-key": client.key.name}
+    with RawServer(serve(Peer.answer), context) as server:
+        config = yaml.safe_load(kubeconfig(file, server.url, user, **TRUSTED).read_text())
+        texts = {"a": "\n", "b": "# later\n", "user/c": json.dumps({"users": config["users"]})}
+        for name, text in texts.items():
+            (tmp_path / name).write_text(text)
+        with connected(":".join(str(tmp_path / name) for name in (*texts, file))) as transport:
+            assert statuses(transport, 1) == [200]
+
+
+def test_the_trusted_certificate_need_not_be_a_root(file, tmp_path):
+    own = Certificate(tmp_path)
+    Authority("root").issue(own.path, own.key)
+    with (
+        RawServer(serve(Peer.answer), own.context()) as server,
+        connected(kubeconfig(file, server.url, **TRUSTED)) as transport,
+    ):
+        assert statuses(transport, 1) == [200]
+
+
+def test_a_missing_plugin_is_named_with_its_hint(file):
+    missing = {"apiVersion": V1, "command": "sign-in-tool", "installHint": "Ask\nthe admin"}
+    kubeconfig(file, "https://127.0.0.1:1", {"exec": missing})
+    with pytest.raises(ConfigError, match=r"'sign-in-tool' was not found\. Ask the admin"):
+        connected(file)
