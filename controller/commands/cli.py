@@ -23,6 +23,8 @@ GC_THRESHOLDS = (50_000, 20, 100)
 def main(argv: Sequence[str] | None = None, program: str = PROGRAM) -> int:
     """Run a command; the exit code."""
     words = command_first(sys.argv[1:] if argv is None else argv)
+    if program == PLUGIN:  # A container that has lost its arguments must not end with 0.
+        words = words or ["--help"]
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # names in any script, in any locale
     return with_checked_output(program, lambda: _command(words, program))
@@ -32,7 +34,7 @@ def complete(words: Sequence[str]) -> None:
     """Print the completions for `kubectl lldap WORDS`."""
     from controller.commands.completion import complete_for_kubectl
 
-    complete_for_kubectl(new_parser(PLUGIN, words[:-1], hidden=False), words)
+    complete_for_kubectl(new_parser(PLUGIN, words[:-1], runs=False), words)
 
 
 def _command(words: list[str], program: str) -> int:
@@ -40,10 +42,10 @@ def _command(words: list[str], program: str) -> int:
         from controller.commands.completion import complete_for_shell
 
         typed = os.environ.get("COMP_LINE", "").split()
-        complete_for_shell(new_parser(program, typed, hidden=False))
+        complete_for_shell(new_parser(program, typed, runs=False))
     options = words[: words.index("--")] if "--" in words else words
     is_help = words[:1] == ["help"] or "--help" in options or "-h" in options
-    parser = new_parser(program, words, hidden=not is_help)
+    parser = new_parser(program, words, runs=not is_help)
     arguments = parser.parse_args(words)
     match arguments.command:
         case "help":

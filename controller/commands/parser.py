@@ -10,6 +10,7 @@ from controller.commands.table import COMMANDS, PROGRAM, Command
 from controller.version import VERSION
 
 MISTAKE = 2  # exit code: the configuration, or the command line, cannot be used
+_OF_KUBECTL = ("--context", "--kubeconfig", "--namespace", "-n")
 SHELLS = ("bash", "zsh")
 
 # The settings that the help of a command shows, with their value and a short meaning.
@@ -73,11 +74,11 @@ class _CommandParser(_Parser):
 
 
 def new_parser(
-    program: str = PROGRAM, only: Collection[str] = COMMANDS, *, hidden: bool = True
+    program: str = PROGRAM, only: Collection[str] = COMMANDS, *, runs: bool = True
 ) -> argparse.ArgumentParser:
     """Return the parser. Only the commands in `only` get their flags.
 
-    The `hidden` flags of the operator's settings are slow to load, and help does without them.
+    Unless a command `runs`, it has no hidden settings and parses no value: both are slow to load.
     """
     parser: argparse.ArgumentParser = _Parser(
         program,
@@ -110,8 +111,11 @@ def new_parser(
             add_flags(own)
         else:
             _add_flags(own, command)
-            if hidden:
+            if runs:
                 _add_hidden_settings(own, command)
+            else:
+                for action in _actions(own):
+                    action.type = str
     completion = commands.add_parser(
         "completion",
         help="print the completion script for bash or zsh",
@@ -121,9 +125,13 @@ def new_parser(
         + "\n".join(f"  source <({program} completion {shell})" for shell in SHELLS),
     )
     completion.add_argument("shell", choices=SHELLS)
-    commands.add_parser("version", help="print the version", description="Prints the version.")
+    version = commands.add_parser(
+        "version", help="print the version", description="Prints the version."
+    )
     topics = commands.add_parser("help", help="show the help of a command")
     topics.add_argument("topic", nargs="?", choices=list(commands.choices), metavar="COMMAND")
+    for each in (parser, completion, version, topics):  # An alias may add these to every line.
+        each.add_argument(*_OF_KUBECTL, dest="ignored", help=argparse.SUPPRESS)
     return parser
 
 
@@ -167,15 +175,24 @@ def _add_hidden_settings(parser: argparse.ArgumentParser, command: Command) -> N
 
 
 def _destinations(parser: argparse.ArgumentParser) -> set[str]:
-    return {action.dest for action in parser._actions}  # noqa: SLF001 - argparse has no other list
+    return {action.dest for action in _actions(parser)}
+
+
+def _actions(parser: argparse.ArgumentParser) -> list[argparse.Action]:
+    return parser._actions  # noqa: SLF001 - argparse has no other list
 
 
 def command_first(words: Sequence[str]) -> list[str]:
-    """Move the options that kubectl also takes before its command behind the command."""
+    """Move the options that kubectl also takes before its command behind the command.
+
+    Without a command, no word is left.
+    """
     start = 0
     while start < len(words):
         option, has_value, _ = words[start].partition("=")
-        if option not in {"--context", "--kubeconfig", "--namespace", "-n"}:
+        if option.startswith("-n"):  # The value may follow without a blank.
+            option, has_value = "-n", words[start][2:]
+        if option not in _OF_KUBECTL:
             return [words[start], *words[:start], *words[start + 1 :]]
         start += 1 if has_value else 2
-    return list(words)
+    return []

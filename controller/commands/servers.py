@@ -117,13 +117,16 @@ class Servers:
         return instance if is_chosen else None
 
     def use_operator(self) -> None:
-        """Take the settings and the lldap of the cluster's operator, unless LLDAP_URL is set."""
-        namespace = self.flags.get("operator_namespace")
-        if self.knows_lldap:
-            if namespace:
-                why = "is set, so --operator-namespace would have no effect. Leave one of them out."
-                raise mistaken("LLDAP_URL", why)
+        """Take the settings and the lldap of the cluster's operator, unless LLDAP_URL is set.
+
+        The operator's password goes to another URL only if flags name both the operator and URL.
+        """
+        namespace, own_url = self.flags.get("operator_namespace"), self.flags.get("lldap_url")
+        if self.knows_lldap and not namespace:
             return
+        if self.knows_lldap and not own_url:
+            why = "is set, so --operator-namespace would have no effect. Leave one of them out."
+            raise mistaken("LLDAP_URL", why)
         own = self.settings("kubeconfig", "call_seconds", "lldap_instance")
         try:
             context = self.context.name if self.context else None
@@ -148,8 +151,11 @@ class Servers:
         # Opened now, so that a missing permission stops the command before it does anything. An
         # lldap that is down and a URL that is none are for the command to report.
         with suppress(ForwardError, ValueError):
-            url = urlsplit(values.url(values.unwrapped(environ["LLDAP_URL"])))
-            tunnels.reach(url.hostname or "", url.port or (443 if url.scheme == "https" else 80))
+            url = urlsplit(values.url(values.unwrapped(own_url or environ["LLDAP_URL"])))
+            address = url.hostname or "", url.port or (443 if url.scheme == "https" else 80)
+            if own_url:
+                tunnels.direct.add(address)
+            tunnels.reach(*address)
         self.environ, self.operator, self.reach = environ, found.deployment, tunnels.reach
 
     # --- the cluster -------------------------------------------------------------------------

@@ -94,6 +94,8 @@ class Tunnels:
         environ: Mapping[str, str],
         seconds: float,
     ) -> None:
+        self.direct: set[tuple[str, int]] = set()
+        """The addresses that the user gave, which mean what they mean on this machine."""
         self._reader = reader
         self._operator = operator
         self._context = context
@@ -105,6 +107,8 @@ class Tunnels:
     def reach(self, host: str, port: int) -> tuple[str, int]:
         """Return the address to connect to. Raises ForwardError and DiscoveryError."""
         address = host, port
+        if address in self.direct:
+            return address
         if address in self._failed:
             raise self._failed[address]
         if forward := self._open.get(address):
@@ -139,7 +143,8 @@ class Tunnels:
             if not service["spec"].get("selector"):
                 raise ForwardError(
                     f"Service {namespace}/{name} selects no Pods, so kubectl cannot forward to it. "
-                    "Run the command in the operator's Pod"
+                    f"Add --operator-namespace {self._operator.namespace} --lldap-url URL, with "
+                    "the URL at which this machine reaches lldap"
                 )
         command = ["kubectl", "port-forward", f"--namespace={namespace}", f"--address={LOOPBACK}"]
         command += [f"--context={self._context}"] if self._context else []

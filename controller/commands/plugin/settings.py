@@ -38,7 +38,7 @@ def operator_environ(
     if seconds := flags.get("call_seconds") or own.get("CALL_SECONDS"):
         # A command holds no Lease that a long call could outlive.
         environ |= {"CALL_SECONDS": str(seconds), "LEASE_SECONDS": str(values.MAX_LEASE_SECONDS)}
-    if "LLDAP_URL" not in environ:
+    if "LLDAP_URL" not in environ and "lldap_url" not in given:
         raise DiscoveryError(f"{found.deployment} does not set LLDAP_URL. Add it to its settings")
     return environ
 

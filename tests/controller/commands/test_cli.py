@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from controller.commands.cli import _parser, main
-from controller.commands.table import COMMANDS
+from controller.commands.table import COMMANDS, PLUGIN
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.test_run_cluster import kubeconfig
 
@@ -180,6 +180,8 @@ def test_settings_that_the_help_hides_are_still_accepted():
     ("words", "offered"),
     [
         (["ac"], ["access"]),
+        (["--context", "a", "ac"], ["access"]),
+        (["-n", "a", "disable", "--y"], ["--yes"]),
         (["purge", "--gr"], ["--group"]),
         (["purge", "--w"], []),
         (["access", "-o", ""], ["text", "json", "csv"]),
@@ -205,3 +207,16 @@ def test_bash_completes_with_the_printed_script(tmp_path):
     environ = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
     out = subprocess.check_output(["bash", "-c", script], cwd=ROOT, env=environ, text=True)
     assert out.split() == ["release"]
+
+
+@pytest.mark.parametrize("line", ["", "--context a", "-npeople help", "help --context=a"])
+def test_the_plugin_without_a_command_prints_the_help(line, capsys):
+    with pytest.raises(SystemExit, match="0"):
+        main(line.split(), PLUGIN)
+    assert "reset-password" in capsys.readouterr().out
+
+
+def test_on_windows_one_sentence_names_the_systems_that_work(tmp_path):
+    (tmp_path / "sitecustomize.py").write_text("import signal; del signal.SIGPIPE")
+    code, err = run("version", environ={"PYTHONPATH": f"{tmp_path}:{ROOT}"})
+    assert (code, err.count("\n"), "Linux, macOS or WSL" in err) == (2, 1, True)

@@ -20,7 +20,7 @@ finally:
 """
 
 
-@pytest.mark.parametrize("line", ["--version", "--help", "-h", "plan --help"])
+@pytest.mark.parametrize("line", ["--version", "--help", "-h", "plan -n a --help"])
 def test_it_says_what_the_whole_parser_says_and_imports_no_command(line, capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "100")
     with pytest.raises(SystemExit):

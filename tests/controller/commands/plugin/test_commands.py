@@ -7,6 +7,7 @@ from unittest.mock import Mock
 import pytest
 import yaml
 
+from controller.commands import servers
 from controller.commands.cli import main
 from controller.commands.table import PLUGIN, PROGRAM
 from lldap import ConnectionFailed
@@ -64,6 +65,7 @@ def laptop(tmp_path, capsys, monkeypatch):
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
         monkeypatch.setattr("controller.commands.servers.Reader", laptop.cluster.reader)
         monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: laptop.bed.stretch)
+        laptop.lldap_url = lldap.url
         yield laptop
 
 
@@ -181,3 +183,19 @@ def test_access_says_what_a_namespace_means(laptop):
     assert "Leave the namespace out" in laptop.run("access", "-n", "people")[2]
     code, _, err = laptop.run("access", "-n", "lldap-operator")
     assert (code, "Deployment lldap-operator/lldap-operator" in err) == (0, True)
+
+
+def test_an_lldap_that_cannot_be_forwarded_to_is_reached_as_the_message_says(laptop):
+    del laptop.cluster.one("Service")["spec"]["selector"]
+    write_kubectl(laptop.folder, "exit 1")
+    advice = "--operator-namespace lldap-operator --lldap-url"
+    assert advice in laptop.run("access")[2]
+    code, out, _ = laptop.run("access", *advice.split(), laptop.lldap_url)
+    assert (code, "spec.groups of people/bob" in out) == (0, True)
+    assert "LLDAP_ADMIN_PASSWORD" in laptop.run("access", "--lldap-url", laptop.lldap_url)[2]
+
+
+def test_credentials_are_loaded_once_for_a_command(laptop, monkeypatch):
+    monkeypatch.setattr(servers, "connect", connect := Mock(wraps=servers.connect))
+    code = laptop.run("export", "--undeclared", "--invite", "--dry-run")[0]
+    assert (code, connect.call_count) == (0, 1)
