@@ -54,6 +54,7 @@ nav:
       - Groups and memberships: guides/groups.md
       - Admins: guides/admins.md
       - Connect an application: guides/applications.md
+      - Recipes for applications: guides/application-recipes.md
       - See who has access: guides/access.md
       - Recycle bin: guides/recycle-bin.md
   - Troubleshooting: run/troubleshooting.md

@@ -45,9 +45,10 @@ def guide_block(word):
 
 
 def fill_in(query, login):
-    """Fill in what Authelia and nslcd fill in, and the names of this lldap."""
+    """Fill in what the applications fill in, and the names of this lldap."""
     names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
     names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
+    names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login}
     for name, value in names.items():
         query = query.replace(name, value)
     return query
@@ -116,11 +117,20 @@ def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
     assert config["authentication_backend"]["ldap"]["users_filter"] in FILTERS
 
 
+def test_each_recipe_has_a_filter_that_is_run():
+    lines = (DOCS / "guides/application-recipes.md").read_text().splitlines()
+    _, *rows = (each for each in lines if each.startswith("| "))
+    assert [any(f"`{each}`" in row for each in FILTERS) for row in rows] == [True] * 6
+
+
 @pytest.mark.slow
 @needs_servers
-def test_every_filter_of_the_manual_keeps_disabled_and_expired_people_out(site):
+def test_every_filter_of_the_manual_keeps_disabled_expired_and_deleted_people_out(site):
     bed, application, _ = site
-    people = {"ann", "sam", "eve"}
+    people = {"ann", "sam", "eve", "dan"}
+    bed.group("family", "people")
+    bed.user("dan", "people", groups=["family"])
+    bed.run(5)
 
     def found():
         return {
@@ -130,11 +140,13 @@ def test_every_filter_of_the_manual_keeps_disabled_and_expired_people_out(site):
     assert found() == dict.fromkeys(FILTERS, people)
     bed.user("sam", "people", passwordPolicy="Ignore", disabled=True)
     bed.user("eve", "people", passwordPolicy="Ignore", expiresAt="2001-01-01")
-    bed.run(5)
+    bed.delete("LldapUser", "dan", "people")
+    bed.run(400, step=50)
     assert bed.ready("LldapUser", "sam", "people") == ("True", "Disabled")
     assert bed.ready("LldapUser", "eve", "people") == ("True", "Expired")
     assert found() == {each: {"ann"} for each in FILTERS}
     assert application.finds("(objectClass=person)", "sam"), "which is why a filter is needed"
+    assert application.finds("(objectClass=person)", "dan"), "he is in the recycle bin"
 
 
 @pytest.mark.slow
