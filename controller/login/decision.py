@@ -156,7 +156,7 @@ def _has_left_former_key(facts: LoginFacts) -> bool:
         return True
     if not facts.has_dates:  # Only a person can say that the password works again.
         return invalid_date is not None and facts.is_full_pass
-    return invalid_date not in {None, facts.date} or facts.stage in WITHOUT_PASSWORD
+    return not facts.has_date(invalid_date or facts.date) or facts.stage in WITHOUT_PASSWORD
 
 
 def _decide_secret(facts: LoginFacts) -> CheckGenerated | KeepGenerated | TryOutSecret | None:

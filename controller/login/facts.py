@@ -14,6 +14,7 @@ from controller.login.record import (
     ResetResult,
     Stage,
     has_exact_date,
+    is_same_date,
     password_date,
     read_record,
     reset_digest,
@@ -132,6 +133,10 @@ class LoginFacts:
         """Return lldap's date of the password, or of the account if lldap has no such dates."""
         return password_date(self.user)
 
+    def has_date(self, noted: str | None) -> bool:
+        """Return whether the password still has a date that the record or the status has noted."""
+        return is_same_date(noted, self.date)
+
     @property
     def has_dates(self) -> bool:
         """Return whether lldap says when a password was set, as it does from 0.6.3 on."""
@@ -161,11 +166,11 @@ class LoginFacts:
         if was_never_set and (record is None or record.stage is Stage.MANAGED) and self.is_created:
             return Stage.NONE
         if record is None:
-            return Stage.LOST if status.revoked_date == self.date else None
+            return Stage.LOST if self.has_date(status.revoked_date) else None
         if record.stage in DESCRIBING_ONE_DATE and record.is_outdated(user):
             return None if self.have_dates_appeared else Stage.OWN
         # During a rollback an earlier release sets passwords, and notes that in the status alone.
-        is_of_other_password = self.has_dates and status.date not in {None, self.date}
+        is_of_other_password = self.has_dates and not self.has_date(status.date or self.date)
         is_noted = (status.hash is not None or status.date is not None) and not is_of_other_password
         is_contradicted = is_noted and not record.date and not has_exact_date(user)
         if record.stage in {Stage.NONE, Stage.DUE} and is_contradicted:
@@ -202,7 +207,7 @@ class LoginFacts:
     def is_revoked(self) -> bool:
         """Return whether the password is the one that was set to lock the account out."""
         is_recorded = self.record is None or self.record.stage is Stage.REVOKED
-        return is_recorded and self.status.revoked_date == self.date
+        return is_recorded and self.has_date(self.status.revoked_date)
 
     @property
     def is_reset_asked(self) -> bool:
@@ -251,7 +256,7 @@ class LoginFacts:
     @property
     def is_proof_recent(self) -> bool:
         """Return whether lldap still has the password that was proved last."""
-        if self.is_full_pass or self.status.date != self.date:
+        if self.is_full_pass or not self.has_date(self.status.date):
             return False
         if self.server_key not in {None, self.status.server_key}:
             return False

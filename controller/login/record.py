@@ -13,6 +13,7 @@ import functools
 import hashlib
 import re
 from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
 from typing import Final
 
 from controller.api import PasswordPolicy
@@ -109,7 +110,7 @@ class PasswordRecord:
 
     def is_outdated(self, user: User) -> bool:
         """Return whether lldap's date shows that somebody has set a password since."""
-        return password_date(user) != (self.date or user.creation_date)
+        return not is_same_date(self.date or user.creation_date, password_date(user))
 
 
 def read_record(user: User) -> PasswordRecord | None:
@@ -148,6 +149,20 @@ def reset_digest(value: str) -> str:
 def password_date(user: User) -> str:
     """Return when the password was last changed, or the creation date before lldap 0.6.3."""
     return user.password_modified_date or user.creation_date
+
+
+def is_same_date(noted: str | None, shown: str) -> bool:
+    """Return whether lldap still shows a date that was noted earlier.
+
+    A migration from SQLite to PostgreSQL rounds nanoseconds to microseconds.
+    """
+    if noted is None or len(noted) <= len(shown) or "." not in shown:
+        return noted == shown
+    try:  # Python cuts the nanoseconds off.
+        rounded_by = datetime.fromisoformat(shown) - datetime.fromisoformat(noted)
+    except (TypeError, ValueError):
+        return False
+    return rounded_by in {timedelta(0), timedelta(microseconds=1)}
 
 
 def has_exact_date(user: User) -> bool:

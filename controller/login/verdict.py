@@ -79,7 +79,7 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
         standing = PasswordStanding.AS_DECLARED if is_done else PasswordStanding.NOT_REVOKED
         return PasswordVerdict(standing)
     if facts.enforces:
-        is_proved = status.hash and status.date == facts.date
+        is_proved = status.hash and facts.has_date(status.date)
         return PasswordVerdict(PasswordStanding.AS_DECLARED if is_proved else PasswordStanding.DUE)
     if facts.sets_once and facts.is_first_password_due:
         return PasswordVerdict(PasswordStanding.DUE)

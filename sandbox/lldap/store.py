@@ -152,9 +152,9 @@ class Store:
         return self._stored(self._tick())
 
     def _tick(self) -> int:
-        """Nanoseconds since the epoch, more than ever before."""
+        """Nanoseconds since the epoch, over a microsecond more than ever before."""
         elapsed = (self._clock.now() - _EPOCH) // _MICROSECOND * 1000
-        self._last = max(elapsed, self._last + 1)
+        self._last = max(elapsed, self._last + 2001)
         return self._last
 
     def _stored(self, tick: int) -> str:

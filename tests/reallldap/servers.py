@@ -56,18 +56,30 @@ class LldapProcess:
         self._running = stack.enter_context(ExitStack())
         self.restart()
 
-    def restart(self):
+    @property
+    def database_url(self):
+        return self._settings["DATABASE_URL"]
+
+    def stop(self):
         self._running.close()
-        server = self._start()
+
+    def restart(self, **settings):
+        """The settings last until the next restart."""
+        self.stop()
+        server = self._start(**settings)
         wait_until(lambda: server.poll() is not None or answers(self.url), "lldap answers", 120)
         assert server.poll() is None, f"lldap {self.version} did not start"
 
-    def change_key(self):
-        """Give lldap another key seed, as its own error message advises."""
-        self._running.close()
+    def change_key(self, **settings):
+        """Give lldap another key seed, by default as its own error message advises."""
         self._settings["KEY_SEED"] += " and one more"
-        # With these settings lldap stores the key and the admin's password, and exits.
-        self._start(FORCE_UPDATE_PRIVATE_KEY="true", FORCE_LDAP_USER_PASS_RESET="true").wait(120)
+        advised = {"FORCE_UPDATE_PRIVATE_KEY": "true", "FORCE_LDAP_USER_PASS_RESET": "true"}
+        self.run_once(**settings or advised)
+
+    def run_once(self, **settings):
+        """Run lldap with settings that make it exit, and start it again without them."""
+        self.stop()
+        self._start(**settings).wait(120)
         self.restart()
 
     def _start(self, **settings):

@@ -5,7 +5,7 @@ import importlib
 import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from controller.login.record import PasswordRecord, ResetResult, Stage
+from controller.login.record import PasswordRecord, ResetResult, Stage, is_same_date
 from tests.controller.login.facts import SET, facts
 from tests.sequences.test_upgrade import check_out, upgrade
 from tests.support.accounts import can_log_in, registrations, status, with_password
@@ -68,3 +68,18 @@ def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollbac
             old.run(2)
     upgrade(bed)
     assert (can_log_in(bed, HERS.encode()), registrations(bed)) == (True, 0)
+
+
+@pytest.mark.parametrize(
+    ("noted", "shown", "is_same"),
+    [
+        ("00.123456400", "00.123456", True),
+        ("00.123456600", "00.123457", True),
+        ("00.122999600", "00.123", True),
+        ("00.123456400", "00.123458", False),
+        ("00.123456400", "00.123456401", False),
+        ("what a person wrote", "00.123", False),
+    ],
+)
+def test_a_date_that_postgresql_has_rounded_is_the_same(noted, shown, is_same):
+    assert is_same_date(*(f"2030-01-01T00:00:{each}+00:00" for each in (noted, shown))) == is_same
