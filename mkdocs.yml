@@ -76,6 +76,7 @@ nav:
       - Monitoring: run/monitoring.md
       - Runbooks: run/runbooks/README.md
       - Backup and restore: run/backup.md
+      - Nobody can log in: run/locked-out.md
       - Upgrade: run/upgrade.md
       - Uninstall: run/uninstall.md
       - Performance: performance.md
