@@ -11,6 +11,7 @@ from controller.api.names import FORMER_OWNER_ATTRIBUTE, GRANTS_ATTRIBUTE, PASSW
 from lldap.opaque import Argon2
 from sandbox.lldap.exchange import Call, Entry, Response
 from sandbox.lldap.faults import ConnectionLostError
+from tests.reallldap.servers import WITH_EXACT_DATES
 from tests.support.accounts import reference
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import without_ids
@@ -61,7 +62,7 @@ class RealLldap:
 
     def _forward(self, call):
         sets_date = call.operation in {"createUser", "/auth/opaque/register/finish"}
-        if sets_date:
+        if sets_date and self._url not in WITH_EXACT_DATES:
             self._catch_up_with_clock()
         try:
             answer = self._http.request(

@@ -28,6 +28,8 @@ SERVERS = VERSIONS + [
     for database in os.environ.get("LLDAP_DATABASES", "").split()
     if database != "sqlite"
 ]
+WITH_EXACT_DATES = set()
+"""The URLs of the running servers whose database keeps fractions of a second."""
 needs_servers = pytest.mark.skipif(not VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)")
 
 
@@ -38,6 +40,9 @@ class LldapProcess:
         self.version, _, database = name.partition("+")
         http_port, self.ldap_port = free_ports(2)
         self.url = f"http://127.0.0.1:{http_port}"
+        if database != "mariadb":
+            WITH_EXACT_DATES.add(self.url)
+            stack.callback(WITH_EXACT_DATES.discard, self.url)
         self._folder = _new_folder(stack)
         self._settings = {
             "HTTP_HOST": "127.0.0.1",
@@ -84,6 +89,8 @@ class LldapProcess:
 
     def _start(self, **settings):
         environ = {f"LLDAP_{key}": str(value) for key, value in (self._settings | settings).items()}
+        # Each login fills 50 MiB for Argon2, which is a quarter cheaper with large pages.
+        environ["GLIBC_TUNABLES"] = "glibc.malloc.hugetlb=1"
         command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
         self._running.enter_context(server)

@@ -33,6 +33,7 @@ class Nodes:
         self._cluster = cluster
         self._folder = folder
         self._stack = stack
+        self._api = stack.enter_context(cluster.api())
         (self.port,) = free_ports(1)
         self._replica = self._uid = None
         self.lldap = None
@@ -43,19 +44,19 @@ class Nodes:
 
     def look(self):
         """Start or stop what the API server says by now."""
-        with self._cluster.api() as api:
-            answer = api.call("GET", DEPLOYMENT)
-            wanted = _has_replicas(answer) and self._secret(api, HOME, HOME)
-            uid = answer.body["metadata"]["uid"] if wanted else None
-            if self._replica is not None and uid != self._uid:
-                self._replica.stop()
-                self._replica = None
-                assert api.call("DELETE", f"{PODS}/{POD}").status in {200, 404}
-            self._uid = uid
-            if wanted and self._replica is None:
-                self._start(api)
-            if wanted:
-                _report_rolled_out(api, answer.body)
+        api = self._api
+        answer = api.call("GET", DEPLOYMENT)
+        wanted = _has_replicas(answer) and self._secret(api, HOME, HOME)
+        uid = answer.body["metadata"]["uid"] if wanted else None
+        if self._replica is not None and uid != self._uid:
+            self._replica.stop()
+            self._replica = None
+            assert api.call("DELETE", f"{PODS}/{POD}").status in {200, 404}
+        self._uid = uid
+        if wanted and self._replica is None:
+            self._start(api)
+        if wanted:
+            _report_rolled_out(api, answer.body)
 
     def _secret(self, api, namespace, name):
         answer = api.call("GET", f"/api/v1/namespaces/{namespace}/secrets/{name}")

@@ -20,6 +20,7 @@ from tests.support.migration import apply_object
 HOME = "lldap-operator"
 NAMESPACES = ("default", HOME, "kube-system")
 PATIENCE_SECONDS = 20.0
+IDLE_SECONDS = 0.2
 _CAN_BE_REPEATED = re.compile(r"kubectl (-n \S+ )?(apply|wait|get|describe|logs|lldap access) ")
 
 
@@ -31,6 +32,7 @@ class Walk:
         self.shell = shell
         self._real = time.monotonic()
         self._output, self._last = "", None
+        self._idle_at = None  # the revision at which the operator had nothing to do
         self.ran = 0
 
     def go(self, page, *, start="", stop=""):
@@ -102,10 +104,13 @@ class Walk:
         self.bed.run(3.0)
 
     def _meanwhile(self):
-        now = time.monotonic()
+        """Work at once after a write, and otherwise leave the processor to the command."""
+        now, revision = time.monotonic(), self.bed.api.store.revision
+        if revision == self._idle_at and now < self._real + IDLE_SECONDS:
+            return
         self.bed.clock.advance(now - self._real)
         self._real = now
-        self.bed.step()
+        self._idle_at = None if self.bed.step() else revision
 
 
 @contextmanager
