@@ -68,7 +68,7 @@ class Prepared:
             if expected is None:
                 different = list(_unexpected(bed, state))
             else:
-                different = not_tolerated(plan, differences(expected, state))
+                different = not_tolerated(plan, expected, state, _group_names(bed))
             violations = bed.safety.violations
             outcome = Outcome(plan, state, points, reached, seconds, violations, different)
             if outcome.good and self.workload.rests:
@@ -133,9 +133,14 @@ def _unrest(bed, plan):
     writes = [*bed.mutations(), *(f"{m} {p}" for m, p in bed.api_writes())]
     unrest = [f"written for no reason: {write}" for write in writes]
     # What a late write leaves may show only in the status after that resync.
-    changes = differences(before, end_state(bed))
-    is_late = any(map(_lands_late_in_lldap, plan.faults))
-    return unrest + (not_tolerated(plan, changes) if is_late else changes)
+    if any(map(_lands_late_in_lldap, plan.faults)):
+        return unrest + not_tolerated(plan, before, end_state(bed), _group_names(bed))
+    return unrest + differences(before, end_state(bed))
+
+
+def _group_names(bed):
+    rows = bed.safety.stores.state.groups.rows
+    return {number: row.columns["display_name"] for number, row in rows.items()}
 
 
 def _is_unseen_until_resync(fault):

@@ -7,6 +7,8 @@ mark that no object needs any more may stay.
 
 import re
 
+from tests.faults.endstate import differences
+
 _STALE_MARK = (
     r"lldap (user|group) .*: attributes: kubernetes-owner: .* instead of None",
     # The mark that stays says what the note would have said.
@@ -41,7 +43,6 @@ _LANDED = {
     ),
     "updateGroup": (r"lldap group .*: attributes: (?!kubernetes-owner).* instead of None",),
     "deleteUser": (r"lldap user .*: attributes: .*: None instead of .*",),
-    "addUserToGroup": (r"lldap (user|group) .*: links: .*", r"LldapGroup .*: memberCount: .*"),
     "/auth/opaque/register/finish": (
         r"LldapUser .*: status: passwordModifiedDate: 'another' instead of 'as in lldap'",
         *_PASSWORD_STATE,
@@ -74,13 +75,33 @@ LATE = frozenset({"late", "crash-late"})
 _CRASHES = frozenset({"crash-before", "crash-after"})
 
 
-def not_tolerated(plan, differences):
-    """The differences that nothing in the plan excuses."""
+def not_tolerated(plan, expected, found, group_names):
+    """The differences of two ends that nothing in the plan excuses. `group_names` are by id."""
     excuses = [*_UNSEEN.get(plan.workload, ()), *(e for f in plan.faults for e in _excused(f))]
     for fault in (each for each in plan.faults if each.do in LATE):
         excuses += _REVOKED_LATE.get((plan.workload, fault.at), ())
+        if pair := re.fullmatch(r"lldap addUserToGroup (\S+) (\d+)#\d+", fault.at):
+            group = group_names.get(int(pair[2]))
+            excuses += map(re.escape, _one_member_more(expected, pair[1].lower(), group))
     patterns = [re.compile(each) for each in excuses]
-    return [each for each in differences if not any(p.fullmatch(each) for p in patterns)]
+    different = differences(expected, found)
+    return [each for each in different if not any(p.fullmatch(each) for p in patterns)]
+
+
+def _one_member_more(expected, user, group):
+    """The differences that this user in this group makes. A group that is gone is None."""
+    if group is None:
+        return
+    added = {f"lldap user {user}": group, f"lldap group {group}": user}
+    for key, entry in expected.items():
+        if key in added:
+            links = entry["links"]
+            yield f"{key}: links: {sorted({*links, added[key]})} instead of {links}"
+        elif key.startswith("LldapGroup "):
+            status = entry.get("status") or {}
+            if status.get("uuid") == f"uuid of group {group}":
+                count = status.get("memberCount", 0)
+                yield f"{key}: status: memberCount: {count + 1} instead of {count}"
 
 
 def _excused(fault):
