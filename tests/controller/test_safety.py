@@ -58,9 +58,9 @@ def listed():
 def test_the_page_lists_every_field_and_every_field_is_tried(kind):
     page, there = listed(), list(fields(kind))
     named = page[kind.kind] + [field for field in page["Every kind"] if field in there]
-    assert sorted(named) == sorted(there)
+    assert sorted(named) == sorted(there), "add a row to docs/reference/tenant-safety.md"
     assert set(page["Every kind"]) <= {field for each in KINDS for field in fields(each)}
-    assert set(ATTEMPTS[kind.kind]) == set(fields(kind))
+    assert set(ATTEMPTS[kind.kind]) == set(fields(kind)), "add a row to tests/support/hostile.py"
     assert all(ATTEMPTS[kind.kind].values())
 
 
