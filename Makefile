@@ -16,8 +16,10 @@ unexport PYTHONDONTWRITEBYTECODE
 # No target of a plain name makes a file of it.
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))
 
+##@ Every day
+
 help: ## what can be made here
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 14
+	@awk -F ':.*## ' 'sub(/^##@ /, "") {print gap $$0; gap = "\n"} /^[a-z-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 $(READY_TO_RUN): $(LOCKS)
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or later is needed: make PYTHON=python3.13")'
@@ -35,11 +37,19 @@ $(STAMP): $(READY_TO_RUN) requirements/dev.lock setup.cfg pyproject.toml
 demo: $(READY_TO_RUN) ## an API server, an lldap and the operator: a manifest becomes a person who can log in
 	@$(BIN)/python -m sandbox.cli demo
 
-test: check ## everything: lint, types, import rules, all tests; ALL_CASES=1 (with KUBEBUILDER_ASSETS also on a real API server)
-	$(BIN)/python -m pytest -n 2 --dist loadfile --no-loadscope-reorder
+# The slow tests mostly wait for servers and commands, so two cores have room for four of them.
+JOBS = 4
+PYTEST = $(BIN)/python -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 
+test: check ## everything: lint, types, import rules, all tests; ALL_CASES=1 (with KUBEBUILDER_ASSETS also on a real API server)
+	$(PYTEST)
+
+quick: JOBS = 2
 quick: $(STAMP) ## the tests without the slow ones
-	$(BIN)/python -m pytest -n 2 --dist loadfile -m "not slow and not envtest"
+	$(PYTEST) --stage quick
+
+stage: $(STAMP) ## the tests of one stage of CI; STAGE=servers, manual or random
+	$(PYTEST) --stage=$(STAGE)
 
 check: lint types imports ## lint, types, import rules
 
@@ -53,41 +63,59 @@ types: $(STAMP)
 imports: $(STAMP)
 	$(BIN)/lint-imports setup.cfg
 
+clean: ## remove what was built here
+	rm -rf $(VENV) build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis .demo
+
+##@ Programs that some tests need
+
 envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's cache (needs Go; minutes); ONLY=
 	@$(PYTHON) -m tests.tools envtest $(ONLY:%=--only %)
 
 tools: ## helm (by micromamba, conda or Go), promtool and libfaketime (by apt), into the user's cache
 	@$(PYTHON) -m tests.tools.helm; helm=$$?; $(PYTHON) -m tests.tools debian && exit $$helm
 
+lldap-server: ## the pinned release of lldap for Linux on amd64, from its makers, into LLDAP_SERVERS
+	@$(PYTHON) -m tests.tools.lldapserver
+
 databases: ## Debian's PostgreSQL and MariaDB, for tests/reallldap with LLDAP_DATABASES (needs root)
 	@test -x /usr/sbin/mariadbd && ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends postgresql mariadb-server-core; }
+
+##@ Tests with other software
+
+real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
+	$(BIN)/python -m tests.reallldap $(URL)
+
+linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, LLDAP_SERVERS)
+	$(BIN)/python -m tests.linux
+
+cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS= (needs pipx)
+	$(BIN)/python -m tests.cluster
+
+gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
+	$(BIN)/python -m tests.tools.argocd
+	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
 
 machines: ## the demo on each Python that is promised, installed in each way, and the quick tests; PYTHONS=
 	@$(PYTHON) -m tests.machines
 
-size: $(STAMP) ## lines of code of the sandbox, which is to be smaller than the product
-	$(BIN)/python -m tests.sandbox.figures
-
-sandbox: $(STAMP) ## the same, how soon the sandbox is there, and 10,000 users in it
-	$(BIN)/python -m tests.sandbox.figures --speed
+##@ Long runs
 
 failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=, SEED=
 	FAILOVERS=$(or $(COUNT),200) SEED=$(or $(SEED),7) $(BIN)/python -m pytest -s tests/failover
-
-real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
-	$(BIN)/python -m tests.reallldap $(URL)
 
 faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 OFFSET=4 takes every ninth plan, PLAN=file replays one
 	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY) --offset $(or $(OFFSET),0),--objects 10000))
 
 sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
-	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
+	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 --maxschedchunk 1 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
 
 histories: $(STAMP) ## COUNT= histories of access from SEED=, listing all that fail; SHRINK=1 shortens those
 	$(BIN)/python -m tests.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
 mutants: $(STAMP) ## small errors put into the product, an hour and more; COUNT=, SEED=
 	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED))
+
+##@ Generated files
 
 docs: $(STAMP) ## the site of docs/, strictly, into build/site
 	$(BIN)/mkdocs build --strict
@@ -108,6 +136,8 @@ lock: $(UV) ## new versions of all dependencies
 	$(COMPILE) setup.cfg --extra sandbox $(call LACKING,requirements/run.lock) -o requirements/sandbox.lock
 	$(COMPILE) requirements/dev.in $(call LACKING,$(LOCKS)) -o requirements/dev.lock
 	$(COMPILE) requirements/bench.in $(call LACKING,$(LOCKS)) -o requirements/bench.lock
+
+##@ Releases
 
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' controller/version.py)
 IMAGE = dist/lldap-operator-$(VERSION).tar
@@ -153,15 +183,7 @@ github-release: ## make a release on GitHub of what make publish left in dist/ (
 workflows: ## check .github/workflows (needs actionlint)
 	actionlint
 
-linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, LLDAP_SERVERS)
-	$(BIN)/python -m tests.linux
-
-cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=
-	$(BIN)/python -m tests.cluster
-
-gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
-	$(BIN)/python -m tests.tools.argocd
-	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
+##@ Measurements
 
 $(BENCH)/.set-up: $(LOCKS) requirements/bench.lock
 	@$(PYTHON) -m venv --clear $(BENCH)
@@ -189,5 +211,8 @@ bench-plan: $(STAMP) ## CPU time of plan for 1,000 new users; AGAINST= a checkou
 bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 objects: hours
 	$(BENCH)/bin/python -m benchmarks full
 
-clean: ## remove what was built here
-	rm -rf $(VENV) build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .hypothesis .demo
+size: $(STAMP) ## lines of code of the sandbox, which is to be smaller than the product
+	$(BIN)/python -m tests.sandbox.figures
+
+sandbox: $(STAMP) ## the same, how soon the sandbox is there, and 10,000 users in it
+	$(BIN)/python -m tests.sandbox.figures --speed

@@ -21,6 +21,7 @@ os.environ["KUBECONFIG"] = "/nonexistent/kubeconfig"
 pytest_plugins = [
     "tests.support.network",
     "tests.support.skips",
+    "tests.support.stages",
     "tests.support.envtest",
     "tests.support.policies",
     "tests.support.installed",

@@ -42,7 +42,8 @@ def test_a_workflow_runs_only_what_can_be_run_by_hand_with_the_least_permissions
         assert ("permissions" in job) == (name == "publish")
         for step in job.get("steps", []):
             if "run" in step:
-                called = rf"\.ci/run|make ({'|'.join(targets)})( [A-Z]+=[\w\"${{}}]+)*"
+                called = r'\.ci/run "\$STAGE"|'
+                called += rf"make ({'|'.join(targets)})( [A-Z]+=[\w\"${{}}]+)*"
                 assert re.fullmatch(called, step["run"])
             else:
                 assert re.search(r"@[0-9a-f]{40}$", step["uses"]), "a tag can be moved"

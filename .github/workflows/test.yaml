@@ -1,6 +1,8 @@
 name: Test
 on:
   pull_request:
+  push:
+    branches: [main]
   workflow_call:
 permissions:
   contents: read
@@ -8,6 +10,13 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [quick, servers, manual, random]
+    env:
+      STAGE: ${{ matrix.stage }}
+      LLDAP_DATABASES: sqlite # Installing the other two needs root.
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -15,7 +24,9 @@ jobs:
           persist-credentials: false
       # .ci/run builds a real API server with Go.
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        if: matrix.stage == 'servers' || matrix.stage == 'manual'
         with:
           go-version-file: tests/tools/modules/kubernetes/go.mod
           cache-dependency-path: tests/tools/modules/*/go.sum
-      - run: .ci/run
+      - run: make lldap-server
+      - run: .ci/run "$STAGE"

@@ -1,10 +1,13 @@
 """What is said where the programs for tests cannot be had, and that their locks fit."""
 
+import hashlib
 import re
+import subprocess
+import tarfile
 
 import pytest
 
-from tests.tools import debian, gomodules, helm
+from tests.tools import debian, gomodules, helm, lldapserver
 from tests.tools.cache import ToolError
 
 
@@ -34,3 +37,17 @@ def test_the_staging_modules_are_those_of_the_kubernetes_that_is_locked():
     assert {(old == new, version) for old, new, version in replaced} == {
         (True, f"0.{minor_and_patch}")
     }
+
+
+def test_lldap_is_installed_only_from_an_archive_with_the_pinned_checksum(tmp_path):
+    program, archive, servers = (tmp_path / name for name in ("lldap", "lldap.tar.gz", "servers"))
+    with pytest.raises(ToolError, match="cannot download"):
+        lldapserver.install(servers, archive.as_uri(), lldapserver.SHA256)
+    program.write_text("#!/bin/sh\necho runs\n")
+    with tarfile.open(archive, "w:gz") as packed:
+        packed.add(program, "amd64-lldap/lldap")
+    with pytest.raises(ToolError, match="has the SHA-256"):
+        lldapserver.install(servers, archive.as_uri(), lldapserver.SHA256)
+    assert not servers.exists()
+    lldapserver.install(servers, archive.as_uri(), hashlib.sha256(archive.read_bytes()).hexdigest())
+    assert subprocess.check_output([servers / f"lldap-{lldapserver.VERSION}"]) == b"runs\n"
