@@ -143,6 +143,8 @@ class _Trust:
         context = ssl.create_default_context(cafile=self._file)
         # Python 3.13 sets this flag; it refuses CAs that were made without a key identifier.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        # As in Python 3.13, the CA may be an intermediate one.
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         context.sslsocket_class = _TimedTlsSocket
         return content, context
 
