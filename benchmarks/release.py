@@ -26,7 +26,7 @@ def checkout(commit: str = COMMIT) -> Path:
         raise RuntimeError(f"the Git history lacks {commit}: run `git fetch --unshallow`")
     folder = ROOT / "build" / "benchmarks" / commit
     folder.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["tar", "-x", "--exclude=tests"], cwd=folder, input=archive.stdout, check=True)
+    subprocess.run(["tar", "-x", "--exclude=test_*"], cwd=folder, input=archive.stdout, check=True)
     compileall.compile_dir(folder, quiet=1)
     return folder
 

@@ -71,6 +71,9 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
             raise KeyError(name) from None
         return (value,) if isinstance(value, str) else value
 
+    def __contains__(self, name: object) -> bool:
+        return name in self._names
+
     def __iter__(self) -> Iterator[str]:
         return iter(self._names)
 

@@ -89,9 +89,10 @@ def has_expired(resource: Resource, now: datetime.datetime) -> bool:
 
 def disabled_reason(user: Resource, now: datetime.datetime) -> Reason | None:
     """Return Disabled or Expired, if the account is to have no access."""
-    if user.spec.get("disabled") is True:
+    spec = user.spec
+    if spec.get("disabled") is True:
         return Reason.DISABLED
-    return Reason.EXPIRED if has_expired(user, now) else None
+    return Reason.EXPIRED if "expiresAt" in spec and has_expired(user, now) else None
 
 
 def disabled_address(seed: str) -> str:

@@ -16,17 +16,18 @@ class Resource:
     thread-safe.
     """
 
-    __slots__ = ("metadata", "raw", "status")
+    __slots__ = ("_recorded", "metadata", "raw", "status")
 
     def __init__(self, raw: Object) -> None:
-        self.raw = raw
-        self.metadata: Object = raw["metadata"]
-        self.status: Object = dict(self.recorded)
+        self.refreshed(raw)
+        self.status: Object = dict(self._recorded)
 
     def refreshed(self, raw: Object) -> None:
         """Take the server's answer to a write. The draft of the status stays."""
         self.raw = raw
-        self.metadata = raw["metadata"]
+        self.metadata: Object = raw["metadata"]
+        stored: Object = raw.get("status") or {}
+        self._recorded = {} if len(stored) == 1 and _is_crd_default(stored) else stored
 
     @property
     def namespace(self) -> str:
@@ -107,8 +108,7 @@ class Resource:
     @property
     def recorded(self) -> Object:
         """Return the stored status, which is empty until an operator has written one."""
-        status: Object = self.raw.get("status") or {}
-        return {} if len(status) == 1 and _is_crd_default(status) else status
+        return self._recorded
 
     @property
     def spec(self) -> Object:

@@ -315,7 +315,8 @@ def included_names(obj: Object) -> Iterable[str]:
 
 
 def _previewed(obj: Object) -> Iterable[str]:
-    return set(map(group_key, names_in(_spec(obj), "groups"))) if in_dry_run(Resource(obj)) else ()
+    is_previewed = obj["metadata"].get("annotations") and in_dry_run(Resource(obj))
+    return set(map(group_key, names_in(_spec(obj), "groups"))) if is_previewed else ()
 
 
 def _ends(obj: Object) -> Iterable[str]:

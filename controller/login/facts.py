@@ -128,7 +128,7 @@ class LoginFacts:
             return self.record.invalid or None
         return as_word(self.status.invalid_date)
 
-    @property
+    @cached_property
     def date(self) -> str:
         """Return lldap's date of the password, or of the account if lldap has no such dates."""
         return password_date(self.user)
@@ -137,7 +137,7 @@ class LoginFacts:
         """Return whether the password still has a date that the record or the status has noted."""
         return is_same_date(noted, self.date)
 
-    @property
+    @cached_property
     def has_dates(self) -> bool:
         """Return whether lldap says when a password was set, as it does from 0.6.3 on."""
         return self.user.password_modified_date is not None

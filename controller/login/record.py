@@ -60,6 +60,10 @@ class ResetResult(enum.StrEnum):
     UNDONE = "undone"  # It was done, and lldap has an older database by now.
 
 
+_STAGES: Final = frozenset(Stage)
+_RESULTS: Final = frozenset(ResetResult)
+
+
 @dataclass(frozen=True, slots=True)
 class PasswordRecord:
     """The value of the attribute, such as `first by=<uid> date=<time> key=<fingerprint>`.
@@ -122,7 +126,7 @@ def read_record(user: User) -> PasswordRecord | None:
 @functools.lru_cache(maxsize=256)
 def _parse(text: str) -> PasswordRecord | None:
     stage, *words = text.split() or [""]
-    if stage not in set(Stage):
+    if stage not in _STAGES:
         return None
     values = {name: value for name, _, value in (word.partition("=") for word in words)}
     result, since = values.get("result", ""), values.get("since", "")
@@ -132,7 +136,7 @@ def _parse(text: str) -> PasswordRecord | None:
         date=values.get("date", ""),
         was=values.get("was", ""),
         resets=tuple(filter(None, values.get("resets", "").split(","))),
-        result=ResetResult(result) if result in set(ResetResult) else None,
+        result=ResetResult(result) if result in _RESULTS else None,
         key=values.get("key", ""),
         invalid=values.get("invalid", ""),
         secret=values.get("secret", ""),

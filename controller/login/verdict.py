@@ -1,7 +1,6 @@
 """Says what is known of an account's password: in the status, for Ready and in Warnings."""
 
 import enum
-from dataclasses import replace
 from typing import NamedTuple
 
 from controller.api import PasswordPolicy
@@ -155,7 +154,6 @@ def _how_to_get_password(facts: LoginFacts) -> str:
 def how_to_generate(facts: LoginFacts) -> str:
     """Return the steps that get the account a generated password, however late they are taken."""
     words = "set passwordPolicy to GenerateOnce"
-    changed = replace(facts, policy=PasswordPolicy.GENERATE_ONCE)
     is_imagined = not facts.user.uuid  # A dry run has not created the account.
-    is_enough = is_imagined or (facts.has_dates and changed.is_first_password_due)
+    is_enough = is_imagined or (facts.has_dates and facts.stage in WITHOUT_PASSWORD)
     return words if is_enough else f"{words} and {NEW_VALUE}"

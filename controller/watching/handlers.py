@@ -313,7 +313,7 @@ def _annotation(obj: Object, name: str) -> str | None:
 def _asked(obj: Object) -> tuple[object, ...]:
     """Return what people change to ask for something."""
     metadata = obj["metadata"]
-    annotations = [_annotation(obj, name) for name in OUR_ANNOTATIONS]
+    annotations = map((metadata.get("annotations") or {}).get, OUR_ANNOTATIONS)
     deleting = "deletionTimestamp" in metadata
     return (metadata.get("generation"), instance_of(obj), deleting, *annotations)
 

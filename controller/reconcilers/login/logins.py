@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from controller.access.privileges import refuse_protected
+from controller.access.specs import has_disabled_address
 from controller.harness import Outcome
 from controller.login.amendments import Amend, Notice
 from controller.login.decision import (
@@ -23,7 +24,7 @@ from controller.login.decision import (
 )
 from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
-from controller.login.record import PasswordRecord
+from controller.login.record import PasswordRecord, may_be_locked_out
 from controller.login.status import PasswordStatus
 from controller.login.verdict import derive_status, why_not_set
 from controller.reconcilers.common.changes import Change
@@ -87,8 +88,10 @@ class Logins:
 
     def plan_enabling(self, task: LoginPass) -> list[Change]:
         """Return what happens if the account is enabled and was not before."""
+        if task.disabled or not (may_be_locked_out(task.user) or has_disabled_address(task.user)):
+            return []
         facts = self.observer.facts(task)
-        if task.disabled or (action := decide_lock(facts)) is None:
+        if (action := decide_lock(facts)) is None:
             return []
         if not isinstance(action, Enable):
             return [ChangeLock("", action)]
