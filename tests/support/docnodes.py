@@ -18,6 +18,7 @@ from tests.support.live import LiveLldap, Replica
 HOME = "lldap-operator"
 PODS = f"/api/v1/namespaces/{HOME}/pods"
 DEPLOYMENT = f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}"
+REPLICA_SETS = f"/apis/apps/v1/namespaces/{HOME}/replicasets"
 POD = "lldap-operator-0"
 LOOK_SECONDS = 0.3
 PASSWORD_FILE, POD_CONFIG = "pod-password", "pod-kubeconfig"
@@ -117,6 +118,7 @@ def _report_rolled_out(api, deployment):
     generation = deployment["metadata"]["generation"]
     if deployment["status"].get("observedGeneration") == generation:
         return
+    _report_replica_set(api, deployment)
     counts = ("replicas", "updatedReplicas", "readyReplicas", "availableReplicas")
     status = dict.fromkeys(counts, deployment["spec"]["replicas"])
     status["observedGeneration"] = generation
@@ -126,6 +128,20 @@ def _report_rolled_out(api, deployment):
     ]
     answer = api.call("PUT", f"{DEPLOYMENT}/status", {**deployment, "status": status})
     assert answer.status in {200, 404, 409}, answer.body
+
+
+def _report_replica_set(api, deployment):
+    """Helm 3 counts the ready Pods of the Deployment's newest ReplicaSet."""
+    spec = {key: deployment["spec"][key] for key in ("replicas", "selector", "template")}
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": HOME, "controller": True}
+    owner["uid"] = deployment["metadata"]["uid"]
+    metadata = {**spec["template"]["metadata"], "name": HOME, "ownerReferences": [owner]}
+    api.call("DELETE", f"{REPLICA_SETS}/{HOME}")
+    answer = api.call("POST", REPLICA_SETS, {"metadata": metadata, "spec": spec})
+    assert answer.ok, answer.body
+    status = dict.fromkeys(("replicas", "readyReplicas"), spec["replicas"])
+    status["observedGeneration"] = 1
+    assert api.call("PUT", f"{REPLICA_SETS}/{HOME}/status", {**answer.body, "status": status}).ok
 
 
 class ClusterWalk(Walk):
