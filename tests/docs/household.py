@@ -90,7 +90,9 @@ class Household(Walk):
 
     def _run(self, block):
         for command in filter(None, _END_OF_COMMAND.split(block.text)):
-            self.type(command)
+            # Two pages make this account, and a reader makes it once.
+            if not ("create application authelia" in command and "svc-authelia" in self.expected):
+                self.type(command)
 
     def run(self, command):
         code, output = self.shell.run(f"set -a\n{command}", self._meanwhile)

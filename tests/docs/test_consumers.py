@@ -3,15 +3,20 @@
 import base64
 import re
 from contextlib import ExitStack, closing
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 import yaml
 from sansldap.asn1 import ASN1Tag, ASN1Writer, TagClass
 
+from controller.commands.create import command as create
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.ldap import BASE, Ldap, binds
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.support.bed import Bed
+from tests.support.commandline import BedServers, parse
 from tests.support.docpages import DOCS, ROOT, blocks, pages
 from tests.support.docsetups import install
 from tests.support.migration import apply_text
@@ -42,6 +47,16 @@ FILTERS = sorted(
 def guide_block(word):
     (text,) = (each.text for each in blocks(GUIDE) if each.language == "yaml" and word in each.text)
     return text
+
+
+def manifests_of_authelia():
+    """Return the files that the guide's `create` writes with the setup for one admin."""
+    (line,) = re.findall("kubectl lldap (create application authelia.*)", GUIDE.read_text())
+    install(bed := Bed())
+    with TemporaryDirectory() as folder:
+        arguments = parse(*line.split(), "--output", folder)
+        assert create.main(arguments, BedServers(bed, arguments)) == 0
+        return "".join(each.read_text() for each in sorted(Path(folder).rglob("*.yaml")))
 
 
 def fill_in(query, login):
@@ -101,7 +116,7 @@ def site(request):
         admin.add("boss", 1)
         admin.make_group("family", "ann", "sam", "eve")
         install(bed, LLDAP_LDAP_URL=f"ldap://127.0.0.1:{port}", LLDAP_BASE_DN=BASE)
-        apply_text(bed, guide_block("# accounts/authelia.yaml"))
+        apply_text(bed, manifests_of_authelia())
         bed.run(3)
         settings = settings_of_authelia(bed)
         assert settings["ADDRESS"] == f"ldap://127.0.0.1:{port}"

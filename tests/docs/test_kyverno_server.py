@@ -7,6 +7,7 @@ import pytest
 import yaml
 
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
+from tests.docs.test_consumers import manifests_of_authelia
 from tests.docs.test_kyverno import FOLDER, PATTERNS, policy
 from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.envtest import (
@@ -243,11 +244,11 @@ def test_who_may_write_what(case, guarded, session):
         assert answer.status == 201, answer.body
 
 
-@pytest.mark.parametrize("page", ["start.md", "guides/applications.md"])
-def test_the_policies_let_the_manifests_of_a_guide_pass(page, guarded, session, admin):
+def test_the_policies_let_the_manifests_of_the_guides_pass(guarded, session, admin):
     admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": "auth"}})
     kinds = {kind.kind: kind for kind in KINDS}
-    texts = [block.text for block in blocks(DOCS / page) if "apiVersion: lldap" in block.text]
+    texts = [block.text for block in blocks(DOCS / "start.md") if "apiVersion: lldap" in block.text]
+    texts.append(manifests_of_authelia())
     documents = [each for text in texts for each in yaml.safe_load_all(text)]
     assert "auth" in {each["metadata"]["namespace"] for each in documents}
     for document in documents:

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from tests.docs.household import START, authelia_values, household
-from tests.docs.test_consumers import GUIDE, guide_block
+from tests.docs.test_consumers import GUIDE, guide_block, manifests_of_authelia
 from tests.docs.test_walks import Reader
 from tests.support.bed import Bed
 from tests.support.directory import Directory
@@ -19,9 +19,18 @@ from tests.support.migration import VIRTUAL, apply_text
 EXPORT, ADD, BACK_OUT = "## 2. Export", "## 5. Add a person", "## Back out"
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 MOVE_IN = DOCS / "move/from-lldap.md"
+
+
+def follow_start(reader):
+    """A reader who has given Authelia its account already skips that step."""
+    is_done = "svc-authelia" in reader.expected
+    reader.go(START, start=EXPORT, stop="## 4. Give Authelia its own account" if is_done else ADD)
+    reader.go(START, start=ADD, stop=BACK_OUT)
+
+
 STEPS = {
-    "start": lambda reader: reader.go(START, start=EXPORT, stop=BACK_OUT),
-    "applications": lambda reader: reader.go(GUIDE),
+    "start": follow_start,
+    "applications": lambda reader: reader.go(GUIDE, stop=after_the_steps(GUIDE)),
     "move-in": lambda reader: reader.go(MOVE_IN, stop=after_the_steps(MOVE_IN)),
 }
 needs_kubectl = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
@@ -41,7 +50,6 @@ def test_twelve_commands_and_no_word_of_tenants_lead_to_the_account_of_authelia(
 
 
 def test_the_start_page_and_the_application_guide_tell_authelia_the_same():
-    assert guide_block("# accounts/authelia.yaml") in START.read_text()
     filter_of_guide = guide_block("users_filter").partition("users_filter: ")[2]
     assert re.sub(r'\\\n +|"\n?', "", filter_of_guide) == authelia_values()["users_filter"]
 
@@ -118,7 +126,7 @@ def test_an_installation_changes_to_the_setup_for_one_admin_as_the_settings_page
     bed, group = Bed(), "default--lldap-password-manager"
     for name in ("people", "auth"):
         bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
-    manifests = guide_block("# accounts/authelia.yaml")
+    manifests = manifests_of_authelia()
     apply_text(bed, manifests.replace("namespace: people", f"namespace: {VIRTUAL}"))
     apply_text(bed, manifests)
     bed.run(5)
