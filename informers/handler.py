@@ -2,6 +2,7 @@
 
 import logging
 import math
+import traceback
 from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, Protocol
@@ -131,11 +132,13 @@ class Registration:
         try:
             getattr(self._handler, notification.call)(notification.obj, notification.more)
         except Exception as error:  # noqa: BLE001 - a faulty handler still gets the next call
-            # Without the message and the traceback, which may quote the object.
+            # The error's message may quote the object, so only the places are logged.
+            frames = traceback.extract_tb(error.__traceback__)
             self._logger.error(  # noqa: TRY400
-                "%s: handler raised %s for %s",
+                "%s: handler raised %s for %s at %s",
                 self.name,
                 type(error).__name__,
                 key_of(notification.obj),
+                ", called from ".join(f"{each.filename}:{each.lineno}" for each in frames[::-1]),
             )
             self._metrics.handler_failed(self.name)

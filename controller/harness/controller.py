@@ -10,9 +10,18 @@ from controller.process.clock import Clock
 from controller.process.loop import FOREVER, Loops
 from informers import Lister, SharedInformer
 from informers.objects import key_of
-from workqueue import ItemExponential, RateLimiter, RateLimitingQueue, ShutDown
+from workqueue import (
+    NOOP,
+    ItemExponential,
+    MetricsProvider,
+    RateLimiter,
+    RateLimitingQueue,
+    ShutDown,
+)
 
 _LOG = logging.getLogger(__name__)
+
+_SYNC_SECONDS = 0.05  # between two looks whether the watched informers have listed
 
 MapFunction = Callable[[Object], Iterable[str]]
 """The keys to reconcile when this object has changed."""
@@ -53,15 +62,26 @@ def map_secret_to_requests(
     """Return a function that maps a Secret to the objects of its namespace that name it.
 
     Each call goes through all objects. With many thousands, map by an index of the informer.
+    Raises TypeError if `lister` is none.
     """
+    if not hasattr(lister, "list"):
+        given = type(lister).__name__
+        raise TypeError(f"map_secret_to_requests takes `informer.lister`, not a {given}")
 
     def requests(secret: Object) -> list[str]:
         namespace, name = secret["metadata"]["namespace"], secret["metadata"]["name"]
         return [
-            key_of(obj) for obj in lister.list(namespace) if name in secret_names(Resource(obj))
+            key_of(obj)
+            for obj in lister.list(namespace)
+            if name in _as_names(secret_names(Resource(obj)))
         ]
 
     return requests
+
+
+def _as_names(names: Iterable[str]) -> Iterable[str]:
+    """Take a single name as a list of one, and not as its letters."""
+    return [names] if isinstance(names, str) else names
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +108,9 @@ class EnqueueRequests:
         self._enqueue(obj)
 
     def _enqueue(self, *states: Object) -> None:
-        for key in dict.fromkeys(key for state in states for key in self.requests(state)):
+        for key in dict.fromkeys(
+            key for state in states for key in _as_names(self.requests(state))
+        ):
             self.queue.add(key)
 
 
@@ -105,15 +127,23 @@ class Controller:
         *,
         clock: Clock,
         options: ControllerOptions | None = None,
+        metrics: MetricsProvider = NOOP,
     ) -> None:
+        self._watched: list[SharedInformer] = []
         self._informer = informer
         self._reconcile = reconcile
         self._options = options or controller_options()
-        self.queue = RateLimitingQueue[str](clock=clock, limiter=self._options.rate_limiter)
+        self.queue = RateLimitingQueue[str](
+            clock=clock, limiter=self._options.rate_limiter, name=informer.name, metrics=metrics
+        )
         informer.add_handler(EnqueueRequests(self.queue, lambda obj: [key_of(obj)], _was_edited))
 
     def watch(self, informer: SharedInformer, requests: MapFunction) -> None:
-        """Reconcile after changes of another kind too. Call it before `run_informer`."""
+        """Reconcile after changes of another kind too. Call it before `run_informer`.
+
+        Nothing is reconciled until `informer` has listed, so `reconcile` can rely on its cache.
+        """
+        self._watched.append(informer)
         informer.add_handler(EnqueueRequests(self.queue, requests))
 
     def start(self, loops: Loops) -> None:
@@ -123,6 +153,8 @@ class Controller:
 
     def step(self, timeout: float | None = None) -> float:
         """Wait for a key and reconcile it. Return the seconds until the next step."""
+        if not all(informer.has_synced() for informer in self._watched):
+            return _SYNC_SECONDS
         try:
             item = self.queue.get(timeout)
         except ShutDown:
@@ -156,7 +188,10 @@ def _was_edited(old: Object, new: Object) -> bool:
 
 def run_informer(informer: SharedInformer, loops: Loops) -> None:
     """Start the threads of an informer, and of the handlers that it has by now."""
-    for registration in informer.registrations:
-        registration.on_pending(loops.run(registration.name, registration.step).wake)
     for reflector in informer.reflectors:
-        loops.run(informer.name, reflector.step, on_stop=reflector.stop)
+        loops.run(f"reflector {reflector.name}", reflector.step, on_stop=reflector.stop)
+    for registration in informer.registrations:
+        loop = loops.run(
+            f"handler {registration.name}", registration.step, on_stop=registration.stop
+        )
+        registration.on_pending(loop.wake)

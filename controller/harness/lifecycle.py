@@ -31,7 +31,7 @@ from controller.harness.interfaces import (
     Service,
 )
 from controller.harness.outcome import AT_ONCE, DONE, LATER, Result
-from controller.harness.reasoned import fail
+from controller.harness.reasoned import fail, reasoned
 from controller.harness.reporter import Reporter, describe_plan
 from controller.harness.resource import Resource
 from controller.process.errors import NotLeader
@@ -216,10 +216,10 @@ class Harness(Generic[C]):
         except _INTERRUPTIONS:
             raise
         except Exception as error:
-            known = config.explain(error)
+            known = config.explain(error) or reasoned(error)
             if config.resolve_failure_reason is None or (known and known.reason in config.taxonomy):
                 raise
-            message = known.message if known else f"{resource.key}: no client could be made"
+            message = (known or self._report.explain(resource, error)).message
             raise fail(config.resolve_failure_reason, message) from error
 
     # --- for steps of an operator's own --------------------------------------------------

@@ -17,7 +17,7 @@ from controller.harness.events import emit_normal, emit_warning
 from controller.harness.finalizers import StaleObject
 from controller.harness.harnessconfig import HarnessConfig, ObservedGenPolicy
 from controller.harness.outcome import DONE, LATER, Outcome, Result
-from controller.harness.reasoned import UNTIL_WOKEN, ReasonedError, fail
+from controller.harness.reasoned import UNTIL_WOKEN, ReasonedError, fail, reasoned
 from controller.harness.resource import Resource
 from controller.harness.statuswriter import (
     NoStatusSubresource,
@@ -123,7 +123,7 @@ class Reporter:
 
     def dry_run_failure(self, resource: Resource, error: Exception) -> Result:
         """Show that a real pass would fail, and plan again when that would be retried."""
-        failure = self._explain(resource, error)
+        failure = self.explain(resource, error)
         retry = replace(self._retry(self._rule(resource, failure), None), terminal=False)
         return self.dry_run(resource, f"it would fail: {failure.reason}: {failure.message}", retry)
 
@@ -133,7 +133,7 @@ class Reporter:
         """Show why the object is not Ready."""
         if self._config.passing(resource, error):
             return _quiet_retry(error)
-        failure = self._explain(resource, error)
+        failure = self.explain(resource, error)
         rule = self._rule(resource, failure)
         retry = self._retry(rule, error)
         beside = self._config.conditions.emit_degraded if retry.terminal else ""
@@ -158,12 +158,13 @@ class Reporter:
 
     def warn(self, resource: Resource, error: Exception) -> ReasonedError:
         """Send a Warning for the error, and return it with its reason."""
-        failure = self._explain(resource, error)
+        failure = self.explain(resource, error)
         emit_warning(self._config.recorder, resource, failure.reason, failure.message)
         return failure
 
-    def _explain(self, resource: Resource, error: Exception) -> ReasonedError:
-        known = self._config.explain(error)
+    def explain(self, resource: Resource, error: Exception) -> ReasonedError:
+        """Return the error with its reason. Log the traceback of an unexpected error."""
+        known = self._config.explain(error) or reasoned(error)
         if known is not None:
             return known
         if fault := _describe_crd_fault(resource, error):

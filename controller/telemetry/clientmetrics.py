@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeVar
 
 from prometheus_client import (
     CollectorRegistry,
@@ -80,8 +80,9 @@ class Families:
         return Histogram(name, meaning, labels, buckets=buckets, registry=self.registry)
 
 
-Reconcile = Callable[[str], Result]
-"""One pass over the object with this key."""
+_T = TypeVar("_T")
+Reconcile = Callable[[_T], Result]
+"""One pass over an object, given the object or its key."""
 
 
 class ReconcileMetrics:
@@ -133,11 +134,11 @@ class ReconcileMetrics:
             for result in RESULTS:
                 self._total.labels(controller, result)
 
-    def measured(self, controller: str, reconcile: Reconcile) -> Reconcile:
+    def measured(self, controller: str, reconcile: Reconcile[_T]) -> Reconcile[_T]:
         """`reconcile`, counted and timed. What it raises nobody foresaw: it passes through."""
         active, time = self._active.labels(controller), self._time.labels(controller)
 
-        def run(key: str) -> Result:
+        def run(key: _T) -> Result:
             try:
                 with active.track_inprogress(), time.time():
                     result = reconcile(key)
@@ -304,29 +305,29 @@ class RestMetrics:
 class InformerMetrics:
     """Counts the lists, events and failures of the informers. It is thread-safe."""
 
-    def __init__(self, families: Families) -> None:
+    def __init__(self, families: Families, prefix: str = "lldap_operator_") -> None:
         self._lists = families.histogram(
-            "lldap_operator_informer_list_duration_seconds",
+            f"{prefix}informer_list_duration_seconds",
             "How long listing all objects of a kind takes.",
             REQUEST_SECONDS,
             ("informer",),
         )
         self._objects = families.gauge(
-            "lldap_operator_informer_listed_objects",
+            f"{prefix}informer_listed_objects",
             "How many objects the last list had.",
             ("informer",),
         )
         events = families.counter(
-            "lldap_operator_informer_events_total", "Watch events received.", ("informer", "type")
+            f"{prefix}informer_events_total", "Watch events received.", ("informer", "type")
         )
         self._events_of = cache(events.labels)
         self._failures = families.counter(
-            "lldap_operator_informer_failures_total",
+            f"{prefix}informer_failures_total",
             "Lists and watches that failed.",
             ("informer", "error"),
         )
         self._handler_failures = families.counter(
-            "lldap_operator_informer_handler_failures_total",
+            f"{prefix}informer_handler_failures_total",
             "Event handlers that raised an exception, which is a bug.",
             ("informer",),
         )

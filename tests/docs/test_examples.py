@@ -12,7 +12,7 @@ from tests.support.migration import apply_object
 
 FOLDER = DOCS / "examples"
 # gitops/ is applied by kubectl in the walk through guides/gitops.md.
-FOLDERS = {"kyverno", "attributes", "file-operator", "gitops", "posix", "rotation"}
+FOLDERS = {"kyverno", "attributes", "hook-operator", "gitops", "posix", "rotation"}
 
 
 def documents(path):

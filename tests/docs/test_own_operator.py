@@ -1,144 +1,202 @@
-"""The second operator of the docs, as a process on both API servers, and its page."""
+"""The manual's operator as two replicas on a real API server, with the page's permissions."""
 
+import json
 import re
 import subprocess
 import sys
+import threading
+from contextlib import ExitStack, suppress
 from dataclasses import fields
-from types import SimpleNamespace
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
+import requests
 
-from controller.commands.connections import api_server
-from controller.harness import (
-    Harness,
-    HarnessConfig,
-    ObjectClient,
-    Resource,
-    SystemClock,
-    Taxonomy,
-    converged,
-    ready_of,
-)
+from controller.harness import HarnessConfig, ready_of
+from controller.runtime.runtime import VARIABLES
+from sandbox.controlplane import free_ports
 from tests.support.docpages import DOCS, ROOT, blocks
-from tests.support.envtest import MERGE, admin_of, wait_until
+from tests.support.envtest import APPLY, MERGE, admin_of, real_plane_of_its_own, wait_until
 
 PAGE = DOCS / "own-operator.md"
-SCRIPT = DOCS / "examples" / "file-operator" / "file_operator.py"
-CRD = SCRIPT.with_name("crd.yaml")
-# Importing one of these fails in the operator's process.
-WITHOUT_LLDAP = f"""
-import runpy, sys
-sys.modules["lldap"] = sys.modules["controller.api"] = None
-runpy.run_path({str(SCRIPT)!r}, run_name="__main__")
-"""
+SCRIPT = DOCS / "examples" / "hook-operator" / "hook_operator.py"
+WITHOUT_LLDAP = f"import runpy, sys; sys.modules['lldap'] = None; runpy.run_path({str(SCRIPT)!r})"
+HOOKS = "/apis/example.org/v1/namespaces/default/hooks"
+SECRETS = "/api/v1/namespaces/default/secrets"
+LEASE = "/apis/coordination.k8s.io/v1/namespaces/default/leases/hook-operator"
+RBAC = "rbac.authorization.k8s.io/v1"
+LEADS = 'leader_election_master_status{name="hook-operator"} 1.0'
 
 
-class Files:
-    def __init__(self, api, namespace):
-        self.api, self.path = api, f"/apis/example.org/v1/namespaces/{namespace}/files"
+class HookService(BaseHTTPRequestHandler):
+    """The first part of a path tells which replica calls."""
 
-    def create(self, name, annotations=None, **spec):
-        metadata = {"name": name, "annotations": annotations or {}}
-        body = {"apiVersion": "example.org/v1", "kind": "File", "metadata": metadata, "spec": spec}
-        assert self.api.call("POST", self.path, body).ok
+    def answer(self):
+        _, replica, key = self.path.split("/", 2)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        hooks, status = self.server.hooks, 200
+        self.server.callers.add(replica)
+        if self.server.is_down:
+            return
+        if self.headers["Authorization"] != "Bearer hunter2":
+            status = 401
+        elif self.command == "PUT":
+            hooks[key] = json.loads(body)
+        elif key not in hooks:
+            status = 404
+        elif self.command == "DELETE":
+            del hooks[key]
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(hooks.get(key)).encode())
 
-    def call(self, method, name, *body, **options):
-        return self.api.call(method, f"{self.path}/{name}", *body, **options)
+    do_GET = do_PUT = do_DELETE = answer  # noqa: N815
 
-    def reaches(self, name, phase):
-        def status():
-            return self.call("GET", name).body.get("status", {})
 
-        wait_until(lambda: status().get("phase") == phase, f"{name} is {phase}", 60)
-        return status()
+class Replica:
+    def __init__(self, name, stack, kubeconfig, service, log):
+        self.name = name
+        self.metrics, self.health = (f"127.0.0.1:{port}" for port in free_ports(2))
+        url = f"http://127.0.0.1:{service.server_port}/{name}"
+        environ = {
+            "KUBECONFIG": kubeconfig,
+            "POD_NAMESPACE": "default",
+            "METRICS_ADDRESS": self.metrics,
+            "HEALTH_ADDRESS": self.health,
+        }
+        command = [sys.executable, "-c", WITHOUT_LLDAP, url]
+        self.process = stack.enter_context(
+            subprocess.Popen(command, cwd=ROOT, env=environ, stderr=log)
+        )
+        stack.callback(self.process.kill)
 
-    def delete(self, name):
-        assert self.call("DELETE", name).ok
-        wait_until(lambda: self.call("GET", name).status == 404, f"{name} is gone")
+    def get(self, path):
+        assert self.process.poll() is None
+        address = self.metrics if path == "/metrics" else self.health
+        with suppress(requests.ConnectionError):
+            return requests.get(f"http://{address}{path}", timeout=10).text
+        return ""
+
+
+class HookBed:
+    def __init__(self, stack, log):
+        plane = stack.enter_context(real_plane_of_its_own())
+        plane.install(SCRIPT.parent)
+        self.api = stack.enter_context(admin_of(plane))
+        self.permit(but="secrets")
+        binding = {
+            "metadata": {"name": "hooks"},
+            "roleRef": {"kind": "ClusterRole", "name": "hooks"},
+            "subjects": [{"kind": "User", "name": plane.tenant.name}],
+        }
+        assert self.api.call("POST", f"/apis/{RBAC}/clusterrolebindings", binding).ok
+        self.service = service = stack.enter_context(HTTPServer(("127.0.0.1", 0), HookService))
+        service.hooks, service.callers, service.is_down = {}, set(), False
+        thread = threading.Thread(target=service.serve_forever)
+        thread.start()
+        stack.callback(thread.join)
+        stack.callback(service.shutdown)
+        kubeconfig = plane.write_kubeconfig(plane.tenant)
+        self.replicas = [Replica(name, stack, kubeconfig, service, log) for name in "ab"]
+
+    def apply(self, path, api_version, kind, **body):
+        body |= {"apiVersion": api_version, "kind": kind}
+        body["metadata"] = {"name": path.rpartition("/")[2]}
+        assert self.api.call("PATCH", path, body, content_type=APPLY, fieldManager="tests").ok
+
+    def permit(self, but=""):
+        rows = [re.findall("`(.*?)`", row) for row in table_rows("API group")]
+        rules = [
+            {"apiGroups": [group.strip('"')], "resources": [resource], "verbs": verbs}
+            for group, resource, *verbs in rows
+            if resource != but
+        ]
+        self.apply(f"/apis/{RBAC}/clusterroles/hooks", RBAC, "ClusterRole", rules=rules)
+
+    def hook(self, target):
+        self.apply(f"{HOOKS}/a", "example.org/v1", "Hook", spec={"target": target, "secret": "t"})
+
+    def secret(self, **body):
+        self.apply(f"{SECRETS}/t", "v1", "Secret", **body)
+
+    def shows(self, reason, words=""):
+        def is_shown():
+            ready = ready_of(self.api.call("GET", f"{HOOKS}/a").body.get("status", {}))
+            return ready.get("reason") == reason and words in ready["message"]
+
+        wait_until(is_shown, f"{reason}: {words}")
+
+    def all_answer(self, path, words):
+        wait_until(lambda: all(words in each.get(path) for each in self.replicas), words, 60)
+
+
+def table_rows(heading):
+    return PAGE.read_text().partition(f"| {heading} |")[2].partition("\n\n")[0].splitlines()[2:]
 
 
 @pytest.fixture
-def files(crds, namespace, tmp_path):
-    crds.install(SCRIPT.parent)
-    command = [sys.executable, "-c", WITHOUT_LLDAP, tmp_path / "files"]
-    environ = {"KUBECONFIG": crds.write_kubeconfig(crds.admin)}
-    with admin_of(crds) as api, subprocess.Popen(command, cwd=ROOT, env=environ) as operator:
-        try:
-            yield Files(api, namespace)
-            operator.terminate()
-            assert operator.wait(30) == 0
-        finally:
-            operator.kill()
+def bed(tmp_path):
+    with (tmp_path / "log").open("a") as log, ExitStack() as stack:
+        yield HookBed(stack, log)
 
 
 @pytest.mark.slow
-def test_it_keeps_files_and_needs_nothing_of_lldap(files, namespace, tmp_path):
-    folder = tmp_path / "files" / namespace
-    motd = folder / "motd"
-    files.create("motd", content="hello")
-    assert "observedGeneration" not in files.reaches("motd", "FolderMissing")
-    (folder / "taken").mkdir(parents=True)
-    assert ready_of(files.reaches("motd", "Written"))["status"] == "True"
-    assert motd.read_text() == "hello"
-    files.call("PATCH", "motd", {"spec": {"content": "bye"}}, content_type=MERGE)
-    wait_until(lambda: motd.read_text() == "bye", "the change arrives")
-    motd.unlink()
-    wait_until(motd.exists, "drift is repaired")
+@pytest.mark.envtest
+def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_path):
+    bed.hook("first")
+    bed.all_answer("/readyz", "[-] Secret: cannot be listed")
+    bed.all_answer("/readyz?verbose", "[+] Hook")
+    bed.all_answer("/healthz", "ok\n")
+    assert bed.api.call("GET", LEASE).status == 404
+    assert "status" not in bed.api.call("GET", f"{HOOKS}/a").body
+    bed.permit()
+    bed.all_answer("/readyz", "ok\n")
 
-    files.create("taken", content="x")
-    conditions = files.reaches("taken", "IsAFolder")["conditions"]
-    assert {c["type"]: c["status"] for c in conditions} == {"Ready": "False", "Degraded": "True"}
-    events = f"/apis/events.k8s.io/v1/namespaces/{namespace}/events"
-    wait_until(lambda: "IsAFolder" in str(files.api.call("GET", events).body), "an event is sent")
-    files.create("draft", {"example.org/dry-run": "true"}, content="x")
-    assert f"write {namespace}/draft" in ready_of(files.reaches("draft", "DryRun"))["message"]
-    files.create("kept", content="x", deletionPolicy="Retain")
-    files.reaches("kept", "Written")
+    # The reason is terminal, so only the watch of Secrets leads from one message to the next.
+    bed.shows("SecretNotFound", "default/t does not exist")
+    bed.secret()
+    bed.shows("SecretNotFound", "has no key token")
+    bed.secret(data={"token": "/w=="})
+    bed.shows("SecretNotFound", "UTF-8")
+    bed.secret(stringData={"token": "hunter1"})
+    bed.shows("Refused", "401")
+    bed.secret(stringData={"token": "hunter2\n"})
+    bed.shows("Registered")
+    assert bed.service.hooks == {"default/a": {"target": "first"}}
+    standby, leader = sorted(bed.replicas, key=lambda each: LEADS in each.get("/metrics"))
+    assert bed.service.callers == {leader.name}
+    for name in ("controller_runtime_reconcile_total", "workqueue_adds_total"):
+        assert re.search(rf'{name}{{controller="Hook".* [1-9]', leader.get("/metrics"))
+    assert "lldap" not in leader.get("/metrics")
 
-    for name in ("motd", "taken", "draft", "kept"):
-        files.delete(name)
-    assert {each.name for each in folder.iterdir()} == {"taken", "kept"}
+    bed.service.is_down = True
+    bed.hook("second")
+    bed.shows("Unavailable")
+    holder = bed.api.call("GET", LEASE).body["spec"]["holderIdentity"]
+    leader.process.terminate()
+    assert leader.process.wait(30) == 0
+    assert bed.api.call("GET", LEASE).body["spec"]["holderIdentity"] != holder
+    bed.service.is_down = False
+    bed.shows("Registered")
+    assert bed.service.hooks == {"default/a": {"target": "second"}}
+    assert bed.api.call("DELETE", f"{HOOKS}/a").ok
+    wait_until(lambda: bed.api.call("GET", f"{HOOKS}/a").status == 404, "the Hook is gone")
+    assert bed.service.hooks == {}
 
-
-def test_the_page_has_the_whole_example():
-    def quoted(language):
-        return "\n\n".join(block.text for block in blocks(PAGE) if block.language == language)
-
-    assert quoted("python") == SCRIPT.read_text()
-    assert quoted("yaml") == CRD.read_text()
-
-
-@pytest.mark.parametrize(
-    ("lacking", "advice"),
-    [
-        ("      subresources:\n        status: {}\n", "has no status subresource: add"),
-        ("                observedGeneration: {type: integer}\n", ".status.observedGeneration"),
-    ],
-    ids=["subresource", "observedGeneration"],
-)
-def test_what_a_crd_lacks_is_named_and_the_object_is_tried_again(crds, tmp_path, lacking, advice):
-    group = f"{len(lacking)}.example.org"
-    text = CRD.read_text().replace(lacking, "", 1).replace("example.org", group)
-    (tmp_path / "crd.yaml").write_text(text)
-    crds.install(tmp_path)
-    api, events = f"{group}/v1", []
-    handler = SimpleNamespace(finalizer="", converge=lambda *_: converged("Written", "there"))
-    with api_server(str(crds.write_kubeconfig(crds.admin)), 30.0, SystemClock()) as rest:
-        body = {"apiVersion": api, "kind": "File", "metadata": {"name": "a"}}
-        made = rest.post(f"/apis/{api}/namespaces/default/files", body | {"spec": {"content": ""}})
-        config = HarnessConfig(
-            kube=ObjectClient(rest, api, {"File": "files"}, field_manager="test"),
-            resolve=lambda _: None,
-            taxonomy=Taxonomy({}),
-            recorder=lambda _, *event: events.append(event),
-        )
-        assert Harness(config).run(Resource(made), handler).rate_limited
-    ((kind, _, note),) = events
-    assert kind == "Warning"
-    assert advice in note
+    assert bed.api.call("PATCH", LEASE, {"spec": {"holderIdentity": "c"}}, content_type=MERGE).ok
+    assert standby.process.wait(30) == 1
+    events = str(bed.api.call("GET", "/apis/events.k8s.io/v1/events").body)
+    assert "SecretNotFound" in events
+    assert not re.search("Traceback|hunter", events + (tmp_path / "log").read_text())
 
 
-def test_the_page_lists_every_setting():
-    table = PAGE.read_text().partition("| setting |")[2].partition("\n\n")[0]
-    listed = re.findall(r"`(\w+)`", "".join(row.split("|")[1] for row in table.splitlines()))
+def test_the_page_has_the_whole_example_which_is_short():
+    (example,) = (block.text for block in blocks(PAGE) if block.language == "python")
+    assert example == SCRIPT.read_text()
+    assert sum(map(bool, example.splitlines())) <= 50
+
+
+def test_the_page_lists_every_setting_and_variable():
+    listed = re.findall(r"`(\w+)`", "".join(row.split("|")[1] for row in table_rows("setting")))
     assert sorted(listed) == sorted(each.name for each in fields(HarnessConfig))
+    assert all(f"`{name.upper()}`" in PAGE.read_text() for name in VARIABLES)

@@ -107,6 +107,29 @@ def test_edits_and_named_secrets_cause_a_pass_and_statuses_do_not():
     assert bed.reconciled() == ["alice"]
 
 
+def test_nothing_is_reconciled_before_a_watched_informer_has_listed():
+    bed = ControllerBed()
+    bed.create()
+    users, _ = bed.informers
+    for each in (*users.reflectors, *users.registrations):
+        each.step()
+    assert bed.controller.step(0) > 0
+    assert (len(bed.controller.queue), bed.seen) == (1, [])
+    assert bed.reconciled() == ["alice"]
+
+
+def test_the_secret_mapper_refuses_an_informer_and_matches_a_single_name_whole():
+    bed = ControllerBed()
+    bed.create()
+    bed.reconciled()
+    users, _ = bed.informers
+    with pytest.raises(TypeError, match=r"takes `informer\.lister`, not a SharedInformer"):
+        h.map_secret_to_requests(users, lambda _: [])
+    requests = h.map_secret_to_requests(users.lister, lambda _: "my-token")
+    for name, keys in (("token", []), ("my-token", ["team-a/alice"])):
+        assert requests({"metadata": {"namespace": "team-a", "name": name}}) == keys
+
+
 def test_the_tuning_sets_back_off_and_workers():
     bed = ControllerBed(lambda: 1 / 0, h.ControllerTuning(3, base_delay=1, max_delay=3))
     bed.create()

@@ -106,6 +106,20 @@ def test_a_failure_of_resolve_goes_through_the_taxonomy(bed, error, settings, re
     assert "hunter2" not in str([bed.ready(), bed.events])
 
 
+def test_an_unexpected_error_of_resolve_shows_its_type_and_logs_its_traceback(bed, caplog):
+    bed.run(resolve=lambda resource: resource.spec["mistyped"])
+    assert bed.shown() == ("False", "ResolveFailed")
+    assert bed.ready()["message"] == "team-a/alice: unexpected KeyError; see the log"
+    assert caplog.text.count("KeyError: 'mistyped'") == 1
+
+
+def test_fail_keeps_its_reason_beside_an_explain_that_knows_only_the_clients_errors(bed):
+    bed.run(bed.handler(converge=INVALID), explain=lambda _: None)
+    assert bed.shown() == ("False", "Invalid")
+    bed.run(resolve=bed.method("resolve", NOT_YET), explain=lambda _: None)
+    assert bed.shown() == ("False", "NotYet")
+
+
 @pytest.mark.parametrize(
     ("answer", "reason", "by_default", "as_set", "at_zero"),
     [
