@@ -4,13 +4,15 @@ from collections.abc import Iterator, Sequence
 
 from controller.api.fields import Array, Boolean, Field, Integer, Kind, Map, Object, String, Type
 from controller.api.names import API_VERSION, CATEGORY, METADATA
+from controller.api.usage import USAGE
 
 
 def kind_page(kind: Kind) -> str:
-    """Return the page of one kind: its names, fields, rules, status and columns."""
+    """Return the page of one kind: an example, its names, fields, rules, status and columns."""
     parts = [
         f"# {kind.kind}",
         kind.description,
+        _usage(kind),
         _names(kind),
         "## spec",
         table(("field", "description"), [_spec_row(*each) for each in _walk(kind.spec)]),
@@ -63,6 +65,26 @@ def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
 
 def _cell(text: str) -> str:
     return text.replace("|", "\\|")
+
+
+def _usage(kind: Kind) -> str:
+    usage = USAGE[kind.kind]
+    guides = ", ".join(f"[{title}](../guides/{page})" for title, page in usage.guides.items())
+    files = ", ".join(f"[{name}](../examples/{name})" for name in usage.files)
+    spec = "\n  ".join(usage.spec)
+    return f"""\
+<!-- not run: see tests/docs/test_reference_examples.py -->
+```yaml
+apiVersion: {API_VERSION}
+kind: {kind.kind}
+metadata:
+  name: {usage.name}
+  namespace: people
+spec:
+  {spec}
+```
+
+Guides: {guides}. More examples: {files}."""
 
 
 def _names(kind: Kind) -> str:
@@ -124,6 +146,9 @@ def _type_limits(kind: Type) -> Iterator[str]:
             yield f"{least} {kind.max_length} characters"
         if kind.pattern:
             yield f"`{kind.pattern}`"
+    if isinstance(kind, Integer):
+        bounds = {"at least": kind.minimum, "at most": kind.maximum}
+        yield from (f"{words} {bound}" for words, bound in bounds.items() if bound is not None)
     if isinstance(kind, Map):
         yield f"at most {kind.max_items} entries"
         yield from _type_limits(kind.values)
