@@ -148,7 +148,7 @@ CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 release: $(STAMP) ## what a release consists of, into dist/: wheel, image, install.yaml, chart, schemas, notes, checksums
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
-	for folder in crds policies user-roles operator; do echo --- && kubectl kustomize deploy/$$folder || exit 1; done > dist/install.yaml
+	cp deploy/install.yaml dist/install.yaml
 	$(HELM) package deploy/chart --destination dist
 	$(BIN)/python -m controller.commands.generate --schemas dist
 	awk '/^## / && ++sections > 1 {exit} sections' CHANGELOG.md > dist/notes.md

@@ -16,6 +16,7 @@ from controller.api.reference import kind_page, metadata_page, table
 from controller.api.schema import custom_resource_definition
 from controller.commands.deploycopies import argocd_patch, chart_files
 from controller.commands.limits import limits_page
+from controller.commands.rawmanifest import raw_manifest
 from controller.configuration.config import VARIABLES, Variable, flag_of
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
 from controller.telemetry.events import EventReason
@@ -167,7 +168,7 @@ def generated() -> dict[str, str]:
         f"deploy/crds/{name}.yaml": f"# {NOTE} from controller/api.\n{_yaml(crd)}"
         for name, crd in crds.items()
     } | {f"docs/reference/{name}.md": f"<!-- {NOTE}. -->\n\n{page}" for name, page in pages.items()}
-    return texts | chart_files(ROOT, texts) | argocd_patch(ROOT)
+    return texts | chart_files(ROOT, texts) | raw_manifest(ROOT, texts) | argocd_patch(ROOT)
 
 
 def json_schemas(folder: str) -> dict[str, str]:

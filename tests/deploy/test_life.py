@@ -15,6 +15,7 @@ from controller.process.clock import SystemClock
 from lldap.names import BUILT_IN_GROUPS
 from tests.support.cluster import new_cluster
 from tests.support.envtest import wait_until
+from tests.support.kustomize import DEPLOY
 from tests.support.live import ADMIN_PASSWORD, CANARY, Replica, new_lldap, running
 from tests.support.people import People, people
 from tests.support.promql import alerts, panels, uses
@@ -34,9 +35,8 @@ def cluster():
 
 @pytest.fixture(scope="module")
 def account(cluster):
-    """The operator's own account, after `kubectl apply -k` of what we ship."""
-    cluster.apply("crds")
-    cluster.apply("policies", "user-roles", "operator")
+    """The operator's own account, after one `kubectl apply -f` on an empty cluster."""
+    assert not cluster.kubectl("apply", "-f", str(DEPLOY / "install.yaml")).stderr
     return cluster.account(HOME, "lldap-operator")
 
 
