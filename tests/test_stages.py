@@ -38,7 +38,8 @@ def collect(*runs):
     suites = [next(filter(is_suite, commands)) for commands in runs]
     lines = [[*shlex.split(suite)[3:], "--collect-only", "--quiet"] for suite in suites]
     program = f"import pytest\nfor each in {lines}: print('NEXT RUN'); assert not pytest.main(each)"
-    environ = os.environ | {"PYTEST_ADDOPTS": ""}
+    # A file that needs kubectl or Helm to be imported would fail the run of those who have none.
+    environ = os.environ | {"PYTEST_ADDOPTS": "", "PATH": "", "XDG_CACHE_HOME": "/nonexistent"}
     said = subprocess.check_output([sys.executable, "-c", program], cwd=ROOT, env=environ)
     said = said.replace(b"\\", b"")  # pytest escapes some ids once more at each collection.
     return [re.findall(rb"(?m)^tests/\S+::.*", each) for each in said.split(b"NEXT RUN")[1:]]

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import yaml
 
-from tests.support.kustomize import DEPLOY, build, one
+from tests.support.kustomize import DEPLOY
 
 KEYWORDS = {"and", "or", "unless", "by", "without", "on", "ignoring", "bool"}
 GROUPING = re.compile(r"\b(?:by|without|on|ignoring)\s*\(([^)]*)\)")
@@ -37,14 +37,14 @@ def uses(expression):
 
 def alerts():
     """The alerting rules as we ship them."""
-    rule = one(build("monitoring/rules"), "PrometheusRule")
+    rule = yaml.safe_load((DEPLOY / "monitoring/rules/prometheusrule.yaml").read_text())
     return [each for group in rule["spec"]["groups"] for each in group["rules"]]
 
 
 def rule_file():
     """The rules as Prometheus itself reads them."""
     return yaml.safe_dump(
-        {"groups": one(build("monitoring/rules"), "PrometheusRule")["spec"]["groups"]}
+        {"groups": yaml.safe_load((DEPLOY / "monitoring/rules/prometheusrule.yaml").read_text())["spec"]["groups"]}
     )
 
 
