@@ -8,6 +8,7 @@ import yaml
 
 from tests.support.kustomize import DEPLOY
 
+RULES = DEPLOY / "monitoring/rules/prometheusrule.yaml"
 KEYWORDS = {"and", "or", "unless", "by", "without", "on", "ignoring", "bool"}
 GROUPING = re.compile(r"\b(?:by|without|on|ignoring)\s*\(([^)]*)\)")
 SELECTOR = re.compile(r"([a-z_][a-z0-9_]*)\s*\{([^}]*)\}")
@@ -37,15 +38,13 @@ def uses(expression):
 
 def alerts():
     """The alerting rules as we ship them."""
-    rule = yaml.safe_load((DEPLOY / "monitoring/rules/prometheusrule.yaml").read_text())
+    rule = yaml.safe_load(RULES.read_text())
     return [each for group in rule["spec"]["groups"] for each in group["rules"]]
 
 
 def rule_file():
     """The rules as Prometheus itself reads them."""
-    return yaml.safe_dump(
-        {"groups": yaml.safe_load((DEPLOY / "monitoring/rules/prometheusrule.yaml").read_text())["spec"]["groups"]}
-    )
+    return yaml.safe_dump({"groups": yaml.safe_load(RULES.read_text())["spec"]["groups"]})
 
 
 def panels():
