@@ -196,10 +196,10 @@ bench: $(BENCH)/.set-up ## how fast it is, every scenario; COUNT=, ONLY= (needs 
 bench-targets: $(BENCH)/.set-up ## only the tables of docs/benchmarks.md and docs/performance.md; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks targets $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-polling: $(BENCH)/.set-up ## the table of polling in docs/benchmarks.md; COUNT=, ONLY=
+bench-polling: $(BENCH)/.set-up ## polling, also in large directories; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks polling $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-costs: $(BENCH)/.set-up ## the table of a user's cost in docs/benchmarks.md; COUNT=, ONLY=
+bench-costs: $(BENCH)/.set-up ## a user's cost against version 0.3 and kopf; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute

@@ -1,8 +1,7 @@
-"""`python -m benchmarks PLAN`: measure, keep the results, write the page.
+"""`python -m benchmarks PLAN`: measure, keep the results, list the targets.
 
-With --only or --count, or after a failure, the page stays as it is. `python -m benchmarks page`
-measures nothing: it writes the page from kept results, by default those of the plan `targets`.
-The plans `polling` and `costs` each have a section of their own on the page.
+The plan `targets` also writes the manual's tables, but not with --only or --count, or after a
+failure. `python -m benchmarks page` measures nothing: it writes them from kept results.
 """
 
 import argparse
@@ -13,8 +12,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from http.client import HTTPException
 from pathlib import Path
+from subprocess import SubprocessError
 
-from benchmarks import page, results, targets
+from benchmarks import page, results
 from benchmarks.bare import CallFailed
 from benchmarks.bed import Bed, bed
 from benchmarks.lldap_server import ROOT
@@ -38,7 +38,6 @@ def main() -> None:
     parser.add_argument("--of", choices=PLANS, default="targets", help="the plan for `page`")
     arguments = parser.parse_args()
     name = arguments.of if arguments.plan == PAGE else arguments.plan
-    section = name if name in targets.OF_SECTION else page.RESULTS
     suffix = f"-{arguments.count}" if arguments.count else ""
     file = arguments.results or ROOT / f"build/benchmarks/{name}{suffix}.json"
     failed = []
@@ -50,15 +49,13 @@ def main() -> None:
     kept = Kept.read(file) if file.exists() else Kept({}, [])
     for path in arguments.beside:
         kept = kept.updated(Kept.read(path))
-    print(*page.target_table(kept.runs, section), sep="\n")
+    print(*page.target_table(kept.runs), sep="\n")
     if failed:
         raise SystemExit(f"failed: {'; '.join(failed)}")
     if not kept.runs:
         parser.error(f"there are no results in {file}")
-    if arguments.plan == PAGE or not (arguments.only or arguments.count):
-        page.write_page(ROOT / "docs/benchmarks.md", kept, section)
-        if section == page.RESULTS:
-            page.write_summary(ROOT / "docs/performance.md", kept)
+    if name == "targets" and (arguments.plan == PAGE or not (arguments.only or arguments.count)):
+        page.write_pages(ROOT / "docs", kept)
 
 
 def _plan(arguments: argparse.Namespace) -> list[Contest]:
@@ -82,7 +79,7 @@ def measure(plan: list[Contest], file: Path) -> list[str]:
                 for run in _take_turns(servers, contest):
                     runs.append(run)
                     earlier.updated(Kept(about, runs)).write(file)
-        except (CallFailed, HTTPException, OSError, RuntimeError) as error:
+        except (CallFailed, HTTPException, OSError, RuntimeError, SubprocessError) as error:
             failed.append(f"{', '.join(contest.steps)} with {contest.size:,}")
             print(f"{failed[-1]}: {error!r}", file=sys.stderr, flush=True)
     return failed

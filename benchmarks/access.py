@@ -15,7 +15,7 @@ from controller.access.grants import Author, Grant, GrantRecord, Source, format_
 from controller.api.names import GRANTS_ATTRIBUTE
 from controller.kubernetes.resource import Resource
 
-SCENARIO = "access of users with three groups"
+SCENARIO = "`access`, three groups each"
 
 
 def list_access(bed: Bed, size: int) -> Iterator[Run]:
@@ -28,7 +28,7 @@ def list_access(bed: Bed, size: int) -> Iterator[Run]:
         _seed_users(bed, namespace, names, groups)
         there = count
         values = run_command(bed, namespace, ["access"], f"spec.groups of {namespace}/{names[-1]}")
-        yield Run(SCENARIO, "access", count, values)
+        yield Run(SCENARIO, "operator", count, values)
 
 
 def _seed_groups(bed: Bed, namespace: str) -> list[Object]:

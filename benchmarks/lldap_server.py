@@ -43,14 +43,21 @@ def start_lldap(folder: Path) -> AbstractContextManager[Server]:
     return _start_sandbox(folder)
 
 
+def start_logging_lldap(log: Path, *, is_verbose: bool) -> AbstractContextManager[Server]:
+    """Start a real lldap that writes its log to a file. Raises RuntimeError if there is none."""
+    if not (servers := os.environ.get(LLDAP_SERVERS)):
+        raise RuntimeError(f"lldap's log can be measured only with {LLDAP_SERVERS}")
+    return _start_real(Path(servers), log, LLDAP_VERBOSE=str(is_verbose).lower())
+
+
 @contextmanager
-def _start_real(servers: Path) -> Iterator[Server]:
+def _start_real(servers: Path, log: Path = Path(os.devnull), **settings: str) -> Iterator[Server]:
     ports = free_ports(2)
     url = f"http://127.0.0.1:{ports[0]}"
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder, log.open("wb") as output:
         command = [str(servers / "run"), VERSION, folder, *map(str, ports)]
-        environment = {"PATH": os.environ["PATH"]}  # lldap reads every LLDAP_ variable
-        with subprocess.Popen(command, stdout=subprocess.DEVNULL, env=environment) as server:
+        environment = {"PATH": os.environ["PATH"], **settings}  # lldap reads every LLDAP_ variable
+        with subprocess.Popen(command, stdout=output, env=environment) as server:
             try:
                 _wait_until_healthy(url)
                 yield Server(f"{VERSION}, SQLite in memory", url, TEST_PASSWORD, server.pid)

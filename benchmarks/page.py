@@ -1,52 +1,87 @@
-"""Writes the tables of docs/benchmarks.md and docs/performance.md."""
+"""Writes the tables of docs/benchmarks.md and docs/performance.md, and the list of targets."""
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from benchmarks import targets
+from benchmarks import (
+    access,
+    calls,
+    growth,
+    guest,
+    photos,
+    planning,
+    polling,
+    settled,
+    targets,
+    validating,
+)
 from benchmarks.results import Kept, Run, medians
+from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS, WITH_PASSWORDS
 
-RESULTS = "results"
-BEGIN = "<!-- results: begin (written by make bench) -->"
-END = "<!-- results: end -->"
+BEGIN = "<!-- {}: begin (written by make bench-targets) -->"
+END = "<!-- {}: end -->"
 
-
-def write_page(path: Path, kept: Kept, section: str = RESULTS) -> None:
-    """Write all results into one section of the page for contributors."""
-    lines = list(target_table(kept.runs, section))
-    for scenario in dict.fromkeys(run.scenario for run in kept.runs):
-        lines += _table(scenario, [run for run in kept.runs if run.scenario == scenario])
-    lines += ["\n### Machine and versions\n", "| | |", "|---|---|"]
-    lines += [f"| {name} | {value} |" for name, value in kept.about.items()]
-    _replace_tables(path, lines, section)
-
-
-def write_summary(path: Path, kept: Kept) -> None:
-    """Write the operator's own times and memory into the page for users."""
-    lines = ["| work | users | seconds | peak MiB |", "|---|---:|---:|---:|"]
-    for row in medians(run for run in kept.runs if run.contestant == "operator"):
-        seconds = row.values.get("seconds", row.values.get("seconds to idle"))
-        if seconds is not None and "peak MiB" in row.values:
-            figures = f"{_number(seconds)} | {_number(row.values['peak MiB'])}"
-            lines.append(f"| {row.scenario} | {row.size:,} | {figures} |")
-    _replace_tables(path, lines)
-
-
-def _replace_tables(path: Path, lines: Sequence[str], section: str = RESULTS) -> None:
-    """Put the lines between the two markers of a section; the words around them stay."""
-    begin, end = BEGIN.replace(RESULTS, section), END.replace(RESULTS, section)
-    before, rest = path.read_text(encoding="utf-8").split(begin)
-    _, after = rest.split(end)
-    tables = "\n".join(lines)
-    path.write_text(f"{before}{begin}\n\n{tables}\n\n{end}{after}", encoding="utf-8")
+_COSTS = ("seconds", "CPU s", "peak MiB")
+_COMPARED = (NEW_USERS.name, DELETED_USERS.name, WITH_GROUPS.name)
+_TIMED = (
+    *_COMPARED,
+    WITH_PASSWORDS.name,
+    growth.RESTART,
+    photos.SCENARIO,
+    access.SCENARIO,
+    validating.SCENARIO,
+    planning.SCENARIO,
+)
+_PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object")
+_IDLE = {
+    polling.ANSWER: ("seconds until it is undone",),
+    polling.ANSWER_WITH_PHOTOS: ("seconds until it is undone",),
+    polling.IDLE: ("lldap calls a minute", "millicores"),
+    guest.BYTES: (guest.SENT,),
+    guest.REFUSED: (guest.LOGINS,),
+    guest.LOG: (guest.LOGGED,),
+}
 
 
-def target_table(runs: Sequence[Run], section: str = RESULTS) -> Iterator[str]:
-    """The lines of a section's table of targets."""
+def write_pages(docs: Path, kept: Kept) -> None:
+    """Put each figure into one table of the two pages. The words around the tables stay."""
+    rows = medians(kept.runs)
+
+    def of(*scenarios: str) -> list[Run]:
+        return [row for each in scenarios for row in rows if row.scenario == each]
+
+    baselines = [row for row in of(*_COMPARED) if row.contestant != "operator"]
+    changes = [row for row in rows if row.scenario.startswith(settled.ONE_CHANGE)]
+    _replace_tables(
+        docs / "performance.md",
+        speed=_table([row for row in of(*_TIMED) if row not in baselines], _COSTS),
+        idle=_idle_table(of(*_IDLE)),
+    )
+    _replace_tables(
+        docs / "benchmarks.md",
+        baselines=_table(baselines, _COSTS),
+        requests=_table(of(*_COMPARED), _PER_USER),
+        calls=_table(of(calls.SCENARIO), list(calls.GROUPS)),
+        change=_table(changes, ("p50 ms", "p99 ms")),
+        machine=["; ".join(f"{name}: {value}" for name, value in kept.about.items())],
+    )
+
+
+def _replace_tables(path: Path, **tables: Iterable[str]) -> None:
+    text = path.read_text(encoding="utf-8")
+    for name, lines in tables.items():
+        begin, end = BEGIN.format(name), END.format(name)
+        before, rest = text.split(begin)
+        _, after = rest.split(end)
+        text = "\n".join([before + begin, "", *lines, "", end + after])
+    path.write_text(text, encoding="utf-8")
+
+
+def target_table(runs: Sequence[Run]) -> Iterator[str]:
+    """Yield the lines of the list of targets."""
     yield "| work | figure | measured | target | met |"
     yield "|---|---|---:|---|---|"
-    for target, text, value in targets.evaluate(targets.OF_SECTION[section], medians(runs)):
+    for target, text, value in targets.evaluate(targets.TARGETS, medians(runs)):
         bound = f"at {'least' if target.at_least else 'most'} {target.bound:g}"
         if value is None:
             yield f"| {target.scenario} | {text} | not measured | {bound} | |"
@@ -55,16 +90,25 @@ def target_table(runs: Sequence[Run], section: str = RESULTS) -> Iterator[str]:
             yield f"| {target.scenario} | {text} | {_number(value)} | {bound} | {met} |"
 
 
-def _table(scenario: str, runs: Sequence[Run]) -> Iterator[str]:
-    names = list(dict.fromkeys(name for run in runs for name in run.values))
-    counts = Counter((run.contestant, run.size) for run in runs)
-    yield f"\n### {scenario[0].upper()}{scenario[1:]}\n"
-    yield f"| | size | runs | {' | '.join(names)} |"
-    yield f"|---|---:|---:|{'---:|' * len(names)}"
-    for row in medians(runs):
+def _table(rows: Sequence[Run], names: Sequence[str]) -> Iterator[str]:
+    yield f"| work | users | {' | '.join(names)} |"
+    yield f"|---|---:|{'---:|' * len(names)}"
+    for row in rows:
         values = [_number(row.values[name]) if name in row.values else "" for name in names]
-        count = counts[row.contestant, row.size]
-        yield f"| {row.contestant} | {row.size:,} | {count} | {' | '.join(values)} |"
+        if any(values):
+            yield f"| {_label(row)} | {row.size:,} | {' | '.join(values)} |"
+
+
+def _idle_table(rows: Sequence[Run]) -> Iterator[str]:
+    yield "| situation | figure | measured |"
+    yield "|---|---|---:|"
+    for row in rows:
+        for name in _IDLE[row.scenario]:
+            yield f"| {_label(row)} | {name} | {_number(row.values[name])} |"
+
+
+def _label(row: Run) -> str:
+    return row.scenario if row.contestant == "operator" else f"{row.scenario}: {row.contestant}"
 
 
 def _number(value: float) -> str:

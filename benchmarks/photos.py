@@ -25,7 +25,7 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
     try:
         upload(bed, names)
         one = Settled(bed, bed.namespace(), names[:1])
-        yield Run(SCENARIO, "operator, managing one", size, _adopt(one))
+        yield Run(SCENARIO, "adopting one", size, _adopt(one))
         proofs = (
             (["doctor"], f"reads {size + 1} users"),
             (["export"], f"{size} user"),
@@ -36,15 +36,15 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
                 SCENARIO, arguments[0], size, run_command(bed, one.namespace, arguments, proof)
             )
         others = Settled(bed, bed.namespace(), names[1:])
-        yield Run(SCENARIO, "operator, adopting the others", size, _adopt(others))
+        yield Run(SCENARIO, "adopting the others", size, _adopt(others))
     finally:
         bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
 
 
-def upload(bed: Bed, names: list[str]) -> None:
+def upload(bed: Bed, names: list[str], size: int = PHOTO_BYTES) -> None:
     """Give each account a photo."""
     with bed.directory() as lldap:
-        photo = picture(PHOTO_BYTES)
+        photo = picture(size)
         for name in names:
             lldap.graphql(UPDATE_USER, {"user": {"id": name, "avatar": photo}})
 

@@ -4,7 +4,20 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from benchmarks import access, growth, isolation, photos, polling, release, settled, throughput
+from benchmarks import (
+    access,
+    calls,
+    growth,
+    guest,
+    isolation,
+    photos,
+    planning,
+    polling,
+    release,
+    settled,
+    throughput,
+    validating,
+)
 from benchmarks.bed import Bed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
@@ -32,27 +45,37 @@ def _contest(work: Work, size: int, repetitions: int, *contestants: str) -> Cont
     return Contest(steps, size, repetitions)
 
 
-def _growth(count: int, *, commands: bool) -> list[Contest]:
+def _growth(count: int) -> list[Contest]:
     return [
         Contest({growth.REUSED_NAME: growth.reused_name}, max(1, count // 5)),
         Contest({growth.WAITING: growth.waiting_memberships}, growth.BACKLOG),
         Contest({growth.EXACT_MEMBERS: growth.exact_members}, count),
-        Contest({"photos": partial(photos.photos, commands=commands)}, max(2, count // 2)),
+        Contest({"photos": partial(photos.photos, commands=True)}, max(2, count // 2)),
         Contest({growth.RESTART: growth.restart}, 50 * count),
-        *([Contest({access.SCENARIO: access.list_access}, 10 * count)] if commands else []),
+        Contest({access.SCENARIO: access.list_access}, 10 * count),
     ]
 
 
 def _targets(count: int) -> list[Contest]:
-    """What has a target, passwords, and a single change."""
+    """Return what the pages show."""
     return [
-        _contest(throughput.NEW_USERS, count, 4, "operator", "kopf", "bare calls"),
-        _contest(throughput.DELETED_USERS, count, 4, "operator", "kopf"),
-        _contest(throughput.WITH_GROUPS, count, 4, "operator", "bare calls"),
+        _contest(throughput.NEW_USERS, count, 3, "operator", release.NAME, "kopf", "bare calls"),
+        _contest(throughput.DELETED_USERS, count, 3, "operator", "kopf"),
+        _contest(throughput.WITH_GROUPS, count, 3, "operator", release.NAME, "bare calls"),
         _contest(throughput.WITH_PASSWORDS, max(1, count // 5), 1, "operator"),
+        Contest({calls.SCENARIO: calls.count}, min(count, calls.USERS)),
         Contest({"one change": settled.one_change}, count),
-        Contest({each: partial(release.run_option, each) for each in release.OPTIONS}, 1, 9),
-        *_growth(count, commands=False),
+        Contest({growth.RESTART: growth.restart}, 10 * count),
+        Contest({"photos": partial(photos.photos, commands=False)}, max(2, count // 10)),
+        Contest({access.SCENARIO: access.list_access}, 10 * count),
+        Contest(
+            {validating.SCENARIO: validating.run, planning.SCENARIO: planning.run}, max(40, count)
+        ),
+        Contest({polling.ANSWER: partial(polling.answer, groups=0)}, 20),
+        Contest({polling.ANSWER_WITH_PHOTOS: polling.answer_with_photos}, 20),
+        Contest({polling.IDLE: partial(polling.idle, polling.IDLE)}, 20),
+        Contest({guest.BYTES: guest.sent_bytes, guest.REFUSED: guest.refused_logins}, 6),
+        Contest({guest.LOG: guest.log_growth}, guest.LOG_USERS),
     ]
 
 
@@ -96,7 +119,8 @@ def _everything(count: int, *, factors: tuple[int, ...], repetitions: int) -> li
         *(Contest({"rotation": settled.rotation}, size) for size in passwords),
         *(Contest({"work queue": isolation.queue}, size) for size in (10_000, 100_000)),
         *(Contest({"informer": isolation.informer}, size) for size in sizes[:2]),
-        *_growth(count, commands=True),
+        Contest({each: partial(release.run_option, each) for each in release.OPTIONS}, 1, 9),
+        *_growth(count),
     ]
 
 

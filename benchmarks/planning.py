@@ -12,12 +12,15 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import yaml
 
 from benchmarks import release
+from benchmarks.bed import Bed as Servers
+from benchmarks.photos import run_command
+from benchmarks.results import Run
 from benchmarks.validating import documents
 from controller.api import API_VERSION
 from sandbox.apiserver.http import ApiServerHttp
@@ -25,6 +28,7 @@ from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed
 
 ROOT = Path(__file__).parents[1]
+SCENARIO = "`plan`, all users new"
 MAX_RATIO = 1.2  # against the last release, with room for noise
 MAX_INCLUDED_RATIO = 2.0
 TEAMS, TEAM_USERS = 120, 300
@@ -66,6 +70,15 @@ def measure(
         _, _, usage = os.wait4(process.pid, 0)
     assert said.count("joins group-") == users, said[-1000:]
     return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
+
+
+def run(servers: Servers, users: int) -> Iterator[Run]:
+    """Plan against the real servers, as a step of `python -m benchmarks`."""
+    namespace, file = servers.namespace(), servers.folder / "people.yaml"
+    file.write_text(manifests(users), encoding="utf-8")
+    arguments = ["plan", f"--namespace={namespace}", str(file)]
+    values = run_command(servers, namespace, arguments, f"+ user-{users - 1} ")
+    yield Run(SCENARIO, "operator", users, values)
 
 
 def compare(

@@ -1,7 +1,7 @@
 """How soon a change made in lldap is answered, and what polling costs while nothing changes."""
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from benchmarks import contestants, objects, photos, release, settled
 from benchmarks.bare import LldapConnection
@@ -15,7 +15,8 @@ from benchmarks.throughput import count_lldap_writes
 
 ANSWER = "a change in lldap"
 ANSWER_WITH_GROUPS = "a change in lldap, users with three groups"
-IDLE = "idle, few users"
+ANSWER_WITH_PHOTOS = "a removed member, ten photos of 1.4 MB"
+IDLE = "idle, 20 users"
 IDLE_MANY = "idle, many users"
 IDLE_PHOTOS = "idle, photos of 2 MB"
 
@@ -24,6 +25,7 @@ ASK_SECONDS = 0.25
 RESYNC_SECONDS = 600.0
 SHORT_IDLE_SECONDS = 120.0
 INTERVAL = "lldap_operator_poll_interval_seconds"
+GROUPS_OF = "query($id: String!) { user(userId: $id) { groups { id } } }"
 DISPLAY_NAME = "query($id: String!) { user(userId: $id) { displayName } }"
 
 
@@ -41,17 +43,40 @@ def answer(bed: Bed, size: int, *, groups: int) -> Iterator[Run]:
     if contestants.count_calls(after, "directory") == contestants.count_calls(before, "directory"):
         raise RuntimeError("no poll came within its interval")
     values = {
-        "slowest s": max(seconds),
+        "seconds until it is undone": max(seconds),
         "interval s": after[INTERVAL],
         "reconciles and writes of a poll that finds nothing": _work(after) - _work(before),
     }
     yield Run(ANSWER_WITH_GROUPS if groups else ANSWER, "operator", size, values)
 
 
+def answer_with_photos(bed: Bed, size: int) -> Iterator[Run]:
+    """Remove members in lldap in the same way, while half of the users have a photo."""
+    namespace, names, groups = bed.namespace(), bed.names(size), bed.names(1, "g")
+    declared = objects.groups(groups) + objects.users_in_groups(names, groups)
+    with settle(bed, namespace, declared, memberships=size) as process, bed.directory() as lldap:
+        photos.upload(bed, names[: size // 2], 1_400_000)
+        # The interval follows the last two polls, so it takes two more changes.
+        seconds = [_time_return(lldap, name, process) for name in names[: CHANGES + 2]]
+    yield Run(ANSWER_WITH_PHOTOS, "operator", size, {"seconds until it is undone": max(seconds)})
+
+
+def _time_return(lldap: LldapConnection, name: str, process: Process) -> float:
+    (group,) = lldap.graphql(GROUPS_OF, {"id": name})["user"]["groups"]
+    remove = f"removeUserFromGroup(userId: $it, groupId: {group['id']}) {{ ok }}"
+    lldap.mutate_each(remove, "String!", [name])
+    return _time_until(lambda: lldap.graphql(GROUPS_OF, {"id": name})["user"]["groups"], process)
+
+
 def _time_repair(lldap: LldapConnection, name: str, process: Process) -> float:
-    lldap.graphql(UPDATE_USER, {"user": {"id": name, "displayName": "by hand"}})
+    edit = {"displayName": "by hand"}
+    lldap.graphql(UPDATE_USER, {"user": {"id": name, **edit}})
+    return _time_until(lambda: lldap.graphql(DISPLAY_NAME, {"id": name})["user"] != edit, process)
+
+
+def _time_until(is_undone: Callable[[], object], process: Process) -> float:
     began = time.monotonic()
-    while lldap.graphql(DISPLAY_NAME, {"id": name})["user"]["displayName"] == "by hand":
+    while not is_undone():
         process.check()
         if time.monotonic() > began + 2 * RESYNC_SECONDS:
             raise TimeoutError(f"the change was not undone: see {process.log}")
@@ -66,14 +91,16 @@ def _work(found: dict[str, float]) -> float:
 
 
 def idle(scenario: str, bed: Bed, size: int) -> Iterator[Run]:
-    """Let this version and the release rest in turn. A large directory rests through a resync."""
+    """Let the operator rest. In a large directory the release does too, each through a resync."""
     bed.clean_lldap()
     namespace, names = bed.namespace(), bed.names(size)
     seed_users(bed, namespace, names)
     seconds = SHORT_IDLE_SECONDS if scenario == IDLE else RESYNC_SECONDS
     if scenario == IDLE_PHOTOS:
         photos.upload(bed, names)
-    starts = {"operator": contestants.operator, release.NAME: contestants.released_operator}
+    starts: dict[str, contestants.Start] = {"operator": contestants.operator}
+    if scenario != IDLE:
+        starts[release.NAME] = contestants.released_operator
     for contestant, start in starts.items():
         with start(bed, namespace, "users") as process:
             settled.wait_until_settled(bed, process, size)

@@ -16,7 +16,8 @@ from benchmarks.results import Run, percentile
 from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
 from benchmarks.watch import Sample, Watch
 
-QUIET = "one change, quiet"
+ONE_CHANGE = "one change"
+QUIET = f"{ONE_CHANGE}, quiet"
 CHANGES = 200  # the 99th percentile of fewer is the slowest one
 REST_SECONDS = 0.02  # between two changes, whoever carries them out
 LISTING_SECONDS = 900.0
@@ -91,7 +92,7 @@ def measure_start(bed: Bed, process: Process, size: int) -> dict[str, float]:
     seconds = idle.time - process.started
     in_lldap = found[DIRECTORY_SECONDS]  # these calls come one after the other
     return {
-        "seconds to idle": seconds,
+        "seconds": seconds,
         "lldap s": in_lldap,
         "other s": seconds - in_lldap,
         "CPU s": idle.cpu,
@@ -144,7 +145,7 @@ def _resync(bed: Bed, process: Process) -> dict[str, float]:
 
 def one_change(bed: Bed, size: int) -> Iterator[Run]:
     """One display name, again and again: beside its bare calls, quiet and under load."""
-    quiet, loaded = QUIET, f"one change, under {size:,} others"
+    quiet, loaded = QUIET, f"{ONE_CHANGE}, under {size:,} others"
     with settled(bed, CHANGES) as (made, _), made.watch() as seen:
         yield Run(quiet, "operator", CHANGES, _changes(made, seen, quiet))
     yield Run(quiet, "its bare calls", CHANGES, _bare_changes(made))

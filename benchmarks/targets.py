@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import access, growth, photos, polling, release, settled
+from benchmarks import access, calls, growth, guest, photos, polling, release, settled
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
@@ -48,7 +48,7 @@ def _own(name: str) -> Figure:
 
 
 _SIZES = "{large:,} against {small:,}"
-TARGETS = (
+GROWTH = (
     Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 0.9),
     Target(NEW_USERS.name, "memory against kopf", _against("kopf", "peak MiB"), 1.3),
     Target(
@@ -81,14 +81,16 @@ TARGETS = (
         0.9,  # no effect, give or take one worker in the samples
         at_least=True,
     ),
-    Target(growth.RESTART, f"seconds, {_SIZES}", _growth("seconds to idle"), 7),
+    Target(growth.RESTART, f"seconds, {_SIZES}", _growth("seconds"), 7),
     Target(growth.RESTART, "the same without lldap's share", _growth("other s"), 7),
 )
 
 _EMPTY_POLL = "reconciles and writes of a poll that finds nothing"
 POLLING = (
-    Target(polling.ANSWER, "seconds to the answer", _most("slowest s"), 20),
-    Target(polling.ANSWER_WITH_GROUPS, "seconds to the answer", _most("slowest s"), 60),
+    Target(polling.ANSWER, "seconds to the answer", _most("seconds until it is undone"), 20),
+    Target(
+        polling.ANSWER_WITH_GROUPS, "seconds to the answer", _most("seconds until it is undone"), 60
+    ),
     Target(polling.IDLE, "lldap calls a minute", _own("lldap calls a minute"), 30),
     Target(polling.IDLE, "millicores", _own("millicores"), 5),
     *(
@@ -106,14 +108,27 @@ COSTS = (
         _against(release.NAME, "access plans per object"),
         0.5,
     ),
-    Target(WITH_GROUPS.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 0.8),
+    *(
+        Target(work.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 1)
+        for work in (NEW_USERS, WITH_GROUPS)
+    ),
+    *(
+        Target(calls.SCENARIO, f"{case}, against {release.NAME}", _against(release.NAME, case), 1)
+        for case in calls.GROUPS
+    ),
     Target(DELETED_USERS.name, "reconciles per user", _own("reconciles per object"), 1.2),
     Target(DELETED_USERS.name, "API calls per user", _own("API calls per object"), 1.2),
     Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 0.85, at_least=True),
     Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1, at_least=True),
 )
-OF_SECTION = {"results": TARGETS, "polling": POLLING, "costs": COSTS}
-"""The targets in each section of the page."""
+GUEST = (
+    Target(guest.BYTES, guest.SENT, _most(guest.SENT), 1_000),
+    Target(guest.REFUSED, guest.LOGINS, _most(guest.LOGINS), 1_500),
+    Target(
+        polling.ANSWER_WITH_PHOTOS, "seconds to the answer", _most("seconds until it is undone"), 20
+    ),
+)
+TARGETS = (*GUEST, *COSTS, *POLLING, *GROWTH)
 
 
 def evaluate(

@@ -6,10 +6,13 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
+from benchmarks.results import Run
 from controller.api import API_VERSION
 
+SCENARIO = "`validate`"
 SIZES = (1_000, 10_000)
 REPETITIONS = 5
 MAX_SECONDS, MAX_RATIO = 10, 12
@@ -52,8 +55,14 @@ def measure(users: int, *, one_file: bool) -> tuple[float, float]:
             began = time.monotonic()
             said = subprocess.check_output([sys.executable, "-m", "controller", "validate", folder])
             seconds.append(time.monotonic() - began)
-            assert said.startswith(b"%d objects, 0 mistakes" % len(texts)), said
+            assert said.splitlines()[-1].startswith(b"%d objects, 0 mistakes" % len(texts)), said
     return statistics.median(seconds), (_cpu_seconds() - used) / REPETITIONS
+
+
+def run(_bed: object, users: int) -> Iterator[Run]:
+    """Validate one file, as a step of a plan."""
+    seconds, cpu = measure(users, one_file=True)
+    yield Run(SCENARIO, "operator", users, {"seconds": seconds, "CPU s": cpu})
 
 
 def _cpu_seconds() -> float:

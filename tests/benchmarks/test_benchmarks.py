@@ -1,14 +1,15 @@
 """The benchmarks do the whole job, and count what is there. None of these measures time."""
 
+import shutil
 from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
 
 from benchmarks import __main__ as cli
-from benchmarks import growth, page, results, throughput
+from benchmarks import growth, guest, page, results, throughput
 from benchmarks.bed import bed
-from benchmarks.lldap_server import LLDAP_URL
+from benchmarks.lldap_server import LLDAP_URL, ROOT
 from benchmarks.plan import Contest
 from benchmarks.results import Kept, Run
 
@@ -19,55 +20,41 @@ def test_runs_of_one_contestant_become_the_median_of_each_value():
     assert results.medians([*runs, other]) == [Run("s", "operator", 10, {"a": 2.0}), other]
 
 
-def test_the_page_gets_figures_and_ratios_and_keeps_its_words(tmp_path):
-    file = tmp_path / "page.md"
-    file.write_text(f"before\n{page.BEGIN}\nold\n{page.END}\nafter\n")
-    runs = [
-        Run("new users", "operator", 1000, {"objects per second": 120, "CPU s": 4}),
-        Run("new users", "kopf", 1000, {"objects per second": 100, "CPU s": 5}),
-        Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
-        Run(growth.EXACT_MEMBERS, "operator", 100, {"CPU s": 2}),
-        Run(growth.RESTART, "operator", 10_000, {"seconds to idle": 5}),
-    ]
-    page.write_page(file, Kept({"cores": 2}, runs))
-    text = file.read_text()
-    assert text.startswith(f"before\n{page.BEGIN}")
-    assert text.endswith(f"{page.END}\nafter\n")
-    assert "old" not in text
-    assert "| operator | 1,000 | 1 | 120 | 4 |" in text
-    assert "| new users | memory against kopf | not measured | at most 1.3 | |" in text
-    assert [line for line in text.splitlines() if line.endswith(("yes |", "no** |"))] == [
+RUNS = [
+    Run("new users", "operator", 1000, {"seconds": 10, "CPU s": 4}),
+    Run("new users", "kopf", 1000, {"seconds": 11, "CPU s": 5}),
+    Run(guest.REFUSED, "operator", 1, {guest.LOGINS: 35_000}),
+    Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
+    Run(growth.EXACT_MEMBERS, "operator", 100, {"CPU s": 2}),
+]
+
+
+def test_the_output_says_which_targets_are_met():
+    lines = list(page.target_table(RUNS))
+    assert "| new users | memory against kopf | not measured | at most 1.3 | |" in lines
+    assert [line for line in lines if line.endswith(("yes |", "no** |"))] == [
+        f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 | at most 1500 | **no** |",
         "| new users | CPU against kopf | 0.8 | at most 0.9 | yes |",
         "| removals by exactMembers | CPU, 1,000 against 100 | 13 | at most 12 | **no** |",
     ]
 
 
-def test_a_plan_with_a_section_of_its_own_leaves_the_others_alone(tmp_path):
-    file, other = tmp_path / "page.md", f"{page.BEGIN}\nother\n{page.END}\n"
-    file.write_text(other + other.replace("results", "costs"))
-    runs = [
-        Run("deleted users", "operator", 300, {"reconciles per object": 1}),
-        Run("deleted users", "version 0.3", 300, {"reconciles per object": 2}),
-    ]
-    page.write_page(file, Kept({}, runs), "costs")
-    assert file.read_text().startswith(other)
-    assert "| deleted users | reconciles per user | 1 | at most 1.2 | yes |" in file.read_text()
+def test_each_figure_goes_into_one_page_and_replaces_the_former_one(tmp_path):
+    files = [tmp_path / name for name in ("performance.md", "benchmarks.md")]
+    for each in files:
+        shutil.copy(ROOT / "docs" / each.name, each)
 
+    def written(runs):
+        page.write_pages(tmp_path, Kept({}, runs))
+        return [set(each.read_text().splitlines()) for each in files]
 
-def test_the_page_for_users_gets_only_the_operators_time_and_memory(tmp_path):
-    file = tmp_path / "page.md"
-    file.write_text(f"{page.BEGIN}{page.END}")
-    runs = [
-        Run("new users", "operator", 1000, {"seconds": 10, "peak MiB": 70}),
-        Run("new users", "kopf", 1000, {"seconds": 11, "peak MiB": 60}),
-        Run(growth.EXACT_MEMBERS, "operator", 1000, {"CPU s": 26}),
-        Run(growth.RESTART, "operator", 10_000, {"seconds to idle": 5, "peak MiB": 130}),
-    ]
-    page.write_summary(file, Kept({}, runs))
-    assert file.read_text().splitlines()[4:-2] == [
-        "| new users | 1,000 | 10 | 70 |",
-        "| large restart | 10,000 | 5 | 130 |",
-    ]
+    full, empty = written(RUNS), written([])
+    assert "## Polling" in empty[0]
+    assert full[0] - empty[0] == {
+        "| new users | 1,000 | 10 | 4 |  |",
+        f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 |",
+    }
+    assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |"}
 
 
 def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):

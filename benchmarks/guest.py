@@ -1,0 +1,112 @@
+"""What an idle operator costs lldap in a day: bytes, refused logins, and lines of its log.
+
+These are counts, so the operator runs on the tests' bed with a stepped clock. A read takes no time
+by that clock, and so no interval is stretched by a busy machine.
+"""
+
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from typing import Any
+
+from benchmarks import photos
+from benchmarks.bed import Bed
+from benchmarks.lldap_server import start_logging_lldap
+from benchmarks.results import Run
+from lldap import Answer, Credentials, HttpTransport, Session, SystemClock
+from lldap.classify import LOGIN
+from tests.support.bed import Bed as SteppedBed
+
+BYTES = "idle, six photos of 480 kB"
+REFUSED = "a wrong password of the operator"
+LOG = "idle, 82 users in 64 groups"
+SENT, LOGINS, LOGGED = "MB from lldap a day", "refused logins a day", "MB of lldap's log a day"
+
+DAY_SECONDS, SAMPLE_SECONDS = 86_400, 1_200  # The sample has two resyncs.
+LOG_USERS, LOG_GROUPS, GROUPS_OF_USER = 82, 64, 5
+
+
+class CountingTransport(HttpTransport):
+    """Counts the bytes of lldap's answers without their headers, and refused logins."""
+
+    received = refused = 0
+
+    def send(self, method: str, path: str, **options: Any) -> Answer:  # noqa: ANN401 - passed on
+        """Send as usual."""
+        answer = super().send(method, path, **options)
+        self.received += len(answer.body)
+        self.refused += path == LOGIN and answer.status == 401
+        return answer
+
+
+@contextmanager
+def _operator(
+    url: str, password: str, **options: float
+) -> Iterator[tuple[SteppedBed, CountingTransport]]:
+    stepped, own = SteppedBed(), Credentials("admin", password)
+    with closing(CountingTransport(url, clock=SystemClock())) as transport:
+        session = Session(transport, lambda: own, clock=stepped.clock, call_seconds=60.0)
+        stepped.start(session=session, **options)
+        stepped.group("family")
+        stepped.user("bob", groups=["family"])
+        stepped.run(30)
+        yield stepped, transport
+
+
+def _rest(stepped: SteppedBed) -> None:
+    stepped.run(SAMPLE_SECONDS)
+    if not stepped.operator.gate.is_open or stepped.ready("LldapUser", "bob")[0] != "True":
+        raise RuntimeError("the operator could not work with lldap")
+
+
+def _daily_megabytes(sampled: int) -> float:
+    return sampled * DAY_SECONDS / SAMPLE_SECONDS / 1e6
+
+
+def sent_bytes(bed: Bed, size: int) -> Iterator[Run]:
+    """Rest beside `size` people with photos."""
+    bed.clean_lldap()
+    bed.create_accounts(names := bed.names(size))
+    photos.upload(bed, names, 480_000)
+    with _operator(bed.lldap, bed.password) as (stepped, transport):
+        transport.received = 0
+        _rest(stepped)
+    yield Run(BYTES, "operator", size, {SENT: _daily_megabytes(transport.received)})
+
+
+def refused_logins(bed: Bed, size: int) -> Iterator[Run]:
+    """Try a wrong password for a whole day."""
+    with _operator(bed.lldap, "not the password") as (stepped, transport):
+        end = stepped.clock.monotonic() + DAY_SECONDS
+        while stepped.clock.monotonic() < end:
+            stepped.clock.advance(stepped.operator.gate.step())
+    if not transport.refused:
+        raise RuntimeError("no login has reached lldap")
+    yield Run(REFUSED, "operator", size, {LOGINS: transport.refused})
+
+
+def log_growth(bed: Bed, size: int) -> Iterator[Run]:
+    """Rest beside an lldap of its own for each setting."""
+    for setting, is_verbose, options in (
+        ("operator", False, {}),
+        ("verbose lldap", True, {}),
+        ("verbose lldap, `LLDAP_POLL_SECONDS=120`", True, {"poll_seconds": 120.0}),
+    ):
+        log = bed.log("lldap")
+        with start_logging_lldap(log, is_verbose=is_verbose) as server:
+            _fill_office(Bed(bed.plane, server, bed.folder), size)
+            with _operator(server.url, server.password, **options) as (stepped, _):
+                before = log.stat().st_size
+                _rest(stepped)
+        yield Run(LOG, setting, size, {LOGGED: _daily_megabytes(log.stat().st_size - before)})
+
+
+def _fill_office(bed: Bed, size: int) -> None:
+    bed.create_accounts(names := bed.names(size))
+    with bed.directory() as lldap:
+        groups = lldap.mutate_each(
+            "createGroup(name: $it) { id }", "String!", bed.names(LOG_GROUPS)
+        )
+    for number, group in enumerate(groups):
+        members = [n for at, n in enumerate(names) if (number - at) % LOG_GROUPS < GROUPS_OF_USER]
+        add = f"addUserToGroup(userId: $it, groupId: {group['id']}) {{ ok }}"
+        bed.change_each(add, "String!", members)
