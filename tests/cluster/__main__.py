@@ -2,7 +2,7 @@
 
 CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
 to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
-four releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
+five releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
 also docker-registry and skopeo.
 """
 
@@ -19,6 +19,7 @@ import yaml
 
 from controller.api import KINDS
 from controller.api.names import RECONCILE_AT_ANNOTATION
+from tests.cluster.chores import Chores
 from tests.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, Place, run, wait
 from tests.cluster.plugin import TEAM, PluginCases
@@ -37,11 +38,12 @@ from tests.cluster.start import Reader
 from tests.support.docpages import DOCS, blocks
 
 FIRST_RELEASE, SECOND_RELEASE = "8d090c2", "1edcd8c"
-THIRD_RELEASE, LAST_RELEASE = "84e69db", "44dfce0"
+THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE = "84e69db", "44dfce0", "c27e831e"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap")
-ACCOUNT, APPLY, AUTHELIA, DEPLOYMENT, *_ = (
-    block.text for block in blocks(DOCS / "guides/applications.md")
+AUTHELIA, DEPLOYMENT = (
+    next(block.text for block in blocks(DOCS / "guides/applications.md") if word in block.text)
+    for word in ("users_filter", "containers:")
 )
 LDAP_UTILS = "RUN apt-get update && apt-get install -y --no-install-recommends ldap-utils"
 SEARCH = (
@@ -64,6 +66,7 @@ class Walk:
         self.operator = Installation(place)
         self.shared = Installation(place, SHARED)
         self.plugin = PluginCases(place, self.lldap, self.people, self.operator)
+        self.chores = Chores(place, self.lldap, self.people, self.plugin.laptop)
         self.was_empty = False
         self.uuid_in_the_bin = ""
 
@@ -92,7 +95,7 @@ class Walk:
     def start_page(self):
         self.place.apply("-k", "deploy/lldap")
         self.create_lldap_secret()
-        seen = Reader(self.place, self.lldap, self.password).follow_page()
+        seen = Reader(self.place, self.lldap).follow_page()
         self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
         self.place.free_volume()
         return seen
@@ -141,16 +144,16 @@ class Walk:
         return self.operator.doctor()
 
     def application(self):
-        """The guide as it is written, with ldapsearch in the place of Authelia."""
+        """`create application` and the guide's settings, with ldapsearch as Authelia."""
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{LDAP_UTILS}\n")
             self.place.build(folder, "ldap-utils")
-            Path(folder, "accounts").mkdir()
-            # This operator has the built-in groups in its own namespace, as the guide allows.
-            account = ACCOUNT.replace(f"namespace: {PEOPLE}", f"namespace: {NAME}")
-            Path(folder, "accounts/authelia.yaml").write_text(account)
-            self.place.kubectl("create", "namespace", "auth")
-            self.place.shell(f"cd '{folder}'\n{APPLY}")
+        self.place.kubectl("create", "namespace", "auth")
+        options = "-n auth --group lldap_password_manager --output accounts"
+        self.plugin.laptop.expect(f"create application authelia {options}")
+        self.plugin.laptop.run("kubectl apply --server-side -R -f accounts")
+        self.plugin.laptop.expect("password svc-authelia")
+        self.people.wait_for_groups({"svc-authelia": ["lldap_password_manager"]})
         spec = yaml.safe_load(DEPLOYMENT)["spec"]["template"]["spec"]
         spec["containers"][0] |= {"image": f"{NAME}:ldap-utils", "command": ["sleep", "infinity"]}
         spec["terminationGracePeriodSeconds"] = 1
@@ -243,9 +246,10 @@ class Walk:
         return "a shared and an included group, three password policies, a disabled user"
 
     def last_release(self):
-        """Upgraded from the release before, and then a person and a group go to the recycle bin."""
-        with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
-            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
+        """Upgraded release by release, and then a person and a group go to the recycle bin."""
+        for release in (FOURTH_RELEASE, LAST_RELEASE):
+            with self.people.access_stays(), self.checkout(release) as source:
+                self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
         self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))
         self.lldap.add_member("first2", "binned")
         self.uuid_in_the_bin = self.lldap.content()["binned"].uuid
@@ -436,6 +440,8 @@ def main():
         ("exact and shared group", test.groups),
         ("kubectl lldap", test.plugin.every_command),
         ("plugin's permissions", test.plugin.permissions),
+        ("joining to leaving", test.chores.as_admin),
+        ("a help desk", test.chores.as_help_desk),
         ("look-alike operator", test.plugin.look_alike),
         ("any user id", test.any_user),
         ("hand-over", test.hand_over),

@@ -6,14 +6,18 @@ import re
 import subprocess
 import tarfile
 import time
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
 import requests
 
+from controller.process.clock import SystemClock
 from controller.version import VERSION
+from lldap.opaque import Argon2, Version
+from tests.reallldap.bed import RealLldap
 from tests.support.kustomize import KUBECTL, ROOT
+from tests.support.lldap_session import log_in
 
 SECONDS = 1800.0  # an image on a busy machine
 LARGEST_MB = 140
@@ -214,6 +218,22 @@ class Lldap:
             )
             for user in self._graphql("{users{id uuid email groups{displayName}}}")["users"]
         }
+
+    def add_user(self, user, password):
+        fields = f'id:"{user}",email:"{user}@example.org"'
+        self._graphql(f"mutation{{createUser(user:{{{fields}}}){{id}}}}")
+        self.set_password(user, password)
+
+    def set_password(self, user, password):
+        with (
+            self._place.forwarded("lldap", "service/lldap", 17170) as url,
+            closing(RealLldap(url, SystemClock())) as server,
+        ):
+            session = log_in(server, "admin", self._password)
+            assert session.register(user, password, Version.V0_7, Argon2(permits=1)) == (200, 200)
+
+    def add_group(self, group):
+        self._graphql(f'mutation{{createGroup(name:"{group}"){{id}}}}')
 
     def add_member(self, user, group):
         """As an admin does in lldap's web page."""

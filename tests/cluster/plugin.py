@@ -28,7 +28,7 @@ def person(name, **spec):
 
 
 class Laptop:
-    """Has the wheel, kubectl, and a kubeconfig with the contexts admin and ann."""
+    """Has the wheel, kubectl, and a kubeconfig with the contexts admin, ann and hal."""
 
     def __init__(self, place):
         self._place = place
@@ -50,7 +50,7 @@ class Laptop:
         view = ("config", "view", "--raw", "--minify", "--flatten")
         config = yaml.safe_load(self._place.kubectl(*view))
         user, cluster = config["users"][0]["user"], config["clusters"][0]["name"]
-        users = {"admin": user, "ann": {**user, "as": "ann"}}
+        users = {"admin": user, "ann": {**user, "as": "ann"}, "hal": {**user, "as": "hal"}}
         config["users"] = [{"name": name, "user": each} for name, each in users.items()]
         config["contexts"] = [
             {"name": name, "context": {"cluster": cluster, "user": name, "namespace": TEAM}}

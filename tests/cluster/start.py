@@ -3,17 +3,12 @@
 import os
 import shlex
 import tempfile
-from contextlib import closing
 from pathlib import Path
 
-from controller.process.clock import SystemClock
-from lldap.opaque import Argon2, Version
 from tests.cluster.installation import NAME, Installation
 from tests.cluster.place import run, wait
-from tests.reallldap.bed import RealLldap
 from tests.support.docpages import DOCS, blocks
 from tests.support.docshell import shows
-from tests.support.lldap_session import log_in
 from tests.tools import helm
 
 PAGE = DOCS / "start.md"
@@ -30,22 +25,14 @@ def password_of(name):
 
 
 class Reader:
-    def __init__(self, place, lldap, admin_password):
-        self._place, self._lldap, self._admin_password = place, lldap, admin_password
+    def __init__(self, place, lldap):
+        self._place, self._lldap = place, lldap
         self._output, self._last = "", None
 
     def make_people_by_hand(self):
-        with (
-            self._place.forwarded("lldap", "service/lldap", 17170) as url,
-            closing(RealLldap(url, SystemClock())) as server,
-        ):
-            session = log_in(server, "admin", self._admin_password)
-            session.data('mutation{createGroup(name:"family"){id}}')
-            for name in HAND_MADE:
-                session.create_user(name, email=f"{name}@example.org")
-                answers = session.register(name, password_of(name), Version.V0_7, Argon2(permits=1))
-                assert answers == (200, 200)
+        self._lldap.add_group("family")
         for name, groups in HAND_MADE.items():
+            self._lldap.add_user(name, password_of(name))
             for group in groups:
                 self._lldap.add_member(name, group)
 
@@ -61,8 +48,8 @@ class Reader:
                 if "kubectl delete" in block.text:
                     self._check_new_accounts()
                 self._follow(block, home)
-                if "disabled: true" in block.text:
-                    del before["bob"]
+                if "disabled: true" in block.text or "disable bob" in block.text:
+                    before.pop("bob", None)
                 if block.language == "sh":
                     self._check_nobody_lost_access(before, block)
         wait(lambda: not Installation(self._place).cluster_objects(), "the operator has gone")
