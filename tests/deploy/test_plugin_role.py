@@ -59,3 +59,22 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
 
         cluster.kubectl("delete", "clusterrolebinding", "lldap-operator")
         assert "WRONG   rights in Kubernetes: may not list lldapusers" in as_ann("doctor")[1]
+
+
+def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path, capsys):
+    with new_cluster() as cluster:
+        cluster.apply("crds")
+        cluster.kubectl("create", "namespace", "plugin")
+        cluster.kubectl("create", "-f", "-", text=yaml.safe_dump_all(map(person, ["pia", "paul"])))
+        rule = ("--verb=get,patch", "--resource=lldapusers", "--resource-name=pia")
+        cluster.kubectl("-n=plugin", "create", "role", "one", *rule)
+        cluster.kubectl("-n=plugin", "create", "rolebinding", "one", "--role=one", "--user=hal")
+        config = yaml.safe_load(Path(cluster.write_kubeconfig(cluster.admin)).read_text())
+        config["users"][0]["user"]["as"] = "hal"
+        config["contexts"][0]["context"]["namespace"] = "plugin"
+        (tmp_path / "hal").write_text(yaml.safe_dump(config))
+        options = ("--yes", "--timeout=1", f"--kubeconfig={tmp_path / 'hal'}")
+        assert main(["disable", "paul", *options], PLUGIN) == 2
+        assert "lldap-operator-help-desk" in capsys.readouterr().err
+        assert main(["disable", "pia", *options], PLUGIN) == 1, "no operator runs"
+        assert "was not done with plugin/pia" in capsys.readouterr().err
