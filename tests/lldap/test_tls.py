@@ -5,6 +5,8 @@ import time
 from contextlib import closing, contextmanager
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives.serialization import Encoding
 
 from lldap import ConnectionFailed, HttpTransport, OutcomeUnknown, SystemClock
 from tests.lldap.loopback import LoopbackServer, answer_all, failure, send
@@ -127,3 +129,11 @@ def test_through_a_tunnel_the_certificate_must_be_for_the_host_of_the_url(truste
             else:
                 with pytest.raises(ConnectionFailed, match="is for another name"):
                     send(transport)
+
+
+def test_the_ca_file_may_hold_an_intermediate_authority(trusted):
+    is_ca = x509.BasicConstraints(ca=True, path_length=None)
+    intermediate = OTHER._signed(AUTHORITY._name, AUTHORITY._key.public_key(), [is_ca])
+    trusted.write_bytes(intermediate.public_bytes(Encoding.PEM))
+    with connected(trusted) as (transport, _):
+        assert send(transport).status == 200
