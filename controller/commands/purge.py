@@ -14,7 +14,7 @@ from controller.harness import Resource
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, reserves_name
 from controller.kubernetes.secrets import Secrets, is_generated
-from controller.login.record import is_locked_out
+from controller.login.record import is_password_revoked
 from controller.ownership.binned import (
     Binned,
     binned,
@@ -150,7 +150,7 @@ class Purge:
 
     def _delete(self, entry: Entry) -> None:
         if isinstance(entry, User):
-            if not is_locked_out(entry):  # lldap honours the tokens of a deleted account.
+            if not is_password_revoked(entry):  # lldap honours the tokens of a deleted account.
                 password = strong_password().encode()
                 self._passwords.set_password(entry.id, password)
                 self._passwords.end_sessions(entry.id, password)

@@ -7,7 +7,7 @@ from controller.login.facts import LoginFacts
 from controller.login.record import (
     PasswordRecord,
     Stage,
-    is_locked_out,
+    is_password_revoked,
     may_be_locked_out,
 )
 from controller.login.transitions import Transition, advance
@@ -98,7 +98,7 @@ def _enabling_transition(facts: LoginFacts) -> Transition:
     if record is None:
         is_revoked, had_none = facts.is_revoked, facts.awaited_first_password
     else:
-        is_revoked = is_locked_out(facts.user)
+        is_revoked = is_password_revoked(facts.user)
         had_none = bool(record.was) and (is_revoked or record.stage is Stage.REVOKING)
     if had_none and policy is PasswordPolicy.IGNORE:
         return Transition.ENABLE_AS_NEW

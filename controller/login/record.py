@@ -174,7 +174,7 @@ def has_exact_date(user: User) -> bool:
     return "." in (user.password_modified_date or "")
 
 
-def is_locked_out(user: User) -> bool:
+def is_password_revoked(user: User) -> bool:
     """Return whether the record says that the password is revoked, and no date contradicts it."""
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKED and not record.is_outdated(user)

@@ -157,6 +157,16 @@ def is_past_delay(entry: Entry) -> bool:
     return state is not None and state.is_locked_out
 
 
+def claim_in_bin(entry: Entry, state: Binned) -> str:
+    """Return the name by which an object asks for the entry, as lldap compares it."""
+    return entry.id if isinstance(entry, User) else group_key(state.name)
+
+
+def leftover_attributes(entry: Entry, state: Binned) -> list[str]:
+    """List the attributes whose deletion from lldap's schema waits for this entry."""
+    return sorted(state.attributes_to_delete & entry.attributes.keys())
+
+
 def deleted_object(entry: Entry, state: Binned) -> Resource:
     """Return a stand-in for the deleted object, for its events and its generated Secret."""
     mark, spec = state.mark, {}

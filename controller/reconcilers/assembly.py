@@ -14,6 +14,7 @@ from controller.reconcilers.membership.wiring import (
     build_access_parts,
     build_membership_reconciler,
 )
+from controller.reconcilers.recyclebin.claimants import Claimants
 from controller.reconcilers.recyclebin.lockout import BinLockOut
 from controller.reconcilers.recyclebin.sweeper import BinSweeper
 from controller.reconcilers.user.wiring import build_user_reconciler
@@ -70,7 +71,12 @@ class Reconcilers:
             cache=parts.cache,
             directory=parts.directory,
             declarations=access.declarations,
-            live_successors=entry.deletion.live_successors,
+            claimants=Claimants(
+                rules=parts.rules,
+                cache=parts.cache,
+                ownership=parts.ownership,
+                live_successors=entry.deletion.live_successors,
+            ),
             guard=parts.guard,
             rate_limiter=parts.rate_limiter,
             lock_out=lock_out,

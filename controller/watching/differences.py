@@ -11,9 +11,9 @@ from controller.api.names import GRANTS_ATTRIBUTE, MARK_ATTRIBUTE, RECYCLE_BIN_A
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.cache import Cache, attribute_claim, pair
-from controller.kubernetes.resource import expiry_of
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, name_of
+from controller.ownership.lockout import lock_out_keys
 from controller.ownership.mark import Mark, mark_of
 from controller.process.clock import Clock
 from controller.watching.queues import PRIORITY_DUE, PRIORITY_WAITED, Queues
@@ -143,10 +143,9 @@ class DifferenceHandler:
 
     def _queue_disabled(self, user_id: str, delay: float) -> None:
         """Let nothing hold up a lock-out that a session may have undone."""
-        for user in self._cache.rivals(LLDAP_USER, user_id):
-            expiry = expiry_of(user)
-            if user.spec.get("disabled") or (expiry and expiry <= self._clock.now()):
-                self._queue(_keys([user]), min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
+        user = self._mirror.user(user_id)
+        for key in lock_out_keys(self._cache, user, self._clock.now()) if user else ():
+            self._queue([(LLDAP_USER.kind, key)], min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
 
     def _entry_delay(self, difference: Difference[User] | Difference[Group]) -> float:
         before, after = difference

@@ -21,7 +21,7 @@ from controller.access.specs import (
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, is_suspended
-from controller.login.record import is_locked_out, read_record
+from controller.login.record import is_password_revoked, read_record
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
@@ -262,4 +262,4 @@ def _state(declared: Declarations, entry: Entry) -> str:
         return ""
     # A release before 0.3.0 disables an account without a record.
     is_older = read_record(entry) is None and declared.account(entry).disabled
-    return DISABLED if is_older or is_locked_out(entry) else ""
+    return DISABLED if is_older or is_password_revoked(entry) else ""

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from controller.access.lockout import is_locked_out
 from controller.access.specs import disabled_address, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.reasons import Reason
@@ -12,7 +13,6 @@ from controller.login.facts import LoginFacts
 from controller.login.lock import Enable, after_enabling, revoking_record, voids_generated_password
 from controller.login.record import (
     PasswordRecord,
-    is_locked_out,
     password_date,
 )
 from controller.login.status import PasswordStatus
@@ -76,7 +76,6 @@ class LockOuts:
         failures.raise_first()
         if is_done:
             PasswordStatus(resource.status).revoked_date = password_date(task.user)
-            self.observer.note_lock_out(resource.uid)
             words = f"{task.words} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, words)
         if not is_done or self.directory.mirror.groups_of(task.claim):
@@ -155,14 +154,14 @@ class LockOuts:
         return self._record_revoked(now, replace(record, by=by))
 
     def _record_revoking(self, user: User, record: PasswordRecord) -> User:
-        is_repeated = is_locked_out(user) and has_disabled_address(user)
-        return user if is_repeated else write_record(self.directory, user, record)
+        return user if is_locked_out(user) else write_record(self.directory, user, record)
 
     def _record_revoked(self, user: User, record: PasswordRecord) -> bool:
         revoked = advance(
             record, Transition.CONFIRM_LOCK_OUT, date=password_date(user), was=record.was
         )
         write_record(self.directory, user, revoked)
+        self.observer.note_lock_out(user)
         return True
 
     def _forget_password(self, task: LoginPass, facts: LoginFacts, record: PasswordRecord) -> None:

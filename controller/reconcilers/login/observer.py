@@ -17,6 +17,7 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.reading import full_pass_asked
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
+from lldap import User
 
 # The first read of lldap after a start counts as no resync, because all proofs would come at once.
 _FIRST_READ = 1
@@ -45,9 +46,10 @@ class LoginObserver:
     cache: Cache
     generated: GeneratedSecrets
     clock: Clock
-    # By the object's uid, these have the resync in which the password was last proved or revoked.
+    # By the object's uid, this has the resync in which the password was last proved.
     _proved_at: dict[str, int] = field(default_factory=dict)
-    _locked_at: dict[str, int] = field(default_factory=dict)
+    # For the present resync alone, this has the uuids of the accounts that were locked out in it.
+    _locked_in: dict[int, set[str]] = field(default_factory=dict)
     # By the object's uid, this has a password's date in whole seconds, and when it was first seen.
     _dates: dict[str, tuple[str, datetime]] = field(default_factory=dict)
 
@@ -81,7 +83,7 @@ class LoginObserver:
             is_secret_foreign=generates and self.generated.is_foreign(resource),
             is_secret_checked=not generates or self.generated.is_checked(resource),
             is_proved_since_resync=resync <= proved_at,
-            is_locked_since_resync=resync <= self._locked_at.get(resource.uid, _FIRST_READ),
+            is_locked_since_resync=self.is_locked_since_resync(user),
         )
 
     def note_proof(self, uid: str) -> None:
@@ -101,12 +103,19 @@ class LoginObserver:
         # A clock that was put back must not hold the object up.
         return date == password_date(task.user) and abs((began - seen_at).total_seconds()) >= 1
 
-    def note_lock_out(self, uid: str) -> None:
+    def note_lock_out(self, user: User) -> None:
         """Remember that the password was revoked in this resync."""
-        self._locked_at[uid] = self.directory.mirror.generation
+        resync = self.directory.mirror.generation
+        self._locked_in.setdefault(resync, set()).add(user.uuid)
+        for earlier in [each for each in list(self._locked_in) if each < resync]:
+            self._locked_in.pop(earlier, None)
+
+    def is_locked_since_resync(self, user: User) -> bool:
+        """Tell whether the password was revoked in this resync, for an object or by the bin."""
+        resync = self.directory.mirror.generation
+        return resync <= _FIRST_READ or user.uuid in self._locked_in.get(resync, ())
 
     def forget(self, uid: str) -> None:
         """Drop what is kept in memory for an object that is gone."""
         self._proved_at.pop(uid, None)
-        self._locked_at.pop(uid, None)
         self._dates.pop(uid, None)

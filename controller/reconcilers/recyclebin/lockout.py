@@ -3,12 +3,12 @@
 import secrets
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
-from controller.access.specs import has_disabled_address, user_id_of
+from controller.access.lockout import is_locked_out
+from controller.access.specs import user_id_of
 from controller.api import LLDAP_GROUP, LLDAP_USER
-from controller.login.record import is_locked_out
 from controller.ownership.binned import (
     RENAMED_PREFIX,
     Binned,
@@ -45,7 +45,6 @@ class BinLockOut:
     logins: LockOuts
     queues: Queues
     events: EventRecorder
-    _locked_at: dict[str, int] = field(default_factory=dict)  # The cache's generation, by uuid.
 
     def is_complete(self, entry: Entry, state: Binned) -> bool:
         """Tell from the cache whether the entry gives no access."""
@@ -53,13 +52,9 @@ class BinLockOut:
         if isinstance(entry, Group):
             return state.is_emptied and _is_renamed(entry) and not mirror.has_members(entry.id)
         # Before 0.6.3 lldap does not show a new password, so each resync replaces it.
-        is_recent = mirror.generation <= self._locked_at.get(entry.uuid, 1)
+        is_recent = self.logins.observer.is_locked_since_resync(entry)
         is_seen = is_recent or entry.password_modified_date is not None
         return state.is_locked_out and is_seen and self._is_disabled(entry)
-
-    def forget(self, entry: Entry) -> None:
-        """Drop what is kept in memory for an entry that has left the bin."""
-        self._locked_at.pop(entry.uuid, None)
 
     # --- accounts --------------------------------------------------------------------------
 
@@ -84,14 +79,12 @@ class BinLockOut:
         failures.raise_first()
         if not (is_done and self._is_disabled(self.directory.latest(user))):
             return False
-        self._locked_at[user.uuid] = self.directory.mirror.generation
         if not is_precaution:
             self._report(user, state, EventReason.DISABLED, "was disabled in lldap")
         return True
 
     def _is_disabled(self, user: User) -> bool:
-        has_groups = bool(self.directory.mirror.groups_of(user.id))
-        return is_locked_out(user) and has_disabled_address(user) and not has_groups
+        return is_locked_out(user) and not self.directory.mirror.groups_of(user.id)
 
     def _leave_all_groups(self, user: User, state: Binned) -> None:
         declared, failures = self.declarations(), Failures()

@@ -16,7 +16,7 @@ from controller.configuration.rules import Rules
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of
-from controller.login.record import GENERATING, is_locked_out, policy_of
+from controller.login.record import GENERATING, is_password_revoked, policy_of
 from controller.login.status import LOST_GROUPS
 from controller.ownership.binned import (
     BIN_SHAPE,
@@ -127,7 +127,7 @@ class RecycleBin:
             return None
         if mark is None:
             # Only an admin, or the command release, removes the owner of a locked-out entry.
-            is_open = isinstance(entry, User) and not is_locked_out(entry)
+            is_open = isinstance(entry, User) and not is_password_revoked(entry)
             return seen.state if is_open and not is_retained(entry) else None
         return seen.state if mark == seen.state.mark else None
 

@@ -6,11 +6,10 @@ Each entry is a key of the work queue, so it has the workers, retries and timers
 import logging
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from functools import partial
 
 from controller.access.declarations import Declarations
 from controller.access.privileges import refuse_protected
-from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
@@ -18,33 +17,36 @@ from controller.configuration.rules import Rules
 from controller.dispatch.errors import closes_gate, explain_probe
 from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result, fail
+from controller.harness.outcome import AT_ONCE
 from controller.kubernetes.cache import Cache
-from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import (
     Binned,
     binned,
+    claim_in_bin,
     deleted_object,
     describe_binned,
     format_time,
+    leftover_attributes,
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Origin
 from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.returning import is_other_person
-from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
+from controller.ownership.successors import LIST_SECONDS
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import lock_of
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
+from controller.reconcilers.recyclebin.claimants import Claimants
+from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
 from controller.reconcilers.recyclebin.lockout import BinLockOut
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
-from informers import ApiFailure, StatusError, StatusKind
+from informers import ApiFailure
 from lldap import Group, LldapError, User
-from lldap.names import LLDAP_ADMIN, group_key
+from lldap.names import LLDAP_ADMIN
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
-_TO_EMPTY = -1.0  # In place of a wait: the group's members are to be removed, outside of its lock.
+_HARMLESS = frozenset({Action.WAIT, Action.WAIT_FOR_CLAIMANT, Action.RECORD})
 
 _LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
 
@@ -58,7 +60,7 @@ class BinSweeper:
     cache: Cache
     directory: LiveDirectory
     declarations: Callable[[], Declarations]
-    live_successors: LiveSuccessors
+    claimants: Claimants
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
     lock_out: BinLockOut
@@ -71,7 +73,7 @@ class BinSweeper:
     def reconcile(self, kind: Kind, entry_id: str) -> Result:
         """Do what is due for one entry, and say when to look at it again."""
         try:
-            seconds = self._reconcile(kind, entry_id)
+            return self._reconcile(kind, entry_id)
         except (LldapError, CredentialsError, ReasonedError, ApiFailure, NotLeader) as error:
             why = explain_probe(error)
             if closes_gate(error):
@@ -80,58 +82,87 @@ class BinSweeper:
                 "%s %s in the recycle bin has to wait: %s", kind.kind, entry_id, why.message
             )
             return Result(rate_limited=True, error=error)
-        return DONE if seconds is None else Result(min(seconds, LONGEST_TIMER_SECONDS))
 
-    def _reconcile(self, kind: Kind, entry_id: str) -> float | None:
-        mirror, is_user = self.directory.mirror, kind is LLDAP_USER
-        entry = mirror.user(entry_id) if is_user else mirror.group(int(entry_id))
-        if entry is not None and (state := self.bin.state_of(entry)):
-            if not self._needs_repair(entry, state) and (seconds := self._until_due(state)) > 0:
-                return seconds
-            with self.directory.writing(deleted_object(entry, state), [lock_of(entry)]):
-                live = self.directory.reread(entry)
-                state = self.bin.state_of(live) if live else None
-                left = self._act(live, state) if live and state else None
-            if left is not None:
-                return left if is_user else self._empty(int(entry_id), left)
-        if entry is not None:
-            self.lock_out.forget(entry)
-        self.bin.forget(kind, entry_id)
-        return None
+    def _reconcile(self, kind: Kind, entry_id: str) -> Result:
+        mirror = self.directory.mirror
+        entry = mirror.user(entry_id) if kind is LLDAP_USER else mirror.group(int(entry_id))
+        if entry is None or not (state := self.bin.state_of(entry)):
+            return self._forget(kind, entry_id)
+        if decide_bin(facts := self._gather(entry, state)) is Action.WAIT:
+            return _after(facts.seconds_left)
+        with self.directory.writing(deleted_object(entry, state), [lock_of(entry)]):
+            live = self.directory.reread(entry)
+            if live is None or not (state := self.bin.state_of(live)):
+                return self._forget(kind, entry_id)
+            facts = self._gather(live, state)
+            if waiting := self._wait_for_turn(live, state, facts):
+                return waiting
+            result = self._act(live, state, facts)
+        if decide_bin(facts) is Action.EMPTY:  # An account's lock is taken before its group's.
+            self._remove_members(int(entry_id))
+        return result
 
-    def _until_due(self, state: Binned) -> float:
+    def _gather(self, entry: Entry, state: Binned) -> BinFacts:
+        """Read the facts from the caches."""
         due = state.delete_at if state.is_locked_out else state.lock_out_at
-        return (due - self.declarations().now).total_seconds()
-
-    def _needs_repair(self, entry: Entry, state: Binned) -> bool:
-        """Compare the entry with the caches."""
-        if not self._is_recorded(entry, state):
-            return True
-        return state.is_locked_out and (
-            not self.lock_out.is_complete(entry, state)
-            or bool(state.attributes_to_delete)
-            or self._has_secret(entry, state)
+        seconds = (due - self.bin.clock.now()).total_seconds()
+        has_secret = bool(state.secret) and self.generated.may_exist(deleted_object(entry, state))
+        return BinFacts(
+            is_group=isinstance(entry, Group),
+            is_recorded=binned(entry) is not None and state.mark.cluster == self.rules.cluster,
+            is_past_delay=state.is_locked_out,
+            seconds_left=seconds,
+            gives_access=not self.lock_out.is_complete(entry, state),
+            has_leftovers=has_secret or bool(state.attributes_to_delete),
+            has_claimant=seconds <= 0
+            and self.claimants.has_cached(entry, state, for_deletion=state.is_locked_out),
+            was_overdue=self.bin.was_overdue(entry),
         )
 
-    def _act(self, entry: Entry, state: Binned) -> float | None:
-        """Take the next step for an entry that was just read, and say when the next is due."""
-        if not self._is_recorded(entry, state):
-            self._record(entry, state)
-            return 0.0
-        if not state.is_locked_out:
-            return self._seconds_to_wait(entry, state) or self._lock_out(entry, state)
-        if self._needs_repair(entry, state) and (seconds := self._repair(entry, state)) is not None:
-            return seconds
-        if (seconds := self._seconds_to_wait(entry, state)) > 0:
-            return seconds
-        if self.bin.was_overdue(entry):
-            self.bin.postpone(entry, state)
-            return 0.0
-        self._delete(entry, state)
-        return None
+    def _wait_for_turn(self, entry: Entry, state: Binned, facts: BinFacts) -> Result | None:
+        """Ask the rate limiter and the API server before harm is done, and say how long to wait.
 
-    def _is_recorded(self, entry: Entry, state: Binned) -> bool:
-        return binned(entry) is not None and state.mark.cluster == self.rules.cluster
+        Raises ProtectedAccount if the entry's namespace may not change it.
+        """
+        action, namespace = decide_bin(facts), state.mark.namespace
+        if action in _HARMLESS:
+            return None
+        refuse_protected(self.declarations(), namespace, entry)
+        if not facts.is_past_delay or action in {Action.POSTPONE, Action.DELETE}:
+            _spare_adopted_admin(self.declarations(), entry, state)
+            # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
+            waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
+            place, seconds = self.rate_limiter.take(waiter)
+            if place:
+                return _after(seconds)
+            if self.claimants.has_live(entry, state, -facts.seconds_left):
+                return _after(LIST_SECONDS)
+        return _after(LIST_SECONDS) if self.guard.uninstalling(kind_of(entry)) else None
+
+    def _act(self, entry: Entry, state: Binned, facts: BinFacts) -> Result:
+        """Carry out the decision for an entry that was just read."""
+        match decide_bin(facts):
+            case Action.WAIT:
+                return _after(facts.seconds_left)
+            case Action.WAIT_FOR_CLAIMANT:
+                self.rate_limiter.forget(state.mark.namespace, entry.uuid)
+                return _after(LIST_SECONDS)
+            case Action.RECORD:
+                self._record(entry, state)
+            case Action.LOCK_OUT | Action.EMPTY:
+                return self._end_access(entry, state)
+            case Action.CLEAN_UP:
+                return self._clean_up(entry, state, facts)
+            case Action.POSTPONE:
+                self.bin.postpone(entry, state)
+            case Action.DELETE:
+                self._delete(entry, state)
+                return self._forget(kind_of(entry), entry.id)
+        return AT_ONCE
+
+    def _forget(self, kind: Kind, entry_id: object) -> Result:
+        self.bin.forget(kind, entry_id)
+        return DONE
 
     def _record(self, entry: Entry, state: Binned) -> None:
         """Write the state under this cluster's id, since LLDAP_DEAD_CLUSTERS is only temporary."""
@@ -149,105 +180,36 @@ class BinSweeper:
 
     # --- the lock-out ----------------------------------------------------------------------
 
-    def _lock_out(self, entry: Entry, state: Binned) -> float:
+    def _end_access(self, entry: Entry, state: Binned) -> Result:
         if isinstance(entry, Group):
             self.lock_out.rename(entry, state)
-            return _TO_EMPTY
-        if not self.lock_out.disable(entry, state):
-            return CONFIRM_SECONDS
-        self._delete_secret(entry, state)
-        return 0.0
+        elif self.lock_out.disable(entry, state):
+            self._delete_secret(entry, state)
+        else:
+            return _after(CONFIRM_SECONDS)
+        return AT_ONCE
 
-    def _empty(self, group_id: int, seconds: float) -> float:
-        """Remove the members of a group if `_act` has asked for that."""
-        if seconds != _TO_EMPTY:
-            return seconds
+    def _remove_members(self, group_id: int) -> None:
         group = self.directory.mirror.group(group_id)
         if group is not None and (state := binned(group)) and state.is_emptied:
             self.lock_out.empty(group, state)
-        return 0.0
 
-    def _repair(self, entry: Entry, state: Binned) -> float | None:
-        """Complete the lock-out, which waits for no object. Return None if nothing has changed."""
-        refuse_protected(self.declarations(), state.mark.namespace, entry)
-        if self.guard.uninstalling(kind_of(entry)):
-            return LIST_SECONDS
-        if not self.lock_out.is_complete(entry, state):
-            return self._lock_out(entry, state)
+    def _clean_up(self, entry: Entry, state: Binned, facts: BinFacts) -> Result:
         if state.attributes_to_delete:
-            for name in sorted(state.attributes_to_delete & entry.attributes.keys()):
+            for name in leftover_attributes(entry, state):
                 self.delete_attribute(entry, name)
             self.bin.write(entry, replace(state, attributes_to_delete=frozenset()))
-            return 0.0
+            return AT_ONCE
         self._delete_secret(entry, state)
-        return None  # The informer may show the Secret for a little longer.
-
-    def _has_secret(self, entry: Entry, state: Binned) -> bool:
-        return bool(state.secret) and self.generated.may_exist(deleted_object(entry, state))
+        # The informer may show the Secret for a little longer, or a claimant keeps it.
+        facts = replace(facts, has_leftovers=False)
+        return self._wait_for_turn(entry, state, facts) or self._act(entry, state, facts)
 
     def _delete_secret(self, entry: Entry, state: Binned) -> None:
         """Delete the generated Secret, unless an object has come that will write to it."""
         is_ours = state.secret and self.rules.watches(state.mark.namespace)
-        if is_ours and not self._has_cached_claimant(entry, state, for_deletion=False):
+        if is_ours and not self.claimants.has_cached(entry, state, for_deletion=False):
             self.generated.delete(deleted_object(entry, state))
-
-    # --- waiting ---------------------------------------------------------------------------
-
-    def _seconds_to_wait(self, entry: Entry, state: Binned) -> float:
-        """Wait for the due time, for an object that names the entry, and for a turn."""
-        seconds, namespace = self._until_due(state), state.mark.namespace
-        if seconds > 0:
-            return seconds
-        if self._has_cached_claimant(entry, state, for_deletion=state.is_locked_out):
-            self.rate_limiter.forget(namespace, entry.uuid)
-            return LIST_SECONDS
-        refuse_protected(self.declarations(), namespace, entry)
-        _spare_adopted_admin(self.declarations(), entry, state)
-        # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
-        waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
-        place, wait_seconds = self.rate_limiter.take(waiter)
-        if place:
-            return wait_seconds
-        waits = self._has_live_claimant(entry, state, -seconds)
-        return LIST_SECONDS if waits or self.guard.uninstalling(kind_of(entry)) else 0.0
-
-    def _has_cached_claimant(self, entry: Entry, state: Binned, *, for_deletion: bool) -> bool:
-        """Tell whether an object exists that may restore the entry, even a paused one."""
-        found = self.cache.rivals(kind_of(entry), _claim(entry, state))
-        if isinstance(entry, Group):  # After a restore of lldap, its object may have another name.
-            groups = self.cache.all(LLDAP_GROUP)
-            found += (each for each in groups if each.recorded.get("uuid") == entry.uuid)
-        return any(
-            reserves_name(each, is_named=each.key == state.successor)
-            and not self._is_no_claimant(entry, state, each, for_deletion=for_deletion)
-            for each in found
-        )
-
-    def _is_no_claimant(
-        self, entry: Entry, state: Binned, resource: Resource, *, for_deletion: bool
-    ) -> bool:
-        """An object with another address holds back the deletion, but not the lock-out."""
-        ownership = self.declarations().ownership
-        if not ownership.may_restore(resource, entry, state):
-            return True
-        is_own = ownership.has_signed_status(resource, entry.uuid)
-        return not (for_deletion or is_own) and is_other_person(resource, entry)
-
-    def _has_live_claimant(self, entry: Entry, state: Binned, overdue_seconds: float) -> bool:
-        """Ask the API server the same, because the informers may lag."""
-        kind, claim, namespace = kind_of(entry), _claim(entry, state), state.mark.namespace
-        excludes = partial(self._is_no_claimant, entry, state, for_deletion=state.is_locked_out)
-        try:
-            return bool(
-                self.live_successors.find_named(kind, state.successor, claim, excludes)
-                or self.live_successors.find_in(namespace, kind, claim, excludes, overdue_seconds)
-            )
-        except StatusError as error:
-            # A RoleBinding goes with its namespace. That must not keep a login open.
-            must_know = state.is_locked_out and self.rules.watches(namespace)
-            if error.kind is not StatusKind.FORBIDDEN or must_know:
-                raise
-            return False
 
     # --- the end ---------------------------------------------------------------------------
 
@@ -259,8 +221,12 @@ class BinSweeper:
         self.directory.delete(entry)
         note = f"{describe_binned(entry, state)} was deleted from the recycle bin"
         self.events.normal(deleted_object(entry, state), EventReason.DELETED, note)
-        for each in self.cache.rivals(kind_of(entry), _claim(entry, state)):
+        for each in self.cache.rivals(kind_of(entry), claim_in_bin(entry, state)):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
+
+
+def _after(seconds: float) -> Result:
+    return Result(min(seconds, LONGEST_TIMER_SECONDS))
 
 
 def _spare_adopted_admin(declared: Declarations, entry: Entry, state: Binned) -> None:
@@ -281,7 +247,3 @@ def _spare_adopted_admin(declared: Declarations, entry: Entry, state: Binned) ->
             f"user {entry.id} is an adopted admin, and is not disabled while the namespace "
             f"{mark.namespace} is deleted. Create the namespace again",
         )
-
-
-def _claim(entry: Entry, state: Binned) -> str:
-    return entry.id if isinstance(entry, User) else group_key(state.name)

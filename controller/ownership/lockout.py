@@ -1,0 +1,17 @@
+"""Says which accounts must stay locked out. `controller.access.lockout` says whether they are."""
+
+import datetime
+
+from controller.api import LLDAP_USER
+from controller.kubernetes.cache import Cache
+from controller.kubernetes.resource import expiry_of
+from lldap import User
+
+
+def lock_out_keys(cache: Cache, user: User, now: datetime.datetime) -> list[str]:
+    """Return the keys of the work queue whose reconcile keeps the account locked out, if any."""
+    return [
+        each.key
+        for each in cache.rivals(LLDAP_USER, user.id)
+        if each.spec.get("disabled") or ((expiry := expiry_of(each)) and expiry <= now)
+    ]
