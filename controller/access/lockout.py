@@ -1,10 +1,57 @@
-"""Says whether an account is locked out, by what lldap shows of it."""
+"""Compares the accounts that must be locked out with what lldap shows of them."""
 
-from controller.access.specs import has_disabled_address
+from collections.abc import Iterator
+
+from controller.access.declarations import Declarations
+from controller.access.specs import disabled_reason, has_disabled_address
+from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.api.reasons import Reason
+from controller.harness import Resource, ready_of
 from controller.login.record import is_password_revoked
+from controller.ownership.binned import binned_entries
+from controller.ownership.entries import claim_of
 from lldap import User
 
 
 def is_locked_out(user: User) -> bool:
     """Tell whether neither a password nor "Forgot password" opens the account."""
     return has_disabled_address(user) and is_password_revoked(user)
+
+
+def accounts_to_lock_out(declared: Declarations) -> Iterator[User]:
+    """Yield the accounts that are disabled, expired, or past their delay in the recycle bin."""
+    names = set(map(claim_of, _disabled_objects(declared)))
+    for user in filter(None, map(declared.mirror.user, names)):
+        if declared.active_owner(user) is not None:
+            yield user
+    yield from _due_in_bin(declared)
+
+
+def count_pending_lock_outs(declared: Declarations) -> int:
+    """Count the accounts that must be locked out and are not, also while lldap is down."""
+    mirror = declared.mirror
+
+    def is_open(user: User | None) -> bool:
+        return user is not None and (not is_locked_out(user) or bool(mirror.groups_of(user.id)))
+
+    unconfirmed = {
+        claim_of(each)
+        for each in _disabled_objects(declared)
+        if ready_of(each.recorded).get("reason") not in {Reason.DISABLED, Reason.EXPIRED}
+    }
+    if not mirror.loaded:
+        return len(unconfirmed)
+    return sum(map(is_open, (*map(mirror.user, unconfirmed), *_due_in_bin(declared))))
+
+
+def _disabled_objects(declared: Declarations) -> Iterator[Resource]:
+    for each in declared.cache.users_that_end():
+        if disabled_reason(each, declared.now) and declared.is_active(each):
+            yield each
+
+
+def _due_in_bin(declared: Declarations) -> Iterator[User]:
+    if RECYCLE_BIN_ATTRIBUTE in declared.mirror.schema().user:
+        for user, state in binned_entries(declared.mirror.users(), declared.rules):
+            if isinstance(user, User) and state.lock_out_at <= declared.now:
+                yield user

@@ -37,6 +37,7 @@ from controller.api import API_VERSION, DEFAULT_INSTANCE, PasswordPolicy, comman
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
+from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of, owner_uid
@@ -155,6 +156,11 @@ def is_past_delay(entry: Entry) -> bool:
     """Tell whether the entry is in the recycle bin, and its lock-out has begun."""
     state = binned(entry)
     return state is not None and state.is_locked_out
+
+
+def bin_key(entry: Entry) -> str:
+    """Return the entry's key in the work queue of its kind."""
+    return f"{RECYCLE_BIN_NAMESPACE}/{entry.id}"
 
 
 def claim_in_bin(entry: Entry, state: Binned) -> str:

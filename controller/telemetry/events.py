@@ -46,6 +46,11 @@ class EventReason(enum.StrEnum):
         ),
         "Warning",
     )
+    NOT_RESTORED = (
+        "NotRestored",
+        "An object adopted a new group, while the former one of that name is in the recycle bin.",
+        "Warning",
+    )
     DELETION_POSTPONED = (
         "DeletionPostponed",
         (

@@ -130,6 +130,11 @@ class Metrics:
             "lldap_operator_recycle_bin_entries",
             "Accounts and groups in the recycle bin; `doctor` names them.",
         )
+        self.pending_lockouts = families.gauge(
+            "lldap_operator_pending_lockouts",
+            "Accounts that are disabled, expired or past their deletion delay, and that the "
+            "operator has not locked out yet.",
+        )
         self.left_in_lldap = families.counter(
             "lldap_operator_left_in_lldap_total",
             "Deleted objects whose account or group stays in lldap because the operator may "

@@ -8,10 +8,9 @@ from typing import Any, NamedTuple
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Target
 from controller.api.names import GRANTS_ATTRIBUTE, MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.cache import Cache, attribute_claim, pair
-from controller.ownership.binned import binned
+from controller.ownership.binned import bin_key, binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, name_of
 from controller.ownership.lockout import lock_out_keys
 from controller.ownership.mark import Mark, mark_of
@@ -100,6 +99,7 @@ class DifferenceHandler:
             if _standing(group.before) != _standing(group.after):
                 memberships = self._cache.memberships_of_group(name_of(each))
                 yield from _keys([*memberships, *self._cache.groups_above([name_of(each)])])
+                yield from _keys(self._cache.dry_run_users_naming(name_of(each)))
                 named = {user_key(str(one.spec.get("userName"))) for one in memberships}
                 for user_id in sorted(named | self._mirror.members(each.id)):
                     yield from self._of_edge(user_id, None)
@@ -116,7 +116,7 @@ class DifferenceHandler:
         kind = kind_of(entry)
         yield from _keys(self._cache.rivals(kind, name_of(entry)))
         if state := binned(entry):
-            yield kind.kind, f"{RECYCLE_BIN_NAMESPACE}/{entry.id}"
+            yield kind.kind, bin_key(entry)
             if kind is LLDAP_GROUP:
                 yield from _keys(self._cache.rivals(kind, group_key(state.name)))
         elif isinstance(mark := mark_of(entry.attributes), Mark):

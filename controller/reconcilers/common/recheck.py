@@ -3,12 +3,14 @@
 from collections.abc import Callable
 
 from controller.access.declarations import Declarations
-from controller.access.specs import disabled_reason, is_exact
-from controller.ownership.entries import claim_of
+from controller.access.lockout import accounts_to_lock_out
+from controller.access.specs import is_exact
+from controller.api import LLDAP_USER
+from controller.ownership.lockout import lock_out_keys
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import group_lock, user_lock
-from controller.watching.queues import Queues
+from controller.watching.queues import PRIORITY_DUE, Queues
 from lldap.names import BUILT_IN_GROUPS
 
 RECHECK_SECONDS = 50.0  # With the time for the calls it stays within a minute.
@@ -53,19 +55,17 @@ class Recheck:
 
     def _check_disabled_accounts(self, declared: Declarations) -> None:
         mirror = declared.mirror
-        names = {
-            claim_of(r) for r in declared.cache.users_that_end() if disabled_reason(r, declared.now)
-        }
+        names = {user.id for user in accounts_to_lock_out(declared)}
         states = self._directory.client.account_states(sorted(names)) if names else {}
         for user_id, now in states.items():
             user = mirror.user(user_id)
-            owner = declared.active_owner(user) if user else None
-            if user is None or owner is None:
+            if user is None:
                 continue
             known = (user.email, user.password_modified_date, mirror.groups_of(user_id))
             if known != (now.email, now.password_modified_date, now.group_ids):
                 self._reread_user(user_id)
-                self._queues.set_timer(owner, 0)
+                for key in lock_out_keys(declared.cache, user, declared.now):
+                    self._queues.add(LLDAP_USER.kind, key, PRIORITY_DUE)
 
     def _check_built_in_groups(self, declared: Declarations, *, must_read: bool) -> None:
         mirror = declared.mirror

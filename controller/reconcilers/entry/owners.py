@@ -6,7 +6,7 @@ from controller.api import MARK_ATTRIBUTE
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.harness import Resource
 from controller.ownership.adoption import Standing
-from controller.ownership.binned import binned
+from controller.ownership.binned import binned, binned_groups, describe_stay
 from controller.ownership.entries import Entry, describe_entry
 from controller.ownership.formerowner import (
     FORMER_OWNER_SHAPE,
@@ -21,6 +21,7 @@ from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.recyclebin.restoring import Restoring
 from controller.telemetry.events import EventReason, EventRecorder
+from lldap import Group
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,6 +49,8 @@ class Owners:
         if state is None:
             self._write(entry, str(mark), former_owner_values(None, taken_from))
             self._report_adoption(resource, entry, standing, taken_from)
+            if standing is Standing.ADOPT and isinstance(entry, Group):
+                self._warn_of_namesake_in_bin(resource, entry)
             adopted = self.directory.reread(entry)
         else:
             with self.restoring.restore(resource, entry, state, dropped or Update()) as also:
@@ -95,6 +98,19 @@ class Owners:
             self.directory.write_own(entry, FORMER_OWNER_SHAPE, update)
         else:
             self.directory.update(entry, update)
+
+    def _warn_of_namesake_in_bin(self, resource: Resource, group: Group) -> None:
+        """A group that somebody made as first aid keeps a revert from restoring the original."""
+        for original in binned_groups(self.directory.mirror, group.display_name):
+            if (state := binned(original)) and state.is_for(resource):
+                self.events.warning(
+                    resource,
+                    EventReason.NOT_RESTORED,
+                    f"{resource.key} has adopted a new {describe_entry(group)}. The former "
+                    f"{describe_stay(original, state)}. To restore the former group with its "
+                    "members, delete the new group in lldap's web UI",
+                )
+                return
 
     def _report_adoption(
         self, resource: Resource, entry: Entry, standing: Standing, taken_from: str | None

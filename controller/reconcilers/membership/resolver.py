@@ -102,7 +102,9 @@ def _missing_dependency_error(
     if beside:
         advice = f"wait, or see what {kind.kind} {min(each.name for each in beside)} says"
     elif called.casefold() != name.casefold():  # it was named as Kubernetes does
-        how = "" if is_generated(asker) else " in a new LldapMembership and delete this one"
+        how = " in a new LldapMembership and delete this one"
+        if asker.kind == LLDAP_USER.kind or is_generated(asker):
+            how = " in spec.groups of the LldapUser"
         advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}, or wait'
     else:
         advice = _describe_absence(declared, asker.namespace, kind, name)

@@ -13,7 +13,6 @@ from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.passwordsecret import password_secret_ref
 from controller.configuration.rules import Rules
-from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of
 from controller.login.record import GENERATING, is_password_revoked, policy_of
@@ -21,6 +20,7 @@ from controller.login.status import LOST_GROUPS
 from controller.ownership.binned import (
     BIN_SHAPE,
     Binned,
+    bin_key,
     binned,
     binned_entries,
     deleted_object,
@@ -109,8 +109,7 @@ class RecycleBin:
 
     def enqueue(self, entry: Entry, priority: int = PRIORITY_CHANGED) -> None:
         """Have a worker look at an entry in the bin."""
-        key = f"{RECYCLE_BIN_NAMESPACE}/{entry.id}"
-        self.queues.add(kind_of(entry).kind, key, priority, overtake=False)
+        self.queues.add(kind_of(entry).kind, bin_key(entry), priority, overtake=False)
 
     def state_of(self, entry: Entry) -> Binned | None:
         """Return what lldap records, or else what it recorded before."""

@@ -118,7 +118,8 @@ def _describe_restore(entry: Entry, state: Binned, returning: Returning, dropped
         lost and (f"It was not put back into {lost}" if is_user else f"Not put back: {lost}"),
         removed and f"The spec no longer has these attributes, so they were removed: {removed}",
         (
-            "If the name is meant for something or somebody new, delete this object, run "
+            "If the name is meant for something or somebody new, apply this object with "
+            "deletionPolicy: Delete, delete it, run "
             f"{purge_command(entry, state)}, and apply the object again"
         ),
     )
