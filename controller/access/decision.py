@@ -7,8 +7,9 @@ from functools import partial
 from controller.access.facts import AccountFacts, GroupFacts
 from controller.access.grants import Grant, Source
 from controller.access.sources import include, membership, spec_groups
-from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact, spares
+from controller.access.specs import allows, is_blank, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
+from controller.harness import Resource
 
 
 def decide_all(account: AccountFacts, group_ids: Iterable[int]) -> list[Decision]:
@@ -146,7 +147,7 @@ def _weigh_inclusion(
 def _ask_group_owner(account: AccountFacts, group: GroupFacts, answer: Answer) -> Answer:
     """End a reason whose namespace the group's present owner does not allow."""
     owner, namespace = group.owner, answer.namespace
-    if owner is None or not (namespace and group.is_active) or allows(owner, namespace):
+    if owner is None or not (namespace and group.is_active) or _allows(owner, group, namespace):
         return answer
     reason = answer.reason or group.granted_to(namespace)
     has_moved = reason is not None and not reason.shared and reason.namespace == namespace
@@ -158,11 +159,16 @@ def _ask_group_owner(account: AccountFacts, group: GroupFacts, answer: Answer) -
     if group.is_built_in and group.is_member and account.owner is None and not group.is_overdue:
         # A new install takes no rights from the accounts that the last one left. Once the list is
         # written, their LldapUsers have a minute to arrive.
-        is_blank = owner.generation == 1 and ALLOWED_NAMESPACES not in owner.spec
-        return answer._replace(ends_soon=not is_blank)
+        return answer._replace(ends_soon=not is_blank(owner))
     if group.new_for_seconds and (has_moved or group.is_built_in):
         return answer._replace(cause=Cause.RESTORING, valid_seconds=group.new_for_seconds)
     return Answer(State.ENDED, Cause.NOT_ALLOWED, owner, answer.reason)
+
+
+def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
+    """A former object counts until the present one has a list, so that a revocation there works."""
+    former = group.former_objects if is_blank(owner) else ()
+    return allows(owner, namespace) or any(allows(each, namespace) for each in former)
 
 
 def _is_refused(account: AccountFacts, group: GroupFacts, answer: Answer) -> bool:

@@ -63,6 +63,8 @@ class GroupFacts:
     is_returning: bool = False
     """The account is a member, and a restored LldapGroup is about to take the group back."""
     is_built_in: bool = False
+    former_objects: tuple[Resource, ...] = ()
+    """These stood for the built-in group before its namespace was changed."""
     is_open_to_all: bool = False
     """No object manages the group, and LLDAP_ALLOW_UNMANAGED_REFERENCES is on."""
     joinable_name: str | None = None

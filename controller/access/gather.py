@@ -14,6 +14,7 @@ from controller.access.facts import (
     SpecName,
     Written,
 )
+from controller.access.formergroups import former_objects
 from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Author, Grant, Source
 from controller.access.privileges import is_protected
@@ -25,6 +26,7 @@ from controller.access.specs import (
     has_disabled_address,
     has_expired,
     included_groups,
+    is_blank,
     is_exact,
     says_retain,
 )
@@ -144,7 +146,8 @@ def _group_facts(
         owner=owner,
         is_active=is_active,
         is_returning=_is_returning(declared, group, filter(declared.is_active, rivals)),
-        is_built_in=is_built_in(name),
+        is_built_in=(built_in := is_built_in(name)),
+        former_objects=former_objects(declared, group) if built_in else (),
         is_open_to_all=owner is None and declared.is_open_to_all(group),
         joinable_name=name if name in names and (coming == name or not is_active) else None,
         names=tuple(names),
@@ -225,6 +228,8 @@ def _inclusions(
         if child is None:
             is_awaited = is_member and _returns_to_allowed_namespace(declared, owner, group)
             yield Inclusion(group, name, adds and (is_awaited or declared.is_open_to_all(group)))
+        elif is_built_in(name) and _was_includable(declared, owner, child, group):
+            yield Inclusion(group, name, adds=False)
         elif not allows(owner, child.namespace):
             continue
         elif not is_built_in(name) or declared.may_join(owner.namespace, group):
@@ -234,6 +239,18 @@ def _inclusions(
             yield Inclusion(group, name, adds=False, is_outdated=True)
         elif (seconds := _new_for_seconds(declared, child)) or not declared.is_active(child):
             yield Inclusion(group, name, adds=False, valid_seconds=seconds or None)
+
+
+def _was_includable(declared: Declarations, owner: Resource, child: Resource, group: Group) -> bool:
+    """Tell whether only a former object of the built-in group lets `owner` include that group."""
+    return (
+        is_blank(child)
+        and child.namespace != owner.namespace
+        and any(
+            allows(owner, each.namespace) and allows(each, owner.namespace)
+            for each in former_objects(declared, group)
+        )
+    )
 
 
 def _returns_to_allowed_namespace(declared: Declarations, owner: Resource, group: Group) -> bool:

@@ -49,6 +49,11 @@ def allows(group: Resource, namespace: str) -> bool:
     )
 
 
+def is_blank(group: Resource) -> bool:
+    """Tell whether nobody has said yet which namespaces the object of a built-in group allows."""
+    return group.generation == 1 and ALLOWED_NAMESPACES not in group.spec
+
+
 def is_exact(group: Resource) -> bool:
     """Tell whether the group has no members but declared ones."""
     return group.spec.get(EXACT_MEMBERS) is True

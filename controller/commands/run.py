@@ -14,6 +14,7 @@ from wsgiref.types import WSGIApplication
 
 from prometheus_client import make_wsgi_app
 
+from controller.access.lockout import count_pending_lock_outs
 from controller.access.privileges import count_undeclared_privileged
 from controller.api import KINDS
 from controller.commands.connections import (
@@ -206,6 +207,10 @@ class Assembly:
         metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
         recycle_bin = operator.reconcilers.sweeper.bin
         metrics.recycle_bin_entries.set_function(lambda: len(recycle_bin.entries()))
+        metrics.held_deletions.set_function(recycle_bin.count_held)
+        metrics.pending_lockouts.set_function(
+            lambda: count_pending_lock_outs(operator.reconcilers.declarations())
+        )
         metrics.deletions_waiting.set_function(lambda: operator.rate_limiter.waiting)
         metrics.undeclared_privileged.set_function(
             lambda: count_undeclared_privileged(operator.reconcilers.declarations())

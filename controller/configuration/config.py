@@ -201,6 +201,13 @@ class Config:
         default="0",
         refuses_near_names=False,
     )
+    lldap_mass_deletion_threshold: int = setting(
+        values.whole(0, values.MAX_DELETIONS),
+        "If so many LldapUsers, or so many LldapGroups, are deleted within one deletion delay, "
+        "the delay lasts until you confirm. So it does for the last admin. 0 is never.",
+        default="0",
+        refuses_near_names=False,
+    )
     lldap_recreate_deleted_accounts: bool = setting(
         values.boolean,
         "Whether a person's account is created again after somebody deleted it in lldap. An "

@@ -36,6 +36,14 @@ def contradictions(found: Found) -> Iterator[Mistake]:
     rules: tuple[tuple[tuple[str, ...], Callable[..., Iterator[Mistake]]], ...] = (
         (("lldap_admin_password", "lldap_admin_password_file"), _one_password),
         (("lldap_cluster_id", "lldap_dead_clusters"), _alive_and_dead),
+        (
+            (
+                "lldap_mass_deletion_threshold",
+                "lldap_deletion_delay_seconds",
+                "lldap_recycle_bin_seconds",
+            ),
+            _guard_with_bin,
+        ),
         (("lease_seconds", "renew_seconds"), _renew_before_lease),
         (("renew_seconds", "retry_seconds"), _retry_before_renew),
         (("lease_seconds", "retry_seconds", "call_seconds"), _call_before_lease),
@@ -67,6 +75,15 @@ def _alive_and_dead(cluster: str | None, dead: tuple[str, ...]) -> Iterator[Mist
         yield Mistake(
             "LLDAP_DEAD_CLUSTERS",
             f"names this cluster, {cluster}. Leave it out: its objects would lose their accounts.",
+        )
+
+
+def _guard_with_bin(threshold: int, delay: float, period: float) -> Iterator[Mistake]:
+    if threshold and not (delay and period):
+        yield Mistake(
+            "LLDAP_MASS_DELETION_THRESHOLD",
+            "holds nothing without LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS. "
+            "Set both, such as to 5m and 7d, or write 0.",
         )
 
 

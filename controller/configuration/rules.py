@@ -28,6 +28,7 @@ class Rules:
     base_dn: str | None = None
     deletion_delay_seconds: float = 0.0
     recycle_bin_seconds: float = 0.0
+    mass_deletion_threshold: int = 0
     recreate_deleted_accounts: bool = True
 
     @classmethod
@@ -58,6 +59,7 @@ class Rules:
             base_dn=config.lldap_base_dn,
             deletion_delay_seconds=config.lldap_deletion_delay_seconds,
             recycle_bin_seconds=config.lldap_recycle_bin_seconds,
+            mass_deletion_threshold=config.lldap_mass_deletion_threshold,
             recreate_deleted_accounts=config.lldap_recreate_deleted_accounts,
         )
 

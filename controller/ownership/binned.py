@@ -7,6 +7,9 @@ still see whose it was. Each value of this attribute is a word and its argument:
     deleted-at 2030-06-30T17:00:00Z
     lock-out-at 2030-06-30T17:02:00Z
     delete-at 2030-07-07T17:00:00Z
+    expires-at 2030-09-01T00:00:00Z
+    held 2030-06-30T17:02:00Z 2030-07-07T17:00:00Z
+    confirmed true
     successor people/alice
     secret alice-login
     name alice
@@ -21,7 +24,8 @@ still see whose it was. Each value of this attribute is a word and its argument:
     retained-member 90aa…3c
     lost-group payroll
 
-Words that a release does not know mean nothing to it.
+Words that a release does not know mean nothing to it. So a held entry has its two times in `held`,
+and the year 9999 in their place: a rollback destroys no password.
 The attribute counts only while `uid` is the one in the owner attribute. So it loses its meaning
 when an older release, `release` or an lldap admin changes the owner.
 """
@@ -30,7 +34,7 @@ import datetime
 import functools
 import itertools
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
 from controller.api import API_VERSION, DEFAULT_INSTANCE, PasswordPolicy, commands
@@ -47,6 +51,7 @@ from lldap.names import group_key
 BIN_SHAPE: Final = AttributeSchema(RECYCLE_BIN_ATTRIBUTE, AttributeType.STRING, is_list=True)
 MAX_BYTES: Final = 60_000  # MariaDB keeps 64 KiB of an attribute.
 RENAMED_PREFIX: Final = "recycle-bin-"
+_NEVER: Final = datetime.datetime(9999, 1, 1, tzinfo=datetime.UTC)
 _BYTES_PER_VALUE: Final = 8  # lldap stores the length before each value of a list.
 
 Attributes = Mapping[str, Sequence[str]]
@@ -66,6 +71,13 @@ class Remembered(NamedTuple):
         return f"{'retained-' if self.is_retained else ''}{words} {self.uuid}"
 
 
+class Held(NamedTuple):
+    """The times that an entry had before the guard against mass deletion held it."""
+
+    lock_out_at: datetime.datetime
+    delete_at: datetime.datetime
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Binned:
     """The state of a user or group in the recycle bin."""
@@ -77,6 +89,11 @@ class Binned:
     deleted_at: datetime.datetime
     lock_out_at: datetime.datetime
     delete_at: datetime.datetime
+    expires_at: datetime.datetime | None = None
+    """spec.expiresAt of the deleted object, which nothing holds back."""
+    held: Held | None = None
+    is_confirmed: bool = False
+    """The deletion was held, and goes ahead."""
     successor: str = ""
     """The `namespace/name` in the deleted object's successor annotation."""
     secret: str = ""
@@ -102,6 +119,9 @@ class Binned:
             "deleted-at": format_time(self.deleted_at),
             "lock-out-at": format_time(self.lock_out_at),
             "delete-at": format_time(self.delete_at),
+            "expires-at": format_time(self.expires_at) if self.expires_at else "",
+            "held": " ".join(map(format_time, self.held or ())),
+            "confirmed": "true" if self.is_confirmed else "",
             "successor": self.successor,
             "secret": self.secret,
             "name": self.name,
@@ -118,6 +138,20 @@ class Binned:
         ]
         sizes = itertools.accumulate(len(each.encode()) + _BYTES_PER_VALUE for each in values)
         return tuple(each for each, size in zip(values, sizes, strict=True) if size <= MAX_BYTES)
+
+    def hold(self) -> "Binned":
+        """Return the state in which the delay lasts until somebody confirms the deletion."""
+        held = Held(self.lock_out_at, self.delete_at)
+        return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
+
+    def confirm(self, now: datetime.datetime) -> "Binned":
+        """Return the state in which a held deletion goes on, with its whole period in the bin."""
+        assert self.held is not None
+        lock_out_at = max(self.held.lock_out_at, now.replace(microsecond=0))
+        delete_at = lock_out_at + (self.held.delete_at - self.held.lock_out_at)
+        return replace(
+            self, held=None, is_confirmed=True, lock_out_at=lock_out_at, delete_at=delete_at
+        )
 
     def is_of(self, rules: Rules) -> bool:
         """Tell whether this operator looks after the entry."""
@@ -195,8 +229,18 @@ def describe_stay(entry: Entry, state: Binned) -> str:
     instance = "" if mark.instance == DEFAULT_INSTANCE else f", instance {mark.instance}"
     return (
         f"{describe_binned(entry, state)} is in the recycle bin of namespace {mark.namespace} "
-        f"(cluster {mark.cluster}{instance}) until {format_time(state.delete_at)}"
+        f"(cluster {mark.cluster}{instance}) until {describe_time(state, state.delete_at)}"
     )
+
+
+def describe_time(state: Binned, moment: datetime.datetime) -> str:
+    """Name one of the entry's times, for the place after "until"."""
+    return "its held deletion is confirmed" if state.held else format_time(moment)
+
+
+def deletions_command(state: Binned) -> str:
+    """Return the command that lists the held deletions."""
+    return commands.command_line("deletions", instance=state.mark.instance)
 
 
 def describe_delay(entry: Entry, what: str) -> str:
@@ -204,7 +248,10 @@ def describe_delay(entry: Entry, what: str) -> str:
     state = binned(entry)
     if state is None or state.is_locked_out:
         return ""
-    return f"{describe_stay(entry, state)}, and keeps {what} until {format_time(state.lock_out_at)}"
+    until = (
+        f"then: see {deletions_command(state)}" if state.held else format_time(state.lock_out_at)
+    )
+    return f"{describe_stay(entry, state)}, and keeps {what} until {until}"
 
 
 def purge_command(entry: Entry, state: Binned) -> str:
@@ -243,7 +290,13 @@ def _parse_values(values: tuple[str, ...], mark: Mark) -> Binned | None:
     def all_of(wanted: str) -> frozenset[str]:
         return frozenset(text for word, text in pairs if word == wanted)
 
+    first, last = map(parse_expiry, words.get("held", "").partition(" ")[::2])
+    if delete == _NEVER and not (first and last):  # An older release has dropped the word.
+        first, last = deleted, deleted + datetime.timedelta(days=7)
     return Binned(
+        expires_at=parse_expiry(words.get("expires-at")),
+        held=Held(first, last) if first and last else None,
+        is_confirmed="confirmed" in words,
         mark=mark,
         name=words["name"],
         deleted_at=deleted,

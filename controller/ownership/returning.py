@@ -44,7 +44,8 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
         return False
     if state := binned(entry):
         created = parse_expiry(resource.created)
-        is_late = state.is_locked_out or (created is not None and created >= state.lock_out_at)
+        delay_end = (state.held or state).lock_out_at
+        is_late = state.is_locked_out or (created is not None and created >= delay_end)
         if not is_late or resource.key == state.successor:
             return False
     elif not is_retained(entry):

@@ -51,6 +51,16 @@ class EventReason(enum.StrEnum):
         "An object adopted a new group, while the former one of that name is in the recycle bin.",
         "Warning",
     )
+    DELETION_HELD = (
+        "DeletionHeld",
+        "A mass deletion, or that of the last admin, waits for `kubectl lldap deletions`.",
+        "Warning",
+    )
+    NO_ADMIN_LEFT = (
+        "NoAdminLeft",
+        "`lldap_admin` has lost its last member besides the operator.",
+        "Warning",
+    )
     DELETION_POSTPONED = (
         "DeletionPostponed",
         (

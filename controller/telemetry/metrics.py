@@ -130,6 +130,10 @@ class Metrics:
             "lldap_operator_recycle_bin_entries",
             "Accounts and groups in the recycle bin; `doctor` names them.",
         )
+        self.held_deletions = families.gauge(
+            "lldap_operator_held_deletions",
+            "Accounts and groups whose deletion waits for a confirmation. They still give access.",
+        )
         self.pending_lockouts = families.gauge(
             "lldap_operator_pending_lockouts",
             "Accounts that are disabled, expired or past their deletion delay, and that the "

@@ -1,5 +1,5 @@
-# For one admin whose lldap has people already: see docs/start.md. Name this file first, and your
-# own values after it. deploy/one-admin is the same for Kustomize.
+# The value `setup: one-admin` without its two guards. Prefer that value. Name this file first, and
+# your own values after it. deploy/one-admin is the same for Kustomize.
 lldap:
   existingSecret: lldap-operator
 

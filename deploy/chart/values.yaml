@@ -1,10 +1,14 @@
+# one-admin: the defaults of setups/one-admin.yaml, for an lldap whose people go on using its web UI.
+# Your own values win over them. Empty: the defaults for a cluster with several teams.
+setup: ""
+
 lldap:
   # Required: the address of lldap's web page, such as http://lldap.lldap.svc:17170.
   url: ""
   # The operator's account in lldap, a member of lldap_admin.
   username: admin
   # Required: a Secret in the release's namespace, with that account's password and a key of at
-  # least 32 random bytes.
+  # least 32 random bytes. With setup: one-admin it is lldap-operator.
   existingSecret: ""
   secretKeys:
     password: password
@@ -33,7 +37,8 @@ virtualGroupNamespace: ""
 
 # For Generate and GenerateOnce: the permission to write Secrets, and the policy that limits it.
 generatedPasswords:
-  enabled: false
+  # Unset: false, or true with setup: one-admin.
+  enabled: null
   # For those Secrets, such as ldap://lldap.lldap.svc:3890 and dc=example,dc=org.
   ldapUrl: ""
   baseDn: ""
@@ -82,8 +87,8 @@ podDisruptionBudget:
 serviceAccount:
   annotations: {}
 
-# One replica works, the others wait for its Lease.
-replicaCount: 2
+# One replica works, the others wait for its Lease. Unset: 2, or 1 with setup: one-admin.
+replicaCount: null
 resources:
   requests:
     cpu: 50m

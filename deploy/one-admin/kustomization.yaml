@@ -1,5 +1,4 @@
-# For one admin whose lldap has people already: see docs/start.md. Set the image, LLDAP_URL,
-# LLDAP_LDAP_URL and LLDAP_BASE_DN in an overlay, as docs/run/install.md shows.
+# The base of ../setups/one-admin, without its two guards. Prefer that overlay.
 # ../chart/values-one-admin.yaml is the same for Helm.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

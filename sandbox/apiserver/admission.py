@@ -32,6 +32,7 @@ class Admission:
     new: Object | None
     old: Object | None
     dry_run: bool
+    warnings: list[str]
 
     def request(self) -> Object:
         """The variable `request`."""
@@ -55,7 +56,7 @@ class Admission:
 class Policies:
     """The policies of a store. Any thread.
 
-    A policy counts as soon as its binding is written. All deny, and none lets an error pass.
+    A policy counts as soon as its binding is written. None lets an error pass.
     """
 
     def __init__(self, store: Store, authorizer: Authorizer) -> None:
@@ -71,7 +72,12 @@ class Policies:
             if policy is not None and _matches(policy["spec"], admission):
                 for message, reason in self._failures(policy["spec"], admission):
                     names = (policy["metadata"]["name"], binding["metadata"]["name"])
-                    raise _denied(admission, names, message, reason)
+                    if "Deny" in binding["spec"]["validationActions"]:
+                        raise _denied(admission, names, message, reason)
+                    admission.warnings.append(
+                        f"Validation failed for ValidatingAdmissionPolicy '{names[0]}' with "
+                        f"binding '{names[1]}': {message}"
+                    )
 
     def _failures(self, spec: Object, admission: Admission) -> Iterator[tuple[str, str]]:
         """The message and reason of each validation that is not true."""
@@ -86,7 +92,10 @@ class Policies:
             text = each["expression"]
             try:
                 if _expression(text).evaluate(scope) is not True:
-                    yield each["message"], each.get("reason", "Invalid")
+                    said = each.get("message") or _expression(each["messageExpression"]).evaluate(
+                        scope
+                    )
+                    yield str(said), each.get("reason", "Invalid")
             except cel.EvaluationError as error:
                 yield f"expression '{text}' resulted in error: {error}", "Invalid"
 

@@ -50,6 +50,7 @@ def _desugar(found: re.Match[str]) -> str:
 # Of the extension libraries of Kubernetes only what the engine lacks and our rules use.
 FUNCTIONS: dict[str, Callable[..., Value]] = {
     "optionalField": _optional_field,
+    "join": lambda texts, separator: separator.join(texts),
     "lowerAscii": _lower_ascii,
     "replace": lambda text, old, new: text.replace(old, new),
 }

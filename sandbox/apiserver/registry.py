@@ -272,6 +272,7 @@ class Registry:
             new=new,
             old=old,
             dry_run=call.options.dry_run,
+            warnings=call.warnings,
         )
         for admit in self._plugins:
             admit(admission)

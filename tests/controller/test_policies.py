@@ -40,10 +40,13 @@ def test_each_policy_denies_through_a_binding_of_its_name():
     found = documents()
     policies = {d["metadata"]["name"] for d in found if d["kind"] == "ValidatingAdmissionPolicy"}
     bindings = [d for d in found if d["kind"] == "ValidatingAdmissionPolicyBinding"]
-    assert len(policies) == 5
+    assert len(policies) == 6
     assert {b["spec"]["policyName"] for b in bindings} == policies
     assert all(b["metadata"]["name"] == b["spec"]["policyName"] for b in bindings)
-    assert all(b["spec"]["validationActions"] == ["Deny"] for b in bindings)
+    lenient = [
+        b["metadata"]["name"] for b in bindings if b["spec"]["validationActions"] != ["Deny"]
+    ]
+    assert lenient == ["lldap-operator-built-in-namespaces"]
 
 
 def test_each_policy_covers_the_kinds_that_it_is_for():
@@ -58,6 +61,7 @@ def test_each_policy_covers_the_kinds_that_it_is_for():
     assert covered == {
         "lldap-operator-instance-label": plain,
         "lldap-operator-built-in": plain,
+        "lldap-operator-built-in-namespaces": {LLDAP_GROUP.plural},
         "lldap-operator-group-members": {LLDAP_GROUP.plural},
         "lldap-operator-user-groups": {LLDAP_USER.plural},
         "lldap-operator-status": {f"{plural}/status" for plural in plain},
@@ -222,6 +226,18 @@ def test_whoever_writes_groups_says_whether_a_built_in_has_exact_members(tenant,
         assert tenant.patch(LLDAP_GROUP, built_in, {"spec": {"exactMembers": value}}).ok
     mixed = {"spec": {"exactMembers": True, "displayName": "mine"}}
     assert_denied(tenant.patch(LLDAP_GROUP, built_in, mixed), "built-in")
+
+
+def test_a_warning_names_each_namespace_that_leaves_a_built_in(tenant, built_in):
+    for value, leaving in (
+        (["auth"], None),
+        (["auth", "mail"], None),
+        (["cloud"], "auth, mail"),
+        (None, "cloud"),
+    ):
+        answer = tenant.patch(LLDAP_GROUP, built_in, {"spec": {"allowedNamespaces": value}})
+        assert answer.ok
+        assert f"namespace {leaving} lose" in answer.warning if leaving else not answer.warning
 
 
 def test_a_tenant_says_which_namespaces_may_join_a_built_in(tenant, built_in):

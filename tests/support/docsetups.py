@@ -14,7 +14,7 @@ from tests.support.migration import apply_object
 
 PEOPLE = "people"
 FAMILY = {"alice": ["family", "lldap_admin"], "bob": ["family"]}
-VALUES = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_text())
+VALUES = yaml.safe_load((ROOT / "deploy/chart/setups/one-admin.yaml").read_text())
 ONE_ADMIN = {**VALUES["settings"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": VALUES["virtualGroupNamespace"]}
 """The operator's settings, as the shipped values make them."""
 

@@ -18,6 +18,7 @@ from controller.ownership.binned import (
     binned,
     deleted_object,
     describe_binned,
+    describe_time,
     format_time,
     is_past_delay,
 )
@@ -279,10 +280,12 @@ class AttributeSchemaReconciler:
                     raise StaleObject
                 names = state.attributes_to_delete | {name}
                 self.bin.write(live, replace(state, attributes_to_delete=names))
-            ends.append(state.lock_out_at)
+            ends.append(state)
         if ends:
+            last = max(ends, key=lambda each: each.lock_out_at)
+            when = "with a held deletion" if last.held else f"at {format_time(last.lock_out_at)}"
             note = (
-                f"{_words(spec)} is deleted in lldap at {format_time(max(ends))}, unless an entry "
+                f"{_words(spec)} is deleted in lldap {when}, unless an entry "
                 "of the recycle bin that has a value for it is restored until then"
             )
             self.publisher.events.normal(resource, EventReason.RECYCLED, note)
@@ -328,7 +331,8 @@ class AttributeSchemaReconciler:
             elif not (state.is_locked_out or state.is_of(self.bin.rules)):
                 holders.append(
                     f"{describe_binned(entry, state)} (in the recycle bin of cluster "
-                    f"{state.mark.cluster}, in its delay until {format_time(state.lock_out_at)})"
+                    f"{state.mark.cluster}, in its delay until "
+                    f"{describe_time(state, state.lock_out_at)})"
                 )
         return holders
 

@@ -68,6 +68,11 @@ class EntryDeletion:
         restored = named if named and self.ownership.is_restored(resource, named) else None
         return next(iter(self.ownership.entries(resource)), restored)
 
+    def count_deletion(self, resource: Resource) -> None:
+        """Tell the guard against mass deletion, before a call to lldap can fail."""
+        if entry := self.entry_of(resource):
+            self.bin.note_deletion(resource, entry)
+
     def reread_for_dry_run(self, resource: Resource) -> None:
         """Read the entry from lldap as the deletion would, unless a dry run has done so."""
         entry = self.entry_of(resource)
@@ -233,6 +238,7 @@ class EntryDeletion:
         mark = self.ownership.new_mark(resource, origin)
         successor = self.live_successors.named_key(resource)
         self.bin.put(resource, entry, mark, successor, self._managed(resource, entry))
+        self.bin.note_deletion(resource, entry)  # Another admin in the bin may be the last now.
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
         """Return the fields and attributes that the object has set in this very entry."""

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK, other_admins
 from controller.access.specs import ALLOWED_NAMESPACES, EXACT_MEMBERS
 from controller.api import (
     API_VERSION,
@@ -19,8 +20,9 @@ from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import full_pass_asked
-from controller.reconcilers.group.access import GroupMembers
+from controller.reconcilers.group.access import MEMBER_COUNT, GroupMembers
 from controller.telemetry.events import EventReason
+from lldap.names import LLDAP_ADMIN
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -73,8 +75,17 @@ class VirtualGroupReconciler:
             )
         resource.status["groupId"], resource.status["uuid"] = live.id, live.uuid
         note = self.members.converge(resource, live)
+        if group == LLDAP_ADMIN:
+            self._warn_of_last_admin(resource)
         self.publisher.record_pass(resource)
         return converged(Reason.BUILT_IN, f"{group} is a built-in group of lldap{note}")
+
+    def _warn_of_last_admin(self, resource: Resource) -> None:
+        """Go by the count of members, so that it does not matter how the last one has left."""
+        has_shrunk = resource.recorded.get(MEMBER_COUNT, 0) > resource.status[MEMBER_COUNT]
+        if has_shrunk and not other_admins(self.directory.mirror, self.rules.own_user):
+            note = f"{NO_ADMIN_LEFT}. Add lldap_admin to a person's spec.groups, or see {WAY_BACK}"
+            self.publisher.events.warning(resource, EventReason.NO_ADMIN_LEFT, note)
 
     def _restore(self, resource: Resource, group: str) -> None:
         """Undo somebody's change and send an event."""

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from controller.access.declarations import Declarations
+from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, fail
@@ -93,6 +94,14 @@ class GroupReconciler:
 
     def _begin(self, resource: Resource) -> GroupPass:
         spec, declared = read_spec(GroupSpec, resource), self.declarations()
+        if is_former_object(declared.rules, resource):
+            raise fail(
+                Reason.BUILT_IN_CONFLICT,
+                f"{resource.key} stood for {spec.display_name} until LLDAP_VIRTUAL_GROUP_NAMESPACE "
+                f"became {declared.rules.virtual_group_namespace}. If that was a slip, set it back "
+                "(in Helm: setup or virtualGroupNamespace). Otherwise copy any allowedNamespaces "
+                "to the object there, and delete this one",
+            )
         if is_built_in(spec.display_name):
             name = virtual_name(declared.rules.instance, claim_of(resource).strip())
             raise fail(

@@ -10,6 +10,8 @@ class Action(enum.Enum):
     WAIT = enum.auto()  # Nothing is due.
     WAIT_FOR_CLAIMANT = enum.auto()  # An object has come that may restore the entry.
     RECORD = enum.auto()  # Write the state into lldap again.
+    HOLD = enum.auto()  # Lengthen the delay until somebody confirms the deletion.
+    CONFIRM = enum.auto()  # End the hold, because the account has expired.
     LOCK_OUT = enum.auto()  # Disable the account.
     EMPTY = enum.auto()  # Rename the group and remove its members.
     CLEAN_UP = enum.auto()  # Delete the generated Secret, and attributes that waited for the entry.
@@ -28,6 +30,9 @@ class BinFacts:
     """The lock-out has begun."""
     seconds_left: float = 0.0
     """Until the lock-out, or after that until the deletion."""
+    is_held: bool = False
+    needs_confirmation: bool = False
+    """It is part of a mass deletion, or the last admin."""
     gives_access: bool = True
     has_leftovers: bool = False
     has_claimant: bool = False
@@ -43,6 +48,8 @@ def decide_bin(facts: BinFacts) -> Action:
         # A lock-out that has begun waits for no object.
         (facts.is_past_delay and facts.gives_access, end_access),
         (facts.is_past_delay and facts.has_leftovers, Action.CLEAN_UP),
+        (facts.needs_confirmation and not facts.is_held, Action.HOLD),
+        (facts.is_held and (facts.seconds_left <= 0 or facts.is_past_delay), Action.CONFIRM),
         (facts.seconds_left > 0, Action.WAIT),
         (facts.has_claimant, Action.WAIT_FOR_CLAIMANT),
         (not facts.is_past_delay, end_access),

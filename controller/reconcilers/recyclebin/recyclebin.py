@@ -9,9 +9,12 @@ import math
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from controller.access.admins import is_last_admin
+from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.passwordsecret import password_secret_ref
+from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of
@@ -23,13 +26,15 @@ from controller.ownership.binned import (
     bin_key,
     binned,
     binned_entries,
+    claim_in_bin,
     deleted_object,
+    deletions_command,
     describe_binned,
     describe_stay,
     format_time,
     purge_command,
 )
-from controller.ownership.entries import Entry, kind_of
+from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.formerowner import is_retained
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
@@ -37,6 +42,7 @@ from controller.ownership.returning import real_addresses
 from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import E, LiveDirectory
+from controller.reconcilers.recyclebin.massdeletion import RecentDeletions
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import User
@@ -59,6 +65,7 @@ class RecycleBin:
     rate_limiter: DeletionRateLimiter
     queues: Queues
     events: EventRecorder
+    recent: RecentDeletions
     # People can remove attributes from their own account, and an older database lacks them. So the
     # state of each entry is kept here too, by kind and id.
     _seen: dict[tuple[str, str], _Seen] = field(default_factory=dict)
@@ -67,14 +74,15 @@ class RecycleBin:
         self, resource: Resource, entry: Entry, mark: Mark, successor: str, managed: frozenset[str]
     ) -> None:
         """Move the entry of a deleted object into the bin."""
-        rules, now = self.rules, self.clock.now()
+        rules, now, expiry = self.rules, self.clock.now(), expiry_of(resource)
         lock_out_at = _after(now, rules.deletion_delay_seconds)
         state = Binned(
             mark=mark,
             name=entry.id if isinstance(entry, User) else entry.display_name,
             deleted_at=now,
-            lock_out_at=min(lock_out_at, expiry_of(resource) or lock_out_at),
+            lock_out_at=min(lock_out_at, expiry or lock_out_at),
             delete_at=max(lock_out_at, _after(now, rules.recycle_bin_seconds)),
+            expires_at=expiry if expiry and expiry.year < datetime.MAXYEAR else None,
             successor=successor,
             secret=_generated_secret(resource),
             emails=real_addresses(resource.spec.get("email")),
@@ -98,7 +106,10 @@ class RecycleBin:
         schema = mirror.schema()
         users = mirror.users() if RECYCLE_BIN_ATTRIBUTE in schema.user else ()
         groups = mirror.groups() if RECYCLE_BIN_ATTRIBUTE in schema.group else ()
-        found = [entry for entry, _ in binned_entries([*users, *groups], self.rules)]
+        found = []
+        for each, state in binned_entries([*users, *groups], self.rules):
+            self._count(each, state)
+            found.append(each)
         for kind, key in list(self._seen):
             entry = mirror.user(key) if kind == LLDAP_USER.kind else mirror.group(int(key))
             if entry is None:
@@ -135,6 +146,7 @@ class RecycleBin:
         if seen is not None and (seen.uuid, seen.state.delete_at) == (entry.uuid, state.delete_at):
             is_overdue = seen.was_overdue
         self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
+        self._count(entry, state)
 
     def holds(self, entry: Entry) -> bool:
         """Tell whether the entry was seen in the bin, and no restore has begun since."""
@@ -168,6 +180,52 @@ class RecycleBin:
             "not running. To keep it, apply its object again. To delete it now, run "
             f"{purge_command(entry, state)}",
         )
+
+    # --- the guard against mass deletion -------------------------------------------------------
+
+    def note_deletion(self, resource: Resource, entry: Entry) -> None:
+        """Count a deleted object, whatever becomes of its entry."""
+        if not self.rules.mass_deletion_threshold:
+            return
+        mirror, moment = self.directory.mirror, resource.metadata.get("deletionTimestamp")
+        deleted_at = parse_expiry(moment) or self.clock.now()
+        for kind, name in self.recent.add(kind_of(entry), name_of(entry), deleted_at):
+            other = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
+            if other and (state := binned(other)) and not state.held:
+                self.enqueue(other)
+
+    def _count(self, entry: Entry, state: Binned) -> None:
+        if state.is_confirmed and not state.is_locked_out:
+            self.recent.discard(kind_of(entry), claim_in_bin(entry, state))
+        elif self.rules.mass_deletion_threshold and not state.is_locked_out:
+            self.recent.recall(kind_of(entry), claim_in_bin(entry, state), state.deleted_at)
+
+    def needs_confirmation(self, entry: Entry, state: Binned) -> bool:
+        """Tell whether the entry has something to lose, and is one of many or the last admin."""
+        if not self.rules.mass_deletion_threshold or state.is_confirmed or state.is_locked_out:
+            return False
+        if isinstance(entry, User):
+            has_expired = state.expires_at is not None and state.expires_at <= self.clock.now()
+            if has_expired or has_disabled_address(entry):
+                return False
+            if is_last_admin(self.directory.mirror, self.rules.own_user, entry.id):
+                return True
+        return self.recent.is_among_many(kind_of(entry), claim_in_bin(entry, state))
+
+    def warn_of_hold(self, entry: Entry, state: Binned) -> None:
+        """Say that the entry still gives access. Each resync says so again."""
+        self.events.warning(
+            deleted_object(entry, state),
+            EventReason.DELETION_HELD,
+            f"{describe_binned(entry, state)} "
+            f"{'can still log in' if isinstance(entry, User) else 'keeps its members'}: the "
+            "deletion of many objects at once, or of the last admin, is held. To undo it, apply "
+            f"the objects again. To confirm it, run {deletions_command(state)}",
+        )
+
+    def count_held(self) -> int:
+        """Count the entries whose deletion waits for a confirmation."""
+        return sum(bool(state.held) for state in map(binned, self.entries()) if state)
 
     def forget(self, kind: Kind, entry_id: object) -> None:
         """Drop what is kept in memory for an entry that has left the bin."""

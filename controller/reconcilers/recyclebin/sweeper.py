@@ -25,6 +25,7 @@ from controller.ownership.binned import (
     claim_in_bin,
     deleted_object,
     describe_binned,
+    describe_time,
     format_time,
     leftover_attributes,
 )
@@ -46,7 +47,9 @@ from lldap import Group, LldapError, User
 from lldap.names import LLDAP_ADMIN
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
-_HARMLESS = frozenset({Action.WAIT, Action.WAIT_FOR_CLAIMANT, Action.RECORD})
+_HARMLESS = frozenset(
+    {Action.WAIT, Action.WAIT_FOR_CLAIMANT, Action.RECORD, Action.HOLD, Action.CONFIRM}
+)
 
 _LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
 
@@ -89,6 +92,8 @@ class BinSweeper:
         if entry is None or not (state := self.bin.state_of(entry)):
             return self._forget(kind, entry_id)
         if decide_bin(facts := self._gather(entry, state)) is Action.WAIT:
+            if facts.is_held:
+                self.bin.warn_of_hold(entry, state)
             return _after(facts.seconds_left)
         with self.directory.writing(deleted_object(entry, state), [lock_of(entry)]):
             live = self.directory.reread(entry)
@@ -112,6 +117,8 @@ class BinSweeper:
             is_recorded=binned(entry) is not None and state.mark.cluster == self.rules.cluster,
             is_past_delay=state.is_locked_out,
             seconds_left=seconds,
+            is_held=state.held is not None,
+            needs_confirmation=not state.held and self.bin.needs_confirmation(entry, state),
             gives_access=not self.lock_out.is_complete(entry, state),
             has_leftovers=has_secret or bool(state.attributes_to_delete),
             has_claimant=seconds <= 0
@@ -149,6 +156,10 @@ class BinSweeper:
                 return _after(LIST_SECONDS)
             case Action.RECORD:
                 self._record(entry, state)
+            case Action.HOLD:
+                self.bin.write(entry, state.hold())
+            case Action.CONFIRM:
+                self.bin.write(entry, state.confirm(self.bin.clock.now()))
             case Action.LOCK_OUT | Action.EMPTY:
                 return self._end_access(entry, state)
             case Action.CLEAN_UP:
@@ -174,7 +185,7 @@ class BinSweeper:
             EventReason.MARK_RESTORED,
             f"somebody removed the attribute {RECYCLE_BIN_ATTRIBUTE} or {MARK_ATTRIBUTE} from "
             f"{describe_binned(entry, state)} in lldap, or restored an older database; it is back "
-            f"in the recycle bin until {format_time(state.delete_at)}. To keep it, apply "
+            f"in the recycle bin until {describe_time(state, state.delete_at)}. To keep it, apply "
             f"{kind_of(entry).kind} {state.mark.key} again",
         )
 

@@ -101,6 +101,7 @@ class UserDeletion:
     def finalize(self, resource: Resource) -> None:
         """Delete the account and then its Secret, unless a rule lets them stay."""
         self.queues.set_expiry_timer(resource)  # The account may expire while the deletion waits.
+        self.entries.count_deletion(resource)
         retain = self.entries.retains(resource)
         with self.entries.observing(resource) as found:
             for user in found:

@@ -6,6 +6,27 @@
 {{- .Values.fullnameOverride | default $name -}}
 {{- end }}
 
+{{/* Fills the values that are unset from the setup. A template that reads one calls this first. */}}
+{{- define "lldap-operator.applySetup" -}}
+{{- with .Values.setup -}}
+  {{- include "lldap-operator.fill" (list $.Values ($.Files.Get (printf "setups/%s.yaml" .) | fromYaml)) -}}
+{{- end -}}
+{{- include "lldap-operator.fill" (list .Values (dict "replicaCount" 2)) -}}
+{{- end }}
+
+{{/* (list VALUES DEFAULTS). Sprig's merge would also replace a false or a 0 that somebody wrote. */}}
+{{- define "lldap-operator.fill" -}}
+{{- $values := first . -}}
+{{- range $key, $default := last . -}}
+  {{- $given := get $values $key -}}
+  {{- if kindIs "map" $given -}}
+    {{- include "lldap-operator.fill" (list $given $default) -}}
+  {{- else if or (kindIs "invalid" $given) (eq (toString $given) "") -}}
+    {{- $_ := set $values $key $default -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
 {{- define "lldap-operator.selector" -}}
 app.kubernetes.io/name: lldap-operator
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

@@ -1,3 +1,4 @@
+{{- include "lldap-operator.applySetup" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,3 +1,4 @@
+{{- include "lldap-operator.applySetup" . -}}
 {{- $name := include "lldap-operator.fullname" . }}
 {{- $raw := (include "lldap-operator.file" (list . "operator/deployment.yaml") | fromYaml).spec }}
 {{- $container := first $raw.template.spec.containers }}
@@ -92,7 +93,7 @@ spec:
         {{- end }}
         - name: credentials
           secret:
-            secretName: {{ required "set lldap.existingSecret to a Secret with the keys password and hash-key" .Values.lldap.existingSecret | quote }}
+            secretName: {{ required "set setup to one-admin if you installed by docs/start.md. Otherwise set lldap.existingSecret to a Secret with the keys password and hash-key" .Values.lldap.existingSecret | quote }}
             items:
               - key: {{ quote .Values.lldap.secretKeys.password }}
                 path: password

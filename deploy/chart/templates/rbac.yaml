@@ -1,3 +1,4 @@
+{{- include "lldap-operator.applySetup" . -}}
 {{- $name := include "lldap-operator.fullname" . }}
 {{- $builtIn := .Values.virtualGroupNamespace | default .Release.Namespace }}
 

@@ -1,0 +1,24 @@
+"""Finds the people who can still administer lldap."""
+
+from controller.access.specs import has_disabled_address
+from controller.ownership.binned import binned
+from lldap import Mirror
+from lldap.names import LLDAP_ADMIN
+
+NO_ADMIN_LEFT = "lldap has no admin besides the operator's own account"
+WAY_BACK = "docs/run/locked-out.md"
+
+
+def other_admins(mirror: Mirror, own_user: str) -> set[str]:
+    """Return the members of lldap_admin, without the operator and disabled accounts."""
+    group = mirror.group_by_name(LLDAP_ADMIN)
+    users = filter(None, map(mirror.user, mirror.members(group.id) if group else ()))
+    return {each.id for each in users if each.id != own_user and not has_disabled_address(each)}
+
+
+def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
+    """Tell whether the account is an admin, and every other admin is in the recycle bin."""
+    admins = other_admins(mirror, own_user)
+    return user_id in admins and all(
+        map(binned, filter(None, map(mirror.user, admins - {user_id})))
+    )

@@ -1,0 +1,22 @@
+# The defaults that `setup: one-admin` chooses. deploy/setups/one-admin is the same for Kustomize.
+lldap:
+  existingSecret: lldap-operator
+
+# Objects in this namespace may manage every account and group, and can make admins.
+virtualGroupNamespace: people
+
+generatedPasswords:
+  enabled: true
+
+settings:
+  # Memberships may name people and groups that were made in lldap's web UI.
+  LLDAP_ALLOW_UNMANAGED_REFERENCES: "true"
+  # A deleted account works for five more minutes, and can be restored for a week.
+  LLDAP_DELETION_DELAY_SECONDS: 5m
+  LLDAP_RECYCLE_BIN_SECONDS: 7d
+  # A person who was deleted in the web UI stays deleted.
+  LLDAP_RECREATE_DELETED_ACCOUNTS: "false"
+  # Three deletions within the delay, or that of the last admin, wait for a confirmation.
+  LLDAP_MASS_DELETION_THRESHOLD: "3"
+
+replicaCount: 1

@@ -1,0 +1,16 @@
+# For one admin whose people go on using lldap's web UI: see docs/start.md. Set the image,
+# LLDAP_URL, LLDAP_LDAP_URL and LLDAP_BASE_DN in an overlay, as docs/run/install.md shows.
+# The chart's value `setup: one-admin` is the same for Helm.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../one-admin
+configMapGenerator:
+  - name: lldap-operator-config
+    namespace: lldap-operator
+    behavior: merge
+    literals:
+      # A person who was deleted in the web UI stays deleted.
+      - LLDAP_RECREATE_DELETED_ACCOUNTS=false
+      # Three deletions within the delay, or that of the last admin, wait for a confirmation.
+      - LLDAP_MASS_DELETION_THRESHOLD=3

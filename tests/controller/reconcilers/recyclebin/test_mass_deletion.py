@@ -1,0 +1,154 @@
+"""A mass deletion, or that of the last admin, stays in its delay until somebody decides."""
+
+import datetime
+
+import pytest
+
+from controller.ownership.binned import format_time
+from sandbox.lldap.faults import refuse
+from tests.behaviour.access import groups_of, warnings
+from tests.support.directory import Directory
+from tests.support.oneadmin import (
+    GROUP,
+    PAST_THE_DELAY,
+    USER,
+    confirm,
+    has_own_password,
+    held,
+    in_bin,
+    one_admin_bed,
+    restart,
+    wait,
+)
+
+PEOPLE = ("ann", "ben", "cem", "dan")
+DAY = 86_400
+
+
+def declare(bed, name, **spec):
+    bed.user(name, **{"deletionPolicy": "Delete", "groups": ["staff"], **spec})
+
+
+@pytest.fixture
+def bed():
+    bed = one_admin_bed()
+    bed.group("staff")
+    for name in PEOPLE:
+        Directory(bed).make_user(name)
+        declare(bed, name)
+    wait(bed)
+    return bed
+
+
+def delete(bed, *names):
+    for name in names:
+        bed.delete(USER, name)
+    bed.settle()
+
+
+def can_log_in(bed):
+    return {name for name in PEOPLE if has_own_password(bed, name)}
+
+
+def test_a_hold_outlasts_the_period_a_restart_and_the_setting_and_a_revert_loses_nothing(bed):
+    before = Directory(bed).kept()
+    bed.delete(GROUP, "staff")
+    delete(bed, *PEOPLE)
+    assert bed.names(USER, "people") == []
+    assert held(bed) == {*PEOPLE, "staff"}
+    restart(bed, LLDAP_MASS_DELETION_THRESHOLD="0")
+    wait(bed, 9 * DAY)
+    bed.events.seen.clear()
+    wait(bed, 700)
+    assert any("user ann can still log in" in each for each in warnings(bed, "DeletionHeld"))
+    assert bed.operator.reconcilers.sweeper.bin.count_held() == 5
+    bed.group("staff")
+    for name in PEOPLE:  # The last ones are no longer many.
+        declare(bed, name)
+        wait(bed, PAST_THE_DELAY)
+    assert (in_bin(bed), Directory(bed).kept()) == ({}, before)
+
+
+@pytest.mark.parametrize(("seconds", "left"), [(140, set(PEOPLE)), (160, {"dan"})])
+def test_three_deletions_count_only_within_one_delay_even_across_restarts(bed, seconds, left):
+    for name in PEOPLE[:3]:
+        delete(bed, name)
+        restart(bed)
+        wait(bed, seconds)
+    wait(bed, PAST_THE_DELAY)
+    assert can_log_in(bed) == left
+
+
+def test_a_confirmed_account_and_a_later_leaver_go_while_the_others_stay_held(bed):
+    delete(bed, "ann", "ben", "cem")
+    wait(bed, 8 * DAY)
+    delete(bed, "dan")
+    confirm(bed, "ann")
+    wait(bed)
+    assert can_log_in(bed) == {"ben", "cem", "dan"}
+    wait(bed, 6 * DAY)
+    assert (can_log_in(bed), in_bin(bed).keys()) == ({"ben", "cem"}, set(PEOPLE))
+    wait(bed, 2 * DAY)
+    assert in_bin(bed).keys() == held(bed) == {"ben", "cem"}
+
+
+def test_disabled_and_expires_at_are_never_held(bed):
+    declare(bed, "ann", disabled=True)
+    declare(bed, "ben", expiresAt=format_time(bed.clock.now() + datetime.timedelta(hours=1)))
+    delete(bed, *PEOPLE)
+    wait(bed, 3500)
+    assert can_log_in(bed) == held(bed) == {"ben", "cem", "dan"}
+    wait(bed, 110)
+    assert can_log_in(bed) == held(bed) == {"cem", "dan"}
+
+
+@pytest.mark.parametrize("is_down", [False, True], ids=["", "while lldap is down"])
+def test_one_account_among_retained_ones_is_held(bed, is_down):
+    for name in PEOPLE[1:]:
+        declare(bed, name, deletionPolicy="Retain")
+    wait(bed)
+    bed.lldap.hooks.extend([refuse] * is_down)
+    delete(bed, *PEOPLE)
+    wait(bed, 2 * PAST_THE_DELAY)
+    bed.lldap.hooks.clear()
+    wait(bed, 2 * PAST_THE_DELAY)
+    assert (held(bed), can_log_in(bed)) == ({"ann"}, set(PEOPLE))
+
+
+def test_renamed_objects_do_not_hold_a_leaver_back(bed):
+    for name in PEOPLE[1:]:
+        declare(bed, f"new-{name}", username=name, email=f"{name}@example.org")
+    delete(bed, *PEOPLE)
+    wait(bed, PAST_THE_DELAY)
+    assert can_log_in(bed) == set(PEOPLE[1:])
+
+
+@pytest.mark.parametrize(("deleted", "kept"), [(["ann"], set()), (["ann", "ben"], {"ann", "ben"})])
+def test_the_last_admins_are_held(bed, deleted, kept):
+    for name in ("ann", "ben"):
+        declare(bed, name, groups=["lldap_admin"])
+    wait(bed)
+    delete(bed, *deleted)
+    assert held(bed) == kept
+    wait(bed, PAST_THE_DELAY)
+    assert Directory(bed).members("lldap_admin") == {"admin", "ben", *kept}
+    assert warnings(bed, "NoAdminLeft") == []
+
+
+@pytest.mark.parametrize("spec", [{"disabled": True}, {}], ids=["disabled", "demoted"])
+def test_a_warning_says_when_the_last_admin_is_gone(bed, spec):
+    declare(bed, "ann", groups=["lldap_admin"])
+    wait(bed)
+    declare(bed, "ann", **spec)
+    wait(bed, 700)
+    assert len(warnings(bed, "NoAdminLeft")) == 1
+
+
+def test_a_namesake_does_not_get_a_held_account(bed):
+    delete(bed, *PEOPLE)
+    wait(bed, PAST_THE_DELAY)
+    declare(bed, "ann", email="another@example.org", groups=["lldap_admin"])
+    wait(bed)
+    assert bed.ready(USER, "ann") == ("False", "Conflict")
+    assert "until its held deletion is confirmed" in bed.message(USER, "ann")
+    assert groups_of(bed, "ann") == {"staff"}

@@ -1,0 +1,90 @@
+"""The recycle bin, beside an admin who also works in lldap's web UI."""
+
+import pytest
+
+from controller.access.lockout import count_pending_lock_outs
+from controller.api import DRY_RUN_ANNOTATION
+from sandbox.lldap.faults import refuse
+from tests.behaviour.access import groups_of, warnings
+from tests.controller.reconcilers.recyclebin.helpers import purge
+from tests.support.directory import Directory
+from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, one_admin_bed, wait
+
+
+@pytest.fixture
+def bed():
+    return one_admin_bed()
+
+
+def lock_out(bed, kind, name):
+    wait(bed)
+    bed.delete(kind, name)
+    wait(bed, PAST_THE_DELAY)
+
+
+@pytest.mark.parametrize("poll_seconds", [15, 0])
+def test_no_new_password_opens_an_account_in_the_bin_for_over_a_minute(bed, poll_seconds):
+    bed.start(rules=rules_of(ONE_ADMIN), poll_seconds=poll_seconds)
+    bed.user("ann")
+    lock_out(bed, USER, "ann")
+    for _ in range(10):
+        bed.lldap.set_password("ann", "set in an open session")
+        wait(bed, 60)
+        assert bed.login("ann", "set in an open session") == 401
+
+
+def test_lock_outs_that_an_outage_holds_up_are_counted(bed):
+    for name in ("ann", "ben"):
+        bed.user(name)
+    wait(bed)
+    bed.delete(USER, "ann")
+    wait(bed)
+    bed.lldap.hooks.append(refuse)
+    bed.user("ben", disabled=True)
+    wait(bed, PAST_THE_DELAY)
+    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 2
+    bed.lldap.hooks.clear()
+    wait(bed)
+    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 0
+
+
+def test_the_advice_of_restored_frees_the_name_of_an_adopted_account(bed):
+    Directory(bed).make_user("ann")
+    Directory(bed).make_group("payroll", "ann")
+    bed.user("ann", deletionPolicy="Delete")
+    lock_out(bed, USER, "ann")
+    bed.user("ann")
+    wait(bed)
+    assert "with deletionPolicy: Delete, delete it, run" in warnings(bed, "Restored")[0]
+    bed.user("ann", deletionPolicy="Delete")
+    bed.delete(USER, "ann")
+    bed.settle()
+    assert purge(bed, user="ann")[0] == 0
+    bed.user("ann")
+    wait(bed)
+    assert groups_of(bed, "ann") == set()
+
+
+def test_a_revert_after_first_aid_says_how_to_get_the_original_group(bed):
+    lldap = Directory(bed)
+    bed.group("staff")
+    bed.settle()
+    lldap.make_user("eve", "staff")
+    lock_out(bed, GROUP, "staff")
+    lldap.make_group("staff")
+    wait(bed)
+    bed.group("staff")
+    wait(bed)
+    assert "delete the new group" in warnings(bed, "NotRestored")[0]
+    lldap.delete_group("staff")
+    wait(bed)
+    assert lldap.members("staff") == {"eve"}
+
+
+def test_a_dry_run_follows_a_group_from_the_web_ui(bed):
+    bed.user("ann", groups=["club"], annotations={DRY_RUN_ANNOTATION: "true"})
+    wait(bed)
+    Directory(bed).make_group("club")
+    wait(bed)
+    assert "add ann to club" in bed.message(USER, "ann")

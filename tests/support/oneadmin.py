@@ -1,0 +1,48 @@
+"""A bed with the shipped setup for one admin, and what that admin does."""
+
+from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.ownership.binned import binned_entries
+from tests.support import docsetups
+from tests.support.bed import Bed
+
+USER, GROUP = "LldapUser", "LldapGroup"
+PAST_THE_DELAY = 400
+
+
+def one_admin_bed(**settings):
+    bed = Bed()
+    docsetups.install(bed, **settings)
+    bed.home = docsetups.PEOPLE
+    bed.run(100, step=50)
+    return bed
+
+
+def restart(bed, **settings):
+    bed.start(rules=docsetups.rules_of(docsetups.ONE_ADMIN | settings))
+
+
+def wait(bed, seconds=30):
+    bed.run(seconds, step=max(10, seconds / 8))
+
+
+def has_own_password(bed, user):
+    """Whether the password of `Directory.make_user` works."""
+    return bed.login(user, f"{user}'s own password") == 200
+
+
+def in_bin(bed):
+    """Each entry of the recycle bin and its state, by name, as lldap has them."""
+    found = bed.operator.directory.client.read_directory()
+    entries = binned_entries([*found.users, *found.groups], bed.operator.rules)
+    return {state.name: (entry, state) for entry, state in entries}
+
+
+def held(bed):
+    return {name for name, (_, state) in in_bin(bed).items() if state.held}
+
+
+def confirm(bed, *names):
+    for name in names:
+        entry, state = in_bin(bed)[name]
+        values = {RECYCLE_BIN_ATTRIBUTE: state.confirm(bed.clock.now()).values()}
+        bed.operator.directory.client.update_user(entry.id, insert=values)
