@@ -337,6 +337,7 @@ class InformerMetrics:
         self._lists.labels(name).observe(seconds)
         self._objects.labels(name).set(objects)
         self._handler_failures.labels(name)  # an increase from nothing is not seen
+        self._failures.labels(name, "ConnectionFailed")
 
     def event(self, name: str, event_type: str) -> None:
         """A watch event came."""

@@ -164,9 +164,7 @@ def test_every_series_of_alerts_and_dashboard_is_in_a_scrape(life):
     scraped = set(re.findall(r"^([a-z_]+)[{ ]", life.scrape, re.MULTILINE))
     expressions = [rule["expr"] for rule in alerts()] + [expr for _, expr in panels()]
     wanted = set().union(*(uses(expression).series for expression in expressions))
-    # That one has its first series with the first failure, and this life may have had none.
-    assert "# TYPE lldap_operator_informer_failures_total counter" in life.scrape
-    assert wanted - scraped <= {"lldap_operator_informer_failures_total"}
+    assert wanted <= scraped
 
 
 def test_no_password_is_in_what_people_can_read(life, cluster):

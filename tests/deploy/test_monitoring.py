@@ -20,6 +20,7 @@ NO_PROMTOOL = "needs promtool (make tools)"
 # Of the scrape itself, and of the process collector.
 OF_PROMETHEUS = {"namespace", "pod", "job", "instance", "le"}
 OF_THE_PROCESS = {"process_resident_memory_bytes"}
+BUILD_INFO = "lldap_operator_build_info"
 SECONDS = 60.0
 
 EXPRESSIONS = [(rule["alert"], rule["expr"]) for rule in alerts()] + list(panels())
@@ -149,9 +150,40 @@ def test_the_panels_show_this_operator_and_no_other_controller(tmp_path, pod, sh
             "exp_samples": [{"labels": "{}", "value": 1}] if shown else [],
         }
         for _, text in panels()
-        if not all(name.startswith("lldap_operator_") for name in uses(text).series)
+        if not any(name.startswith("lldap_") for name in uses(text).series - {BUILD_INFO})
+        and uses(text).series != {BUILD_INFO}
     ]
     assert len(queries) > 10
     series = [build_info, *_shared_series(pod, "0+5x10")]
+    case = {"interval": "1m", "input_series": series, "promql_expr_test": queries}
+    assert "SUCCESS" in _run_cases([case], tmp_path)
+
+
+def test_the_panels_leave_out_the_standby_and_count_a_series_that_begins_at_1(tmp_path):
+    leader_and_standby = {
+        BUILD_INFO: ("1x10", "1x10"),
+        "leader_election_master_status": ("1x10", "0x10"),
+        "workqueue_depth": ("2x10", "57x10"),
+        "lldap_operator_pending_lockouts": ("3x10", "4x10"),
+        "lldap_operator_left_in_lldap_total": ("_x5 1 1 stale", "_x10"),  # until a restart
+    }
+    shown = {
+        "Objects in the queue": 2,
+        "Pending lock-outs": 3,
+        "Deleted objects that stayed in lldap": 1,
+    }
+    series = [
+        {"series": f'{name}{{namespace="o", pod="{pod}"}}', "values": values}
+        for name, both in leader_and_standby.items()
+        for pod, values in zip("ab", both, strict=True)
+    ]
+    queries = [
+        {
+            "expr": dict(panels())[title].replace("$namespace", "o"),
+            "eval_time": "10m",
+            "exp_samples": [{"labels": "{}", "value": value}],
+        }
+        for title, value in shown.items()
+    ]
     case = {"interval": "1m", "input_series": series, "promql_expr_test": queries}
     assert "SUCCESS" in _run_cases([case], tmp_path)

@@ -1,5 +1,6 @@
 # Unit tests of deploy/monitoring/rules for promtool. The first case is a steady system; each
 # other one is one fault and the alert that it raises, or does not raise yet.
+# Quote values such as "0x90", which YAML would read as one hexadecimal number.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
 tests:
@@ -8,7 +9,7 @@ tests:
     input_series:
       - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1x90}
-      - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: 0x90}
+      - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: "0x90"}
       - {series: 'lldap_operator_gate_open{namespace="o", pod="a"}', values: 1x90}
       - {series: 'lldap_operator_mirror_age_seconds{namespace="o", pod="a"}', values: 300x90}
       # Existence checks: a third of all requests are 404 or 409, a third of the calls NotFound.
@@ -19,7 +20,7 @@ tests:
       - {series: 'lldap_operator_lldap_calls_total{namespace="o", pod="a", operation="user", outcome="NotFound"}', values: 0+30x90}
       - {series: 'lldap_operator_lldap_calls_total{namespace="o", pod="a", operation="createUser", outcome="UniqueViolation"}', values: 0+5x90}
       - {series: 'lldap_operator_lldap_logins_total{namespace="o", pod="a", outcome="ok"}', values: 0+1x90}
-      - {series: 'lldap_operator_lldap_logins_total{namespace="o", pod="a", outcome="ConnectionFailed"}', values: 0x40 1x49}
+      - {series: 'lldap_operator_lldap_logins_total{namespace="o", pod="a", outcome="ConnectionFailed"}', values: 0x40 30x49}
       - {series: 'lldap_operator_password_registrations_total{namespace="o", pod="a", outcome="ok"}', values: 0+1x90}
       - {series: 'lldap_operator_objects{namespace="o", pod="a", kind="LldapUser", ready="True"}', values: 100x90}
       # New objects are not Ready for a minute now and then.
@@ -29,12 +30,19 @@ tests:
       - {series: 'lldap_operator_left_in_lldap_total{namespace="o", pod="a", kind="LldapUser", reason="ProtectedAccount"}', values: _x90}
       - {series: 'lldap_operator_dead_marks{namespace="o", pod="a"}', values: 0 1 1 0x87}
       - {series: 'lldap_operator_drift_found_total{namespace="o", pod="a", kind="LldapUser"}', values: 0x30 2x59}
-      - {series: 'controller_runtime_reconcile_panics_total{namespace="o", pod="a", controller="LldapUser"}', values: 0x90}
+      - {series: 'controller_runtime_reconcile_panics_total{namespace="o", pod="a", controller="LldapUser"}', values: "0x90"}
       - {series: 'workqueue_longest_running_processor_seconds{namespace="o", pod="a", controller="LldapUser"}', values: 0 3 0 8 0x86}
       # A restart of everything: 5000 keys that get fewer.
       - {series: 'workqueue_depth{namespace="o", pod="a", controller="LldapUser", priority=""}', values: 5000-100x50 0x39}
       - {series: 'lldap_operator_informer_failures_total{namespace="o", pod="a", informer="lldapusers", error="StatusError"}', values: 0x20 2x69}
-      - {series: 'lldap_operator_informer_handler_failures_total{namespace="o", pod="a", informer="lldapusers"}', values: 0x90}
+      - {series: 'lldap_operator_informer_handler_failures_total{namespace="o", pod="a", informer="lldapusers"}', values: "0x90"}
+      # A duplicate is deleted, and a lock-out takes a moment.
+      - {series: 'lldap_operator_left_in_lldap_total{namespace="o", pod="a", kind="LldapUser", reason="Conflict"}', values: _x5 1x60 2x24}
+      - {series: 'lldap_operator_pending_lockouts{namespace="o", pod="a"}', values: 0x3 1 1 0x84}
+      # The standby's queue grows, and it knows lock-outs only from statuses.
+      - {series: 'lldap_operator_build_info{namespace="o", pod="b"}', values: 1x90}
+      - {series: 'workqueue_depth{namespace="o", pod="b", controller="LldapUser"}', values: 0+50x90}
+      - {series: 'lldap_operator_pending_lockouts{namespace="o", pod="b"}', values: 1x90}
     promql_expr_test:
       - {eval_time: 5m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
       - {eval_time: 8m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
@@ -62,7 +70,7 @@ tests:
       - {series: 'lldap_operator_build_info{namespace="o", pod="a", version="1"}', values: 1x90}
       - {series: 'lldap_operator_build_info{namespace="o", pod="b", version="1"}', values: 1x90}
       - {series: 'leader_election_master_status{namespace="o", pod="a", name="l"}', values: 1x5 0x20}
-      - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: 0x25}
+      - {series: 'leader_election_master_status{namespace="o", pod="b", name="l"}', values: "0x25"}
     promql_expr_test:
       - {eval_time: 6m, expr: 'ALERTS{alertname="LldapOperatorNoLeader", alertstate="firing"}', exp_samples: []}
       - eval_time: 10m
@@ -261,3 +269,33 @@ tests:
       - eval_time: 8m
         expr: 'ALERTS{alertname="LldapOperatorHandlerFails", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorHandlerFails", alertstate="firing", severity="warning", namespace="o", informer="secrets"}', value: 1}]
+  - name: a lock-out fails, without leader election
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_pending_lockouts{namespace="o", pod="a"}', values: 0x9 1x20}
+    promql_expr_test:
+      - {eval_time: 11m, expr: 'ALERTS{alertname="LldapOperatorLockOutFails", alertstate="firing"}', exp_samples: []}
+      - eval_time: 12m
+        expr: 'ALERTS{alertname="LldapOperatorLockOutFails", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorLockOutFails", alertstate="firing", severity="critical", namespace="o"}', value: 1}]
+  - name: a folder is pruned
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_held_deletions{namespace="o", pod="a"}', values: 0x9 20x20}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="LldapOperatorDeletionsHeld", alertstate="firing"}', exp_samples: []}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="LldapOperatorDeletionsHeld", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorDeletionsHeld", alertstate="firing", severity="critical", namespace="o"}', value: 1}]
+  - name: lldap's own admin outlasts a start and a failover, and then a second admin appears
+    interval: 1m
+    input_series:
+      - {series: 'lldap_operator_undeclared_privileged_accounts{namespace="o", pod="a"}', values: 0 1x8 stale}
+      - {series: 'lldap_operator_mirror_age_seconds{namespace="o", pod="a"}', values: NaN 5x8 stale}
+      - {series: 'lldap_operator_undeclared_privileged_accounts{namespace="o", pod="b"}', values: 0x14 1x9 2x9}
+      - {series: 'lldap_operator_mirror_age_seconds{namespace="o", pod="b"}', values: NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN 5x19}
+    promql_expr_test:
+      - {eval_time: 24m, expr: 'ALERTS{alertname="LldapOperatorUndeclaredAdmin", alertstate="firing"}', exp_samples: []}
+      - eval_time: 27m
+        expr: 'ALERTS{alertname="LldapOperatorUndeclaredAdmin", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LldapOperatorUndeclaredAdmin", alertstate="firing", severity="warning", namespace="o"}', value: 1}]

@@ -84,12 +84,12 @@ spec:
             description: Ordinary refusals, such as a name that is taken, do not count.
             runbook: docs/run/runbooks/LldapOperatorLldapErrors.md
         - alert: LldapOperatorLoginsFail
-          expr: sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome!="ok"}[10m])) > 3
+          expr: sum by (namespace, pod) (increase(lldap_operator_lldap_logins_total{outcome="LoginRefused"}[10m])) > 3
           labels:
             severity: warning
           annotations:
-            summary: The operator cannot log in to lldap.
-            description: "{{ $value }} failed logins in ten minutes."
+            summary: lldap refuses the operator's login.
+            description: "{{ $value | humanize }} refused logins in ten minutes."
             runbook: docs/run/runbooks/LldapOperatorLoginsFail.md
         - alert: LldapOperatorPasswordsFail
           expr: sum by (namespace, pod) (increase(lldap_operator_password_registrations_total{outcome!="ok"}[15m])) > 3
@@ -99,6 +99,42 @@ spec:
             summary: Passwords cannot be set in lldap.
             description: People with a new password cannot log in.
             runbook: docs/run/runbooks/LldapOperatorPasswordsFail.md
+    - name: lldap-operator-access
+      rules:
+        - alert: LldapOperatorLockOutFails
+          # A standby does not read lldap. Scrape and evaluation may each add a minute.
+          expr: >-
+            max by (namespace) (lldap_operator_pending_lockouts
+            unless on (job, instance, pod) leader_election_master_status == 0) > 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $value }} accounts must be locked out, and are not."
+            description: They are disabled, expired or in the recycle bin, but may still have access.
+            runbook: docs/run/runbooks/LldapOperatorLockOutFails.md
+        - alert: LldapOperatorDeletionsHeld
+          expr: max by (namespace) (lldap_operator_held_deletions) > 0
+          labels:
+            severity: critical
+          annotations:
+            summary: "The deletion of {{ $value }} accounts or groups waits for your confirmation."
+            description: They still give access. kubectl lldap deletions lists them.
+            runbook: docs/run/runbooks/LldapOperatorDeletionsHeld.md
+        - alert: LldapOperatorUndeclaredAdmin
+          # A replica counts 0 until it has read lldap, which would make each restart a rise.
+          expr: >-
+            max by (namespace) (lldap_operator_undeclared_privileged_accounts
+            and on (job, instance, pod) lldap_operator_mirror_age_seconds >= 0)
+            > min_over_time(max by (namespace) (lldap_operator_undeclared_privileged_accounts
+            and on (job, instance, pod) lldap_operator_mirror_age_seconds >= 0)[1h:30s])
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: A built-in group of lldap has a new member that no object manages.
+            description: "There are {{ $value }} such accounts. kubectl lldap access --undeclared names them."
+            runbook: docs/run/runbooks/LldapOperatorUndeclaredAdmin.md
     - name: lldap-operator-objects
       rules:
         - alert: LldapOperatorObjectsNotReady
@@ -130,10 +166,11 @@ spec:
             runbook: docs/run/runbooks/LldapOperatorDeletionsWaiting.md
         - alert: LldapOperatorLeftInLldap
           # A kind and reason get their series with the first such object, which no increase shows.
+          # An object with a Conflict never owned what stays.
           expr: >-
-            sum by (namespace, kind, reason) (increase(lldap_operator_left_in_lldap_total[1h])) > 0
+            sum by (namespace, kind, reason) (increase(lldap_operator_left_in_lldap_total{reason!="Conflict"}[1h])) > 0
             or sum by (namespace, kind, reason)
-            (lldap_operator_left_in_lldap_total unless lldap_operator_left_in_lldap_total offset 1h) > 0
+            (max_over_time(lldap_operator_left_in_lldap_total{reason!="Conflict"}[1h]) unless lldap_operator_left_in_lldap_total offset 1h) > 0
           labels:
             severity: info
           annotations:
@@ -181,9 +218,11 @@ spec:
             description: Calls time out after seconds, so the worker hangs.
             runbook: docs/run/runbooks/LldapOperatorWorkerStuck.md
         - alert: LldapOperatorQueueGrows
+          # A standby fills its queues and never empties them.
           expr: >-
             sum by (namespace, pod, controller) (workqueue_depth
-            and on (job, instance, pod) lldap_operator_build_info) > 100
+            and on (job, instance, pod) lldap_operator_build_info
+            unless on (job, instance, pod) leader_election_master_status == 0) > 100
             and sum by (namespace, pod, controller) (delta(workqueue_depth[15m])
             and on (job, instance, pod) last_over_time(lldap_operator_build_info[15m])) > 0
           for: 15m
