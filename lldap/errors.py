@@ -8,6 +8,7 @@
     │       └── AnswerTooLarge  the answer was longer than the call allows
     ├── Transient               the database gave up on a lock: nothing was written, try again
     ├── Unclassified            an error text that is in no row of the table: try again
+    │   └── SessionsRemain      a user's tokens were not all ended, and trying again will not help
     ├── LoginRefused            user name or password of the operator's own account are wrong
     ├── Forbidden               the operator's own account may not do this
     │   └── NotAdmin            it is no member of lldap_admin
@@ -77,12 +78,25 @@ class Unclassified(LldapError):
     """
 
 
+class SessionsRemain(Unclassified):
+    """A user's tokens were not all ended, and trying again will not help."""
+
+    def __init__(self, message: str, *, needs_second_factor: bool = False) -> None:
+        super().__init__(message)
+        self.needs_second_factor = needs_second_factor
+        """If not, lldap has carried the logout out, and another of its processes ignores that."""
+
+
 class LoginRefused(LldapError):
     """lldap refused the operator's own user name and password."""
 
     def __init__(self, message: str, *, server_text: str = "", username: str = "") -> None:
         super().__init__(message, server_text=server_text)
         self.username = username
+
+
+class SecondFactorRequired(LoginRefused):
+    """The operator's own password is right, and lldap asks for a second factor."""
 
 
 class Forbidden(LldapError):

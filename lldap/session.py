@@ -17,7 +17,15 @@ from lldap.answers import data_of, json_object
 from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused, logout_error
 from lldap.clock import Clock, Deadline
 from lldap.documents import API_VERSION, Document
-from lldap.errors import BadAnswer, LoginRefused, OutcomeUnknown, Refused, Unavailable
+from lldap.errors import (
+    BadAnswer,
+    LoginRefused,
+    OutcomeUnknown,
+    Refused,
+    SecondFactorRequired,
+    SessionsRemain,
+    Unavailable,
+)
 from lldap.graphql import Request
 from lldap.names import user_key
 from lldap.transport import Answer, BeforeSend, Transport
@@ -27,6 +35,7 @@ _LOG = logging.getLogger("lldap.session")
 MAX_AUTH_BYTES = 2**20
 
 _GRAPHQL = "/api/graphql"
+_REFRESH = "/auth/refresh"
 _JSON = {"Content-Type": "application/json"}
 _TOKEN = re.compile(r"[\x21-\x7e]{1,130000}")  # lldap takes 131,072 bytes of headers
 
@@ -203,7 +212,8 @@ class Session:
     def log_out_user(self, user: Credentials) -> bool:
         """Log in as another user and log out. False if lldap refuses the password.
 
-        Both are writes. True only after lldap has refused the token of that login.
+        Both are writes. True only after lldap has refused the token of that login. Raises
+        SessionsRemain if lldap cannot be brought to that.
         """
         own = self.login().username
         if user_key(user.username) == user_key(own):
@@ -225,8 +235,16 @@ class Session:
                 return False
             expect(200, answer)
             tokens = json_object(asked, answer)
-            expect(200, send(LOGOUT, None, _refresh_cookie(tokens)))
-            expect(401, send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token"))))
+            if _needs_second_factor(tokens):
+                words = f"lldap asks {user.username} for a second factor, so there is no logout"
+                raise SessionsRemain(words, needs_second_factor=True)
+            cookie = _refresh_cookie(tokens)
+            expect(200, send(LOGOUT, None, cookie))
+            answer = send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token")))
+            # Each process has its own list of ended tokens, but refresh tokens are in the database.
+            if answer.status == 200 and is_password_refused(send(_REFRESH, None, cookie)):
+                raise SessionsRemain(f"the logout of {user.username} has reached only one replica")
+            expect(401, answer)
             return True
 
     def _authenticated(self, call: _Call, deadline: Deadline) -> Answer:
@@ -315,7 +333,7 @@ class Session:
             call = _Call(Asked(LOGIN), LOGIN, _login_body(credentials), MAX_AUTH_BYTES, write=False)
             self._refused = None
             try:
-                token = _object(call.asked, self._send(call, _JSON, deadline)).get("token")
+                token = _own_token(_object(call.asked, self._send(call, _JSON, deadline)))
             except LoginRefused as error:
                 error.username = credentials.username
                 self._refused = credentials, copy.copy(error)  # The copy has no traceback.
@@ -347,6 +365,16 @@ def _object(asked: Asked, answer: Answer) -> dict[str, Any]:
     if answer.status != 200:
         raise http_error(asked, answer)
     return json_object(asked, answer) if answer.body else {}
+
+
+def _needs_second_factor(tokens: Mapping[str, Any]) -> bool:
+    return tokens.get("mfaRequired") is True
+
+
+def _own_token(tokens: Mapping[str, Any]) -> object:
+    if _needs_second_factor(tokens):
+        raise SecondFactorRequired("lldap asks the operator's account for a second factor")
+    return tokens.get("token")
 
 
 def _login_body(credentials: Credentials) -> bytes:

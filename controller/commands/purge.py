@@ -25,8 +25,10 @@ from controller.ownership.binned import (
 from controller.ownership.entries import Entry, claim_of, kind_of
 from controller.ownership.returning import is_other_person
 from controller.reconcilers.login.binding import strong_password
+from controller.reconcilers.login.sessions import describe_deleted
 from informers import ApiFailure, RestClient
 from lldap import Client, LldapError, NotFound, User
+from lldap.errors import SessionsRemain
 from lldap.names import group_key
 from lldap.passwords import Passwords
 
@@ -153,7 +155,10 @@ class Purge:
             if not is_password_revoked(entry):  # lldap honours the tokens of a deleted account.
                 password = strong_password().encode()
                 self._passwords.set_password(entry.id, password)
-                self._passwords.end_sessions(entry.id, password)
+                try:
+                    self._passwords.end_sessions(entry.id, password)
+                except SessionsRemain:
+                    self._complain(describe_deleted(entry))
             self._client.delete_user(entry.id)
         else:
             self._client.delete_group(entry.id)

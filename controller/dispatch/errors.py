@@ -24,6 +24,7 @@ from lldap import (
     UnknownAttribute,
     Unsupported,
 )
+from lldap.errors import SecondFactorRequired
 from lldap.opaque import InvalidMessage
 from lldap.passwords import PasswordNotConfirmed, UnsupportedServer
 
@@ -86,6 +87,12 @@ TABLE = (
         lambda error: f"the operator cannot read its password for lldap: {error}",
         closes_gate=True,
     ),
+    Row(
+        SecondFactorRequired,
+        Reason.FORBIDDEN,
+        lambda error: f"{error}: exempt that account from MFA in lldap",
+        closes_gate=True,
+    ),
     Row(LoginRefused, Reason.FORBIDDEN, _login_refused, closes_gate=True),
     Row(
         NotAdmin,
@@ -144,8 +151,8 @@ TABLE = (
         Unclassified,
         Reason.REFUSED,
         lambda error: (
-            f"lldap reported an error that the operator does not know{_lldap_said(error)}; it is "
-            "tried again: look into lldap's log"
+            "lldap reported an error that the operator does not know"
+            f"{_lldap_said(error) or f' ({error})'}; it is tried again: look into lldap's log"
         ),
     ),
     Row(

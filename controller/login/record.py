@@ -90,6 +90,8 @@ class PasswordRecord:
     """The generated Secret's resourceVersion at the last proof, if lldap has no exact dates."""
     since: int = 0
     """When a first password became due, in Unix time by the operator's clock."""
+    sessions: str = ""
+    """Why a lock-out could not end the sessions: `mfa` or `replicas`."""
     is_undated: bool = False
     """Whether lldap had no dates of passwords when the record was written."""
 
@@ -104,6 +106,7 @@ class PasswordRecord:
             "invalid": self.invalid,
             "secret": self.secret,
             "since": self.since,
+            "sessions": self.sessions,
             "dates": "no" if self.is_undated else "",
         }
         return " ".join([self.stage, *(f"{name}={text}" for name, text in values.items() if text)])
@@ -141,6 +144,7 @@ def _parse(text: str) -> PasswordRecord | None:
         invalid=values.get("invalid", ""),
         secret=values.get("secret", ""),
         since=int(since) if re.fullmatch("[0-9]{1,12}", since) else 0,
+        sessions=values.get("sessions", ""),
         is_undated=values.get("dates") == "no",
     )
 

@@ -1,7 +1,7 @@
 """Says what is known of an account's password: in the status, for Ready and in Warnings."""
 
 import enum
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy
 from controller.api.names import PasswordState
@@ -9,6 +9,18 @@ from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
 from controller.login.record import SETTING_ONCE, ResetResult, Stage, reset_digest
 from controller.login.resets import NEW_VALUE, describe_result
 from controller.login.status import PasswordStatus
+
+SESSIONS_REMAIN: Final = {
+    "mfa": (
+        "Its sessions were not ended, because lldap asks it for a second factor. They keep their "
+        "rights for up to a day, unless you change lldap's JWT secret"
+    ),
+    "replicas": (
+        "Its sessions were not ended in every replica of lldap. They keep their rights for up to a "
+        "day, unless you restart all replicas"
+    ),
+}
+"""What to tell, by the record's word `sessions`."""
 
 
 class PasswordStanding(enum.Enum):
@@ -76,7 +88,7 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
     if facts.is_disabled:
         is_done = facts.is_revoked
         standing = PasswordStanding.AS_DECLARED if is_done else PasswordStanding.NOT_REVOKED
-        return PasswordVerdict(standing)
+        return PasswordVerdict(standing, SESSIONS_REMAIN.get(facts.implied_record.sessions, ""))
     if facts.enforces:
         is_proved = status.hash and facts.has_date(status.date)
         return PasswordVerdict(PasswordStanding.AS_DECLARED if is_proved else PasswordStanding.DUE)

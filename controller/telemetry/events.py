@@ -105,10 +105,7 @@ class EventReason(enum.StrEnum):
     )
     SESSIONS_REMAIN = (
         "SessionsRemain",
-        (
-            "An account left a built-in group, but its open sessions keep the privileges for up "
-            "to a day."
-        ),
+        ("The sessions of an account could not be ended, and keep their rights for up to a day."),
         "Warning",
     )
     SECRET_DELETED = "SecretDeleted", "A generated Secret was deleted: it is no longer in use."

@@ -1,13 +1,15 @@
-"""lldap moves from SQLite to PostgreSQL under a running operator."""
+"""lldap moves to PostgreSQL under a running operator, and runs there as two replicas."""
 
 import sqlite3
 import subprocess
 from contextlib import ExitStack, closing
+from itertools import cycle
 
 import pytest
 
-from tests.behaviour.access import password_in
-from tests.reallldap.bed import RealLldapBed, hang_up
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from tests.behaviour.access import password_in, warnings
+from tests.reallldap.bed import RealLldap, RealLldapBed, hang_up
 from tests.reallldap.servers import SERVERS, LldapProcess
 from tests.support.accounts import FIRST, forget_the_past, resync, status, with_password
 from tests.support.docpages import DOCS, blocks
@@ -103,3 +105,33 @@ def test_after_a_migration_no_password_looks_changed(stack, monkeypatch, tmp_pat
     log_in(bed.lldap).register("initial", "her own password", stretch=bed.stretch)
     bed.run(15)
     assert status(bed, "initial")["passwordState"] == "Changed"
+
+
+def test_with_two_replicas_a_lock_out_and_a_reset_say_that_sessions_remain(stack, monkeypatch):
+    first = LldapProcess(SERVER, stack)
+    second = LldapProcess("0.6.3", stack, DATABASE_URL=first.database_url)
+    bed = bed_for(first, stack, monkeypatch)
+    replicas = [stack.enter_context(closing(RealLldap(s.url, bed.clock))) for s in (first, second)]
+    turns = cycle(replicas)
+    bed.lldap.hooks.append(lambda call, _: next(turns).send(call))
+    for name in ("bob", "carol"):
+        bed.user(name, passwordPolicy="GenerateOnce")
+    bed.run(3)
+    browsers = [log_in(each, "bob", password_in(bed, "bob-password")) for each in replicas]
+    bed.user("bob", disabled=True)
+    bed.annotate("LldapUser", "carol", RESET_PASSWORD_ANNOTATION, "1")
+    bed.run(30, step=5)
+    assert bed.ready("LldapUser", "bob")[1] == "Disabled"
+    assert "restart all replicas" in bed.message("LldapUser", "bob")
+    assert status(bed, "carol")["passwordResetAt"] == "1"
+    assert len(warnings(bed, "SessionsRemain")) == bed.operations().count("/auth/logout") == 2
+    assert sorted(each.rights() for each in browsers) == ["none", "own"]
+
+    first.restart()
+    second.restart()
+    assert [each.rights() for each in browsers] == ["none", "none"]
+
+    # This is the advice for sessions that no logout reaches.
+    carol = log_in(replicas[0], "carol", password := password_in(bed, "carol-password"))
+    first.restart(JWT_SECRET="another secret for the tokens")
+    assert (carol.rights(), bed.login("carol", password)) == ("none", 200)

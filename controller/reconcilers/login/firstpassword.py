@@ -74,13 +74,19 @@ class FirstPasswords:
                 return self._give_up(task)
             self._register(task, before, secret, is_reset=is_reset)
         if is_reset:
-            self.sessions.log_out(task.user, secret.value)
-            words = (
-                f"the password of {task.claim} was reset, and its tokens were revoked. A browser "
-                "that is logged in to lldap stays logged in: its refresh token lasts up to 30 days"
-            )
-            self.events.normal(task.resource, EventReason.PASSWORD_RESET, words)
+            self._end_sessions(task, secret)
         return self.secret.note_first(task, secret, registered=not is_set)
+
+    def _end_sessions(self, task: LoginPass, secret: SecretPassword) -> None:
+        words = f"the password of {task.claim} was reset"
+        if remaining := self.sessions.log_out(task.user, secret.value):
+            self.sessions.warn(task.resource, words, remaining)
+        else:
+            words += (
+                ", and its tokens were revoked. A browser that is logged in to lldap stays logged "
+                "in: its refresh token lasts up to 30 days"
+            )
+        self.events.normal(task.resource, EventReason.PASSWORD_RESET, words)
 
     def _register(
         self, task: LoginPass, before: PasswordRecord, secret: SecretPassword, *, is_reset: bool

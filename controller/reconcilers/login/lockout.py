@@ -14,6 +14,7 @@ from controller.login.lock import Enable, after_enabling, revoking_record, voids
 from controller.login.record import (
     PasswordRecord,
     password_date,
+    read_record,
 )
 from controller.login.status import PasswordStatus
 from controller.login.transitions import Transition, advance
@@ -41,6 +42,7 @@ class _Unconfirmed(NamedTuple):
     password: bytes
     date: str
     confirm_at: float
+    sessions: str
 
     def __repr__(self) -> str:
         return f"_Unconfirmed(date={self.date})"
@@ -78,6 +80,8 @@ class LockOuts:
             PasswordStatus(resource.status).revoked_date = password_date(task.user)
             words = f"{task.words} was disabled in lldap"
             self.events.normal(resource, EventReason.DISABLED, words)
+            if not facts.is_revoked:  # A lock-out that each resync repeats warns once.
+                self.warn_of_sessions(resource, task.user)
         if not is_done or self.directory.mirror.groups_of(task.claim):
             words = f"{task.words} is being disabled; it is checked once more"
             return progressing(Reason.PROGRESSING, words).after(SECOND)
@@ -91,6 +95,11 @@ class LockOuts:
         """
         record = revoking_record(LoginFacts.without_object(user))
         return self._lock_out(user, record, by=record.by)
+
+    def warn_of_sessions(self, told: Resource, user: User) -> None:
+        """Send a Warning if the record says that the lock-out has left sessions open."""
+        if record := read_record(user):
+            self.sessions.warn(told, f"user {user.id} was locked out", record.sessions)
 
     def enable(self, task: LoginPass, facts: LoginFacts, action: Enable) -> None:
         """Send the Warning and write the record. The steps that follow restore the rest."""
@@ -127,7 +136,7 @@ class LockOuts:
             and _is_as_left(user, waiting.date)
             and self.sessions.passwords.has_password(user.id, waiting.password)
         ):
-            return self._record_revoked(user, replace(record, by=by))
+            return self._record_revoked(user, replace(record, by=by, sessions=waiting.sessions))
         # No failure keeps the password alive. The address goes before the password, because
         # "Forgot password" would undo the rest.
         failures, password = Failures(), strong_password().encode()
@@ -135,7 +144,7 @@ class LockOuts:
             user = self._record_revoking(user, record)
         with failures.deferred():
             self._replace_address(user)
-        locked = self.sessions.lock_out(user, password)
+        locked, sessions = self.sessions.lock_out(user, password)
         with failures.deferred():  # Without the record, this password would pass for the person's.
             self._record_revoking(user, record)
         # A session may have acted before it was ended.
@@ -149,9 +158,11 @@ class LockOuts:
             for uuid, each in list(self._unconfirmed.items()):
                 if each.confirm_at < confirm_at - _ABANDONED_SECONDS:
                     self._unconfirmed.pop(uuid, None)
-            self._unconfirmed[user.uuid] = _Unconfirmed(password, password_date(now), confirm_at)
+            self._unconfirmed[user.uuid] = _Unconfirmed(
+                password, password_date(now), confirm_at, sessions
+            )
             return False
-        return self._record_revoked(now, replace(record, by=by))
+        return self._record_revoked(now, replace(record, by=by, sessions=sessions))
 
     def _record_revoking(self, user: User, record: PasswordRecord) -> User:
         return user if is_locked_out(user) else write_record(self.directory, user, record)

@@ -2,6 +2,7 @@
 
 import base64
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from controller.access.declarations import Account, Declarations
 from controller.access.privileges import gives_rights, may_write
@@ -14,13 +15,22 @@ from controller.login.facts import LoginFacts
 from controller.login.lock import revoking_record
 from controller.login.record import may_be_locked_out, read_record
 from controller.login.transitions import Transition, advance
+from controller.login.verdict import SESSIONS_REMAIN
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.recordwriter import write_record
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group, User
+from lldap.errors import SessionsRemain
 from lldap.passwords import PasswordRejected, Passwords, check_password
+
+
+class LockedOut(NamedTuple):
+    """The account with its new password, and what `log_out` has returned."""
+
+    user: User | None
+    sessions: str
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,21 +45,35 @@ class Sessions:
     secrets: Secrets
     events: EventRecorder
 
-    def lock_out(self, user: User, password: bytes | None = None) -> User | None:
-        """Set a password that nobody knows, log out, and return the account with that password."""
+    def lock_out(self, user: User, password: bytes | None = None) -> LockedOut:
+        """Set a password that nobody knows, and log out."""
         password = password or strong_password().encode()
         self.passwords.set_password(user.id, password)
         now = self.directory.read_user(user.id, report=False)
-        self.log_out(user, password)
-        return now
+        return LockedOut(now, self.log_out(user, password))
 
-    def log_out(self, user: User, password: bytes) -> None:
-        """End the sessions with a password that was just set. Raises ReasonedError if refused."""
-        if not self.passwords.end_sessions(user.id, password):
+    def log_out(self, user: User, password: bytes) -> str:
+        """End the sessions with a password that was just set. Raises ReasonedError if refused.
+
+        Return a key of SESSIONS_REMAIN, or nothing if the sessions have ended.
+        """
+        if (remaining := self._try_log_out(user, password)) is None:
             raise fail(
                 Reason.REFUSED,
                 f"lldap refused the login that ends the sessions of {user.id}; it is tried again",
             )
+        return remaining
+
+    def _try_log_out(self, user: User, password: bytes) -> str | None:
+        try:
+            return "" if self.passwords.end_sessions(user.id, password) else None
+        except SessionsRemain as error:
+            return "mfa" if error.needs_second_factor else "replicas"
+
+    def warn(self, told: Resource, what: str, remaining: str) -> None:
+        """Send a Warning if sessions have outlasted `what`."""
+        if why := SESSIONS_REMAIN.get(remaining):
+            self.events.warning(told, EventReason.SESSIONS_REMAIN, f"{what}. {why}")
 
     def end_before_deletion(self, declared: Declarations, user: User) -> None:
         """Lock the account out if it has rights in lldap, or lost them without a logout."""
@@ -61,12 +85,14 @@ class Sessions:
                 write_record(
                     self.directory, user, advance(read_record(user), Transition.BEGIN_LOCK_OUT)
                 )
-            self.lock_out(user)
+            told = account.owner or declared.subject
+            if self.lock_out(user).sessions and told is not None:
+                self.events.warning(told, EventReason.SESSIONS_REMAIN, describe_deleted(user))
 
     def end_after_leaving(
         self, declared: Declarations, account: Account, groups: list[Group]
     ) -> bool:
-        """Return whether the sessions were ended. If not, a Warning says what to do."""
+        """Return whether no logout is due any more. If sessions remain, a Warning says so."""
         user, owner = account.user, account.active_owner
         told = account.owner or declared.subject
         assert told is not None
@@ -76,11 +102,15 @@ class Sessions:
             if record.was and not may_be_locked_out(user):
                 with failures.deferred():  # A new date would hide that it never had a password.
                     write_record(self.directory, user, record)
-            self.lock_out(user)
+            self.warn(told, left, self.lock_out(user).sessions)
             failures.raise_first()
             return True
         password = account.owner and self._known_password(account.owner)
-        if password and self.passwords.end_sessions(user.id, password):
+        remaining = self._try_log_out(user, password) if password else None
+        if remaining:
+            self.warn(told, left, remaining)
+            return True
+        if remaining is not None:
             words = f"{left}, and its tokens with those privileges were revoked"
             self.events.normal(told, EventReason.SESSIONS_ENDED, words)
             return True
@@ -103,3 +133,11 @@ class Sessions:
         except PasswordRejected:
             return None
         return value
+
+
+def describe_deleted(user: User) -> str:
+    """Tell of sessions that outlast a deletion. No restart helps: lldap forgets that logout."""
+    return (
+        f"the sessions of user {user.id} were not ended before its deletion. They keep their "
+        "rights for up to a day, unless you change lldap's JWT secret"
+    )

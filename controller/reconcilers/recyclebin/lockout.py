@@ -81,6 +81,7 @@ class BinLockOut:
             return False
         if not is_precaution:
             self._report(user, state, EventReason.DISABLED, "was disabled in lldap")
+            self.logins.warn_of_sessions(deleted_object(user, state), self.directory.latest(user))
         return True
 
     def _is_disabled(self, user: User) -> bool:

@@ -1,0 +1,87 @@
+"""If lldap cannot end an account's sessions, the work goes on and a Warning says so."""
+
+import orjson
+import pytest
+
+from controller.api.names import RESET_PASSWORD_ANNOTATION
+from sandbox.lldap.exchange import Response
+from tests.behaviour.access import password_in, warnings
+from tests.controller.reconcilers.recyclebin.helpers import purge
+from tests.support.accounts import LOGIN, has_account, resync, status
+from tests.support.bed import Bed
+
+USER = "LldapUser"
+
+
+def second_factor_of(user):
+    def hook(call, forward):
+        response = forward(call)
+        is_login = call.operation == LOGIN and response.status == 200
+        is_asked = is_login and orjson.loads(call.data)["username"] == user
+        return Response.of_json(200, {"mfaRequired": True}) if is_asked else response
+
+    return hook
+
+
+def enrolled_admin(**options):
+    bed = Bed(**options)
+    bed.home = "lldap-system"
+    bed.user("bob", groups=["lldap_admin"], passwordPolicy="GenerateOnce")
+    bed.run(3)
+    bed.lldap.hooks.append(second_factor_of("bob"))
+    return bed
+
+
+@pytest.mark.parametrize("whole_seconds", [False, True])
+def test_a_disabled_user_says_so_until_it_is_enabled(whole_seconds):
+    bed = enrolled_admin(whole_seconds=whole_seconds)
+    password = password_in(bed, "bob-password")
+    bed.user("bob", disabled=True)
+    bed.run(5)
+    assert "second factor" in warnings(bed, "SessionsRemain")[-1]
+    bed.start()
+    bed.clear_logs()
+    resync(bed)
+    assert (bed.ready(USER, "bob")[1], bed.mutations()) == ("Disabled", [])
+    assert "Its sessions were not ended" in bed.message(USER, "bob")
+    assert bed.login("bob", password) == 401
+    bed.user("bob")
+    bed.run(3)
+    assert "sessions" not in bed.message(USER, "bob")
+
+
+def test_a_reset_and_a_demotion_are_done():
+    bed = enrolled_admin()
+    bed.annotate(USER, "bob", RESET_PASSWORD_ANNOTATION, "1")
+    bed.run(3)
+    assert status(bed, "bob", bed.home)["passwordResetAt"] == "1"
+    bed.user("bob", passwordPolicy="GenerateOnce")
+    bed.run(3)
+    assert bed.ready(USER, "bob") == ("True", "Verified")
+    said = [each.partition(".")[0] for each in warnings(bed, "SessionsRemain")]
+    assert said == ["the password of bob was reset", "user bob has left lldap_admin"]
+
+
+@pytest.mark.parametrize("seconds", [0, 100])
+def test_a_deletion_is_done(seconds):
+    bed = enrolled_admin(recycle_bin_seconds=seconds)
+    bed.delete(USER, "bob")
+    bed.run(200, step=10)
+    assert not has_account(bed, "bob")
+    assert "not ended" in warnings(bed, "SessionsRemain")[-1]
+
+
+def test_purge_is_done():
+    bed = enrolled_admin(recycle_bin_seconds=1000, deletion_delay_seconds=300)
+    bed.delete(USER, "bob")
+    bed.run(3)
+    code, said = purge(bed, user="bob")
+    assert (code, "not ended" in said, has_account(bed, "bob")) == (0, True, False)
+
+
+def test_a_second_factor_of_the_operator_is_named():
+    bed = Bed()
+    bed.lldap.hooks.append(second_factor_of("admin"))
+    bed.user("bob")
+    bed.run(3)
+    assert "exempt that account from MFA" in bed.message(USER, "bob")
