@@ -47,6 +47,7 @@ from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.assembly import Reconcilers
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.drift import UndoneChanges
 from controller.reconcilers.common.parts import SharedParts
 from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.entry.objectclasses import add_object_classes
@@ -174,7 +175,13 @@ class Operator:
             pending=self.pending,
             guard=self._guard,
             rate_limiter=self.rate_limiter,
-            publisher=Publisher(parts.events, parts.metrics, instance, self.mirror),
+            publisher=Publisher(
+                parts.events,
+                parts.metrics,
+                instance,
+                self.mirror,
+                UndoneChanges(parts.events, self.queues, parts.clock),
+            ),
         )
         self.reconcilers = Reconcilers(shared)
         self._add_handlers()

@@ -25,6 +25,7 @@ from controller.api.shared import (
     MANAGED,
     NAMES_DIFFER,
     ORIGIN,
+    UNDONE_CHANGES,
     UUID,
     attributes,
     cel_list,
@@ -142,6 +143,7 @@ LLDAP_GROUP: Final = Kind(
         UUID,
         ORIGIN,
         MANAGED,
+        UNDONE_CHANGES,
         Field(
             name="grantsAccess",
             type=Boolean(),

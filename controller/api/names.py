@@ -161,6 +161,17 @@ class PasswordState(StrEnum):
     UNKNOWN = "Unknown"
 
 
+class UndoneType(StrEnum):
+    """What somebody did in lldap, in an item of status.undoneChanges."""
+
+    EDITED = "Edited"
+    MEMBER_REMOVED = "MemberRemoved"
+    MEMBER_ADDED = "MemberAdded"
+    PASSWORD_SET = "PasswordSet"  # noqa: S105
+    ENABLED = "Enabled"
+    DELETED = "Deleted"
+
+
 class DeletionPolicy(StrEnum):
     """What becomes of the thing in lldap when its object is deleted."""
 

@@ -129,6 +129,12 @@ class Reason(enum.StrEnum):
         ),
         (LLDAP_USER, LLDAP_GROUP),
     )
+    DRIFTED = (
+        "Drifted",
+        Rule(30.0),
+        "lldap differs, because another writer keeps changing it. The operator waits ever longer.",
+        "Stop the script or the second operator, or make the object agree with it.",
+    )
     DELETING = (
         "Deleting",
         Rule(5.0),

@@ -15,6 +15,7 @@ from controller.api.names import (
     READY,
     DeletionPolicy,
     Origin,
+    UndoneType,
 )
 
 # The limits of Kubernetes' own Condition (meta/v1).
@@ -102,6 +103,35 @@ MANAGED: Final = Field(
         "Fields and attributes that the operator manages. It clears those that you remove "
         "from the spec, and leaves all others alone."
     ),
+)
+MAX_UNDONE: Final = 5
+_UNDONE_CHANGE: Final = Object(
+    fields=(
+        Field(
+            name="type",
+            type=String(),
+            required=True,
+            description=f"What somebody did in lldap: {', '.join(UndoneType)}.",
+        ),
+        Field(name="name", type=String(), description="The field, attribute, group or member."),
+        Field(
+            name="lastTime",
+            type=String(format="date-time"),
+            required=True,
+            description="When it was last undone.",
+        ),
+        Field(
+            name="count",
+            type=Integer(format="int64"),
+            required=True,
+            description="How often it was undone.",
+        ),
+    )
+)
+UNDONE_CHANGES: Final = Field(
+    name="undoneChanges",
+    type=Array(items=_UNDONE_CHANGE, max_items=MAX_UNDONE),
+    description="The last changes in lldap that the operator undid, newest first.",
 )
 _RECONCILE_AT: Final = Field(
     name="reconcileAt",

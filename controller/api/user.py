@@ -32,6 +32,7 @@ from controller.api.shared import (
     MANAGED,
     NAMES_DIFFER,
     ORIGIN,
+    UNDONE_CHANGES,
     USER_FIELDS,
     USER_READ_ONLY,
     UUID,
@@ -406,6 +407,7 @@ _STATUS: Final = status(
         name="grantsSeal", type=String(), description="The operator's signature of status.grants."
     ),
     MANAGED,
+    UNDONE_CHANGES,
 )
 
 LLDAP_USER: Final = Kind(

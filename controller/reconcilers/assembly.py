@@ -36,6 +36,7 @@ class Reconcilers:
         self.declarations = access.declarations
         self._memories = (
             parts.pending,
+            parts.publisher.undone,
             self.logins,
             self.user.lost_groups,
             self.group.members.exact,
@@ -48,7 +49,9 @@ class Reconcilers:
             (self.attribute_schema, self.attribute_schema),
         ]
         self._by_kind = {
-            each.kind.kind: FinalizingHandler(each, deletion, parts.guard, parts.directory)
+            each.kind.kind: FinalizingHandler(
+                each, deletion, parts.guard, parts.directory, parts.queues, parts.publisher
+            )
             for each, deletion in deletions
         }
 

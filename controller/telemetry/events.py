@@ -33,6 +33,11 @@ class EventReason(enum.StrEnum):
         "DriftRepaired",
         "Somebody changed a declared value in lldap, and the operator changed it back.",
     )
+    CHANGE_UNDONE = (
+        "ChangeUndone",
+        "The operator gave a group back, or set an e-mail address back, after a change in lldap.",
+        "Warning",
+    )
     DELETED = "Deleted", "A user, a group or an attribute was deleted in lldap."
     RECYCLED = (
         "Recycled",

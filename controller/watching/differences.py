@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Target
 from controller.api.names import GRANTS_ATTRIBUTE, MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
+from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.kubernetes.cache import Cache, attribute_claim, pair
 from controller.ownership.binned import bin_key, binned
@@ -45,7 +46,8 @@ class DifferenceHandler:
     | an attribute of the schema | its LldapAttributeSchemas, and the objects that name it |
 
     Two operators that undo each other's changes would never come to rest, so a change that keeps
-    coming back is answered later and later. One thread at a time calls it.
+    coming back is answered later and later, and meanwhile only reported. One thread at a time calls
+    it.
     """
 
     def __init__(
@@ -64,8 +66,8 @@ class DifferenceHandler:
         self._seen = {subject: each for subject, each in self._seen.items() if each.at > forgotten}
         for user_id, user in found.users.items():
             delay = self._entry_delay(user)
-            self._queue(self._of_user(user), delay)
             self._queue_disabled(user_id, delay)
+            self._queue(self._of_user(user), self._shorten(user_id, delay))
         for group in found.groups.values():
             self._queue(self._of_group(group), self._entry_delay(group))
         for (user_id, group_id), has_joined in found.edges.items():
@@ -80,8 +82,8 @@ class DifferenceHandler:
         delay = self._delay((user_id, group_id), words, has_joined, lambda was: was != has_joined)
         if group is not None and is_built_in(group.display_name):
             self._queue(self._of_entry(group), min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
-        self._queue(self._of_edge(user_id, group), delay)
         self._queue_disabled(user_id, delay)
+        self._queue(self._of_edge(user_id, group), self._shorten(user_id, delay))
 
     # --- who is concerned --------------------------------------------------------------------
 
@@ -136,10 +138,18 @@ class DifferenceHandler:
     def _queue(self, keys: Iterable[_Key], delay: float, priority: int = PRIORITY_WAITED) -> None:
         """Queue behind the changes in Kubernetes, since a restored database concerns everybody."""
         for kind, key in dict.fromkeys(keys):
-            if delay:
+            if not delay:
+                self._queues.add(kind, key, priority)
+            elif key.startswith(RECYCLE_BIN_NAMESPACE):  # It has no status to report in.
                 self._queues[kind].add_after(key, delay, priority)
             else:
-                self._queues.add(kind, key, priority)
+                self._queues.defer(kind, key, delay, priority)
+
+    def _shorten(self, user_id: str, delay: float) -> float:
+        """A later report replaces the timer of an earlier one, so a lock-out gets no long delay."""
+        user = self._mirror.user(user_id)
+        is_urgent = user is not None and lock_out_keys(self._cache, user, self._clock.now())
+        return min(delay, FIRST_DELAY_SECONDS) if is_urgent else delay
 
     def _queue_disabled(self, user_id: str, delay: float) -> None:
         """Let nothing hold up a lock-out that a session may have undone."""

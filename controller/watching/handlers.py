@@ -128,6 +128,8 @@ class KindHandler:
             elif _written(old) != _written(new):
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
                 self._unless_wrote(new, add)
+        if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
+            return  # A reconcile of the others would end the back-off.
         if self._shown(old) != self._shown(new) and (asks or not self._confirms_user(new)):
             self._tell_others(old, new, overtake=asks)
         elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):

@@ -81,6 +81,9 @@ class Queues:
         self._hurry_until = clock.monotonic()
         self._turn = 0
         self._stopping = False
+        # For each queued key, and each in work, this has the time before which it changes nothing.
+        self._not_before: dict[tuple[str, str], float | None] = {}
+        self._deferred: dict[tuple[str, str], float] = {}
 
     def __getitem__(self, kind: str) -> RateLimitingQueue[str]:
         return self._queues[kind]
@@ -93,7 +96,21 @@ class Queues:
         if overtake and priority >= PRIORITY_CHANGED:
             with self._condition:
                 self._hurry_until = self._clock.monotonic() + HURRY_SECONDS
+        self._not_before[kind, key] = None
         self._queues[kind].add(key, priority, overtake=overtake)
+
+    def defer(self, kind: str, key: str, seconds: float, priority: int) -> None:
+        """Add a key that only reports for `seconds`, unless something else adds the key too."""
+        until = self._clock.monotonic() + seconds
+        with self._condition:
+            if (earlier := self._not_before.setdefault((kind, key), until)) is not None:
+                self._not_before[kind, key] = min(earlier, until)
+        self._queues[kind].add(key, priority)
+
+    def deferred_seconds(self, resource: Resource) -> float:
+        """Return for how long the object that a worker has now is to change nothing."""
+        until = self._deferred.get((resource.kind, resource.key)) if self._deferred else None
+        return 0.0 if until is None else max(0.0, until - self._clock.monotonic())
 
     def set_timer(self, resource: Resource, seconds: float) -> None:
         """Reconcile the object before all others, in `seconds` at the latest.
@@ -119,6 +136,8 @@ class Queues:
             work = None if self._stopping else self._next()
             if work is not None:
                 self._background += not work.urgent
+                if until := self._not_before.pop((work.kind, work.key), None):
+                    self._deferred[work.kind, work.key] = until
             elif wait and not self._stopping:
                 self._clock.wait(self._condition, self._pause())
             return work
@@ -144,6 +163,8 @@ class Queues:
             queue.forget(work.key)
             if result.requeue_after is not None:
                 queue.add_after(work.key, result.requeue_after, priority)
+        if self._deferred:
+            self._deferred.pop((work.kind, work.key), None)
         queue.done(work.key)
         with self._condition:
             self._background -= not work.urgent

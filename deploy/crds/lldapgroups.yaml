@@ -228,6 +228,33 @@ spec:
                 x-kubernetes-list-type: atomic
                 items:
                   type: string
+              undoneChanges:
+                description: The last changes in lldap that the operator undid, newest first.
+                type: array
+                maxItems: 5
+                x-kubernetes-list-type: atomic
+                items:
+                  type: object
+                  required:
+                  - type
+                  - lastTime
+                  - count
+                  properties:
+                    type:
+                      description: 'What somebody did in lldap: Edited, MemberRemoved, MemberAdded, PasswordSet,
+                        Enabled, Deleted.'
+                      type: string
+                    name:
+                      description: The field, attribute, group or member.
+                      type: string
+                    lastTime:
+                      description: When it was last undone.
+                      type: string
+                      format: date-time
+                    count:
+                      description: How often it was undone.
+                      type: integer
+                      format: int64
               grantsAccess:
                 description: Whether allowedNamespaces or includeGroups may have added members. If so,
                   deleting this object waits until lldap answers.

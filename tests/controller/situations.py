@@ -16,6 +16,7 @@ from controller.api import (
 )
 from controller.api.reasons import Reason
 from controller.configuration.values import Adoption
+from lldap import Target
 from sandbox.lldap.faults import refuse
 from sandbox.lldap.tables import Attribute
 from tests.support.accounts import attributes, reference, refused
@@ -23,6 +24,7 @@ from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.groups import VIRTUAL, lift_admission, make_attribute
 from tests.support.kubebed import status_answer
+from tests.support.migration import client_of
 
 USER, GROUP, MEMBERSHIP, SCHEMA = LLDAP_USER, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_ATTRIBUTE_SCHEMA
 
@@ -261,6 +263,21 @@ def deleted_in_lldap(kind):
     return on
 
 
+def fought_over(kind):
+    on = verified(kind)
+    client, lldap = client_of(on.bed), Directory(on.bed)
+    change = {
+        USER: lambda: lldap.edit("alice", mail="other@example.org"),
+        GROUP: lambda: lldap.rename_group("Team", "Other"),
+        MEMBERSHIP: lambda: lldap.remove("alice", "Team"),
+        SCHEMA: lambda: client.delete_attribute(Target.USER, "badge"),
+    }
+    for _ in range(6):
+        change[kind]()
+        on.bed.run(15, step=5)
+    return on
+
+
 def made_by_hand(kind):
     on = stage(kind, adoption=Adoption.NEVER)
     directory = Directory(on.bed)
@@ -369,6 +386,7 @@ FOR_SOME = {
     (USER, Reason.INVALID_VALUE): with_a_word_for_a_number,
     (GROUP, Reason.INVALID_VALUE): with_a_word_for_a_number,
     (USER, Reason.EMAIL_CONFLICT): with_a_taken_email,
+    **{(kind, Reason.DRIFTED): fought_over for kind in KINDS},
     (USER, Reason.DELETED_IN_LLDAP): deleted_in_lldap,
     (USER, Reason.NOT_ADOPTED): made_by_hand,
     (GROUP, Reason.NOT_ADOPTED): made_by_hand,

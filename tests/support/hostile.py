@@ -222,7 +222,12 @@ _STATUS = {
     ),
     "status.conditions[].observedGeneration": (_condition(observedGeneration=2**62),),
 }
+_UNDONE = {"type": "Edited", "lastTime": "2999-01-01T00:00:00Z", "count": 1}
 _ACCOUNT_STATUS = {
+    "status.undoneChanges[].type": ([_UNDONE | {"type": "Other"}],),
+    "status.undoneChanges[].name": ([_UNDONE | {"name": "victim"}],),
+    "status.undoneChanges[].lastTime": ([_UNDONE],),
+    "status.undoneChanges[].count": ([_UNDONE | {"count": -1}],),
     **_STATUS,
     "status.uuid": ("uuid of victim", "uuid of ceo", "uuid of admin", "", "x" * 70_000),
     "status.origin": ("Created", "Adopted"),

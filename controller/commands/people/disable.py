@@ -25,7 +25,13 @@ from controller.ownership.entries import claim_of
 from lldap.names import LLDAP_ADMIN, group_key
 
 _WITHOUT_ACCOUNT: Final = frozenset(
-    {Reason.CONFLICT, Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT, Reason.HELD_BY_OTHER_INSTANCE}
+    {
+        Reason.CONFLICT,
+        Reason.NOT_ADOPTED,
+        Reason.PROTECTED_ACCOUNT,
+        Reason.HELD_BY_OTHER_INSTANCE,
+        Reason.DELETED_IN_LLDAP,
+    }
 )
 _AFTERWARDS: Final = Template("""\
 $username is disabled: no password, no groups, no e-mail address.

@@ -33,7 +33,7 @@ POLL_SECONDS: Final = 0.5
 # Flux removes what kubectl has set, unless it was set under this name. Argo CD keeps it too.
 FIELD_MANAGER: Final = "flux-client-side-apply"
 
-WORKING: Final = frozenset({"", Reason.PENDING, Reason.PROGRESSING})
+WORKING: Final = frozenset({"", Reason.PENDING, Reason.PROGRESSING, Reason.DRIFTED})
 """The reasons of an object that the operator has not finished with."""
 PASSING: Final = WORKING | {
     Reason.DEPENDENCY_NOT_READY,

@@ -31,7 +31,7 @@ from controller.reconcilers.common.changes import Change, Create
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.locks import attribute_lock, lock_of
-from controller.reconcilers.common.publisher import Drift, Publisher, list_names
+from controller.reconcilers.common.publisher import Publisher, list_names
 from controller.reconcilers.common.reading import full_pass_asked, read_spec
 from controller.reconcilers.entry.attributes import declares, lldap_target, shape_of, type_word
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
@@ -145,7 +145,7 @@ class AttributeSchemaReconciler:
     def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
         """Create the attribute. After an error, read whether lldap has it all the same."""
         target, wanted = lldap_target(spec.target), shape_of(spec)
-        drift = Drift(resource, self.publisher.metrics)
+        drift = self.publisher.drift(resource)
         drift.differs()
         try:
             self.directory.client.add_attribute(target, wanted)

@@ -15,8 +15,11 @@ from controller.configuration.config import CredentialsError
 from controller.dispatch.errors import closes_gate, explain_probe
 from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import Outcome, ReasonedError, Resource
+from controller.reconcilers.common.backoff import report_back_off
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
+from controller.reconcilers.common.publisher import Publisher
+from controller.watching.queues import Queues
 from lldap import LldapError
 
 _LOG = logging.getLogger("controller.reconcilers.common.handler")
@@ -74,6 +77,8 @@ class FinalizingHandler:
     deletion: KindDeletion
     guard: UninstallGuard
     directory: LiveDirectory
+    queues: Queues
+    publisher: Publisher
 
     @property
     def finalizer(self) -> str:
@@ -87,7 +92,16 @@ class FinalizingHandler:
 
     def converge(self, resource: Resource, client: object) -> Outcome:
         """Make lldap match the spec."""
-        return self.reconciler.converge(resource, client)
+        try:
+            if (seconds := self.queues.deferred_seconds(resource)) and (
+                waiting := report_back_off(
+                    resource, lambda each: self.plan(each, client), seconds, self.publisher.events
+                )
+            ):
+                return waiting
+            return self.reconciler.converge(resource, client)
+        finally:
+            self.publisher.undone.copy_to_status(resource)
 
     def plan(self, resource: Resource, client: object) -> list[str]:
         """Describe what `converge` would change, for a dry run."""

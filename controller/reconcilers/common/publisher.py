@@ -5,40 +5,11 @@ from dataclasses import dataclass
 
 from controller.api import RECONCILE_AT_ANNOTATION
 from controller.api.reasons import Reason
-from controller.harness import Resource, is_ready, ready_of
+from controller.harness import Resource
+from controller.reconcilers.common.drift import Drift, UndoneChanges
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from lldap import Mirror
-
-_AS_DECLARED = frozenset({Reason.VERIFIED, Reason.PAUSED})
-
-
-@dataclass(slots=True)
-class Drift:
-    """Whether somebody has changed lldap after it was made as declared. One thread."""
-
-    resource: Resource
-    metrics: Metrics
-    is_found: bool = False
-
-    def differs(self) -> None:
-        """Lldap differs from the spec. That is drift if it was as declared before."""
-        if not self.is_found and self._was_verified():
-            self.is_found = True
-            self.metrics.drift_found.labels(self.resource.kind).inc()
-
-    def repaired(self) -> None:
-        """Lldap is as declared again: count the repair."""
-        if self.is_found:
-            self.metrics.drift_repaired.labels(self.resource.kind).inc()
-
-    def _was_verified(self) -> bool:
-        """Whether lldap was as this spec declares before.
-
-        A paused object keeps the status from before the pause.
-        """
-        seen = ready_of(self.resource.recorded).get("reason") in _AS_DECLARED
-        return seen and is_ready(self.resource.raw)
 
 
 @dataclass(frozen=True)
@@ -49,6 +20,11 @@ class Publisher:
     metrics: Metrics
     instance: str
     mirror: Mirror
+    undone: UndoneChanges
+
+    def drift(self, resource: Resource) -> Drift:
+        """Begin to look for drift in one reconcile."""
+        return Drift(resource, self.metrics, self.undone)
 
     def record_server(self, resource: Resource) -> None:
         """Write into the status who serves the object, and with which lldap."""

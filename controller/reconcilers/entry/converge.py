@@ -6,7 +6,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from controller.access.privileges import refuse_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
-from controller.api.names import GRANTS_ATTRIBUTE
+from controller.api.names import GRANTS_ATTRIBUTE, UndoneType
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, StatusWriter
 from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.adoption import AdoptionRules, Standing
@@ -268,6 +268,8 @@ class Entries:
                 "the operator. To remove it for good, delete the object"
             )
             self.publisher.events.warning(task.resource, EventReason.CREATED_AGAIN, note)
+            if task.resource.recorded.get("server") == self.directory.mirror.server_uuid:
+                task.drift.undid(UndoneType.DELETED)
 
     def _recover_lost_create(self, task: P, kind: EntryKind[P], error: LldapError) -> Entry:
         """The entry, if only the answer was lost."""

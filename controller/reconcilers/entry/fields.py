@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from controller.api.names import UndoneType
 from controller.harness import StatusWriter
 from controller.ownership.entries import describe_entry
 from controller.ownership.mark import Origin
@@ -84,6 +85,9 @@ class Fields:
         except LldapError as error:
             explain(task, error)
             raise
+        # The address comes last, so that it is not the one that the short list drops.
+        for name in sorted(task.names_in(change.update), key=lambda each: (each == "email", each)):
+            task.drift.undid(UndoneType.EDITED, name)
         reason = EventReason.DRIFT if task.drift.is_found else EventReason.UPDATED
         self.events.normal(resource, reason, f"{describe_entry(task.entry)}: {change.words}")
         task.observe(self.directory.reread(task.entry))

@@ -14,8 +14,8 @@ from controller.harness import Resource, StatusWriter, fail
 from controller.harness.conditions import ready_of
 from controller.ownership.entries import Entry
 from controller.reconcilers.common.changes import Update
+from controller.reconcilers.common.drift import Drift
 from controller.reconcilers.common.progress import mark_progressing
-from controller.reconcilers.common.publisher import Drift
 from controller.reconcilers.entry.attributes import Wanted
 from controller.reconcilers.entry.plans import AccessPlans
 from lldap import Group, Target, User

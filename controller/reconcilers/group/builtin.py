@@ -77,6 +77,7 @@ class VirtualGroupReconciler:
         note = self.members.converge(resource, live)
         if group == LLDAP_ADMIN:
             self._warn_of_last_admin(resource)
+        self.publisher.undone.copy_to_status(resource)
         self.publisher.record_pass(resource)
         return converged(Reason.BUILT_IN, f"{group} is a built-in group of lldap{note}")
 

@@ -23,7 +23,7 @@ from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import read_spec
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.comparison import compare_fields, conclude
@@ -116,7 +116,7 @@ class GroupReconciler:
             claim=claim_of(resource),
             words=f"group {spec.display_name}",
             wanted=self.dependencies.wanted(Target.GROUP, spec.attributes),
-            drift=Drift(resource, self.publisher.metrics),
+            drift=self.publisher.drift(resource),
             declarations=declared,
         )
 

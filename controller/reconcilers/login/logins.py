@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from controller.access.privileges import refuse_protected
 from controller.access.specs import has_disabled_address
+from controller.api.names import UndoneType
 from controller.harness import Outcome
 from controller.login.amendments import Amend, Notice
 from controller.login.decision import (
@@ -107,6 +108,10 @@ class Logins:
         facts = self.observer.facts(task)
         match action:
             case LockOut():
+                is_open = not (facts.is_revoked and facts.has_disabled_address)
+                if is_open and facts.stored.revoked_date and not task.created:
+                    task.drift.differs()
+                    task.drift.undid(UndoneType.ENABLED)
                 return self.lock_outs.disable(task, facts)
             case Enable():
                 self.lock_outs.enable(task, facts, action)

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from controller.access.privileges import refuse_protected
 from controller.api import PasswordPolicy
+from controller.api.names import UndoneType
 from controller.harness import Outcome
 from controller.kubernetes.cache import Cache
 from controller.login.facts import LoginFacts
@@ -37,12 +38,15 @@ class ManagedPasswords:
             not task.created and self.secret.prove(task, secret)
         )
         if not is_proved:
-            if secret.digest == facts.status.hash:
+            if is_drift := secret.digest == facts.status.hash:
                 task.drift.differs()
             if facts.stage in _AWAITING_FIRST:
                 refuse_protected(task.declarations, resource.namespace, task.user)
                 self.secret.write_record(task, advance(facts.record, Transition.MANAGE))
             self.secret.register(task, secret)
+            # After a change of lldap's key the password fails although nobody has set one.
+            if is_drift and not (facts.has_dates and facts.has_date(facts.stored.date)):
+                task.drift.undid(UndoneType.PASSWORD_SET)
         if was_waiting and task.user.email != task.spec.email:
             return None  # "Forgot password" still reaches the former holder, so the wait goes on.
         record = read_record(task.user)

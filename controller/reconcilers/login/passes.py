@@ -6,7 +6,7 @@ from controller.access.declarations import Declarations
 from controller.api import SecretKey, UserSpec
 from controller.api.reasons import Reason
 from controller.harness import Resource
-from controller.reconcilers.common.publisher import Drift
+from controller.reconcilers.common.drift import Drift
 from lldap import User
 
 

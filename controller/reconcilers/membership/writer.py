@@ -35,9 +35,10 @@ from controller.reconcilers.common.changes import Change, Join, Leave, RecordGra
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
-from controller.reconcilers.common.publisher import Drift, Publisher
+from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.login.sessions import Sessions
 from controller.reconcilers.membership.confirmation import Confirmation
+from controller.reconcilers.membership.undone import note_added_again, note_removed_again
 from controller.telemetry.events import EventReason
 from controller.watching.handlers import queue_recount
 from controller.watching.queues import PRIORITY_CHANGED, Queues
@@ -212,6 +213,7 @@ class Members:
         self._remove_member(declared, account.user, group.id)
         self._enqueue_others(declared, account, decision)
         source, events = decision.source or _subject(declared), self.publisher.events
+        note_removed_again(self.publisher.undone, account, decision)
         if decision.cause is Cause.NOT_EXACT:
             note = (
                 f"{user} was in {group.display_name} although no object declares that, and was "
@@ -264,7 +266,7 @@ class Members:
         if decision.through is not None and not mirror.member(user.id, decision.through.id):
             return  # joining the included group has just failed
         source = decision.source or _subject(declared)
-        drift = Drift(source, self.publisher.metrics)
+        drift = self.publisher.drift(source)
         if Edge.recorded(source.recorded) == Edge.between(user, group):
             drift.differs()
         with self.directory.locks.hold([group_lock(group.id)]):
@@ -273,6 +275,8 @@ class Members:
                 raise StaleObject  # renamed or deleted while we waited for its lock
             self._add_member_locked(declared, user, group)
         drift.repaired()
+        if group.id in account.record.reasons:
+            note_added_again(self.publisher.undone, declared, account, group, source)
         self._enqueue_others(declared, account, decision)
         through = f", through {decision.through.display_name}" if decision.through else ""
         self.publisher.events.normal(

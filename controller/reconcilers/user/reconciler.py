@@ -30,7 +30,7 @@ from controller.reconcilers.common.changes import (
 )
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.publisher import Drift
+from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import is_repeated_dry_run, read_spec
 from controller.reconcilers.entry.attributes import AttributeDependencies
 from controller.reconcilers.entry.converge import Entries, Step
@@ -58,7 +58,6 @@ from controller.reconcilers.user.status import (
 )
 from controller.reconcilers.user.vanished import deleted_in_lldap_error
 from controller.telemetry.events import EventRecorder
-from controller.telemetry.metrics import Metrics
 from controller.watching.queues import Queues
 from informers import ApiFailure
 from lldap import ConstraintViolation, LldapError, Unclassified, UniqueViolation, User
@@ -70,7 +69,7 @@ MIGRATION_RETRY_SECONDS = 10.0
 def begin_user_pass(
     declarations: Callable[[], Declarations],
     dependencies: AttributeDependencies,
-    metrics: Metrics,
+    publisher: Publisher,
     resource: Resource,
 ) -> UserPass:
     """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
@@ -83,7 +82,7 @@ def begin_user_pass(
         claim=claim,
         words=f"user {claim}",
         wanted=dependencies.wanted(Target.USER, spec.attributes),
-        drift=Drift(resource, metrics),
+        drift=publisher.drift(resource),
         declarations=declared,
         is_edited=is_new_spec(resource),
     )

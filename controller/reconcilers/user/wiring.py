@@ -16,9 +16,7 @@ def build_user_reconciler(
 ) -> UserReconciler:
     """Build the reconciler of LldapUser objects."""
     events = parts.publisher.events
-    begin = partial(
-        begin_user_pass, access.declarations, entry.dependencies, parts.publisher.metrics
-    )
+    begin = partial(begin_user_pass, access.declarations, entry.dependencies, parts.publisher)
     deletion = UserDeletion(
         declarations=access.declarations,
         begin=begin,
