@@ -38,7 +38,7 @@ from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import service
 from controller.kubernetes.secrets import Secrets
 from controller.ownership.binned import index_key
-from controller.ownership.entries import virtual_groups
+from controller.ownership.entries import admin_group_key, virtual_groups
 from controller.ownership.mark import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.pending import PendingStatuses
@@ -107,6 +107,7 @@ class Operator:
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
+        self._reported_outage = ""
         self.queues = Queues(
             clock=parts.clock, metrics=parts.metrics.workqueue, workers=parts.workers
         )
@@ -265,8 +266,17 @@ class Operator:
             self.cache, self._guard.is_in_progress, enqueue, self._parts.clock
         )
         self.gate.set_jobs(
-            while_open=[self.poller.step, self.reconcilers.recheck.step], always=[uninstall.step]
+            while_open=[self.poller.step, self.reconcilers.recheck.step],
+            always=[uninstall.step, self._report_outage],
         )
+
+    def _report_outage(self) -> float:
+        """Have the object of lldap_admin say why lldap cannot be used. `doctor` reads it there."""
+        outage, reported = self.gate.outage, self._reported_outage
+        self._reported_outage = outage
+        if outage and outage != reported:
+            self.queues.add(LLDAP_GROUP.kind, admin_group_key(self.rules), PRIORITY_WAITED)
+        return math.inf
 
     def _gate_opened(self, waiting: Collection[WorkKey]) -> None:
         """Reconcile every object, those that waited for lldap half a second later.

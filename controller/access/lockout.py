@@ -7,7 +7,7 @@ from controller.access.specs import disabled_reason, has_disabled_address
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
-from controller.login.record import is_password_revoked
+from controller.login.record import is_password_revoked, read_record
 from controller.ownership.binned import binned_entries
 from controller.ownership.entries import claim_of
 from lldap import User
@@ -16,6 +16,11 @@ from lldap import User
 def is_locked_out(user: User) -> bool:
     """Tell whether neither a password nor "Forgot password" opens the account."""
     return has_disabled_address(user) and is_password_revoked(user)
+
+
+def seems_locked_out(user: User) -> bool:
+    """Tell the same for a report. A release before 0.3.0 disables an account without a record."""
+    return is_locked_out(user) or (has_disabled_address(user) and read_record(user) is None)
 
 
 def accounts_to_lock_out(declared: Declarations) -> Iterator[User]:

@@ -100,7 +100,7 @@ METADATA: Final = {
     ),
     RECREATE_ANNOTATION: (
         "Annotation of an LldapUser with the reason `DeletedInLldap`, its `status.uuid`: the "
-        "operator creates the account again. `kubectl lldap recreate` sets the annotation."
+        "operator creates the account again. `kubectl lldap recreate NAME` sets it."
     ),
     SUCCESSOR_ANNOTATION: (
         "Annotation of an LldapUser or LldapGroup, `namespace/name`: the only object that takes "

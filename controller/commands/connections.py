@@ -33,6 +33,8 @@ class OperatorDeployment:
     image: str
     replicas: int
     ready_replicas: int
+    secrets: tuple[str, ...] = ()
+    """The names of the Secrets that its Pods mount."""
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"

@@ -3,8 +3,10 @@
 import argparse
 from collections.abc import Callable, Iterator
 
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.commands import command_line
 from controller.api.names import ACCOUNT_ANNOTATION
+from controller.commands.connections import listed
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
 from controller.configuration.config import CredentialsError
@@ -18,16 +20,19 @@ from controller.login.record import is_password_revoked
 from controller.ownership.binned import (
     Binned,
     binned,
+    claim_in_bin,
     describe_binned,
     describe_stay,
+    is_past_delay,
+    leftover_attributes,
     purge_command,
 )
-from controller.ownership.entries import Entry, claim_of, kind_of
+from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.returning import is_other_person
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.sessions import describe_deleted
 from informers import ApiFailure, RestClient
-from lldap import Client, LldapError, NotFound, User
+from lldap import Client, LldapError, NotFound, Target, User
 from lldap.errors import SessionsRemain
 from lldap.names import group_key
 from lldap.passwords import Passwords
@@ -62,6 +67,7 @@ class Purge:
         complain: Say | None = None,
     ) -> None:
         self._rules = rules
+        self._rest = rest
         self._kube = Kube(rest)
         self._secrets = Secrets(rest, self._kube)
         self._client = client
@@ -91,7 +97,12 @@ class Purge:
             return FAILED
         verb = "would be deleted" if dry_run else "was deleted"
         self._say(f"{describe_binned(entry, state)} of {state.mark.key} {verb} in lldap")
-        return 0 if not state.secret or self._delete_secret(state, dry_run=dry_run) else FAILED
+        done = [
+            self._delete_attribute(entry, each, dry_run=dry_run)
+            for each in leftover_attributes(entry, state)
+        ]
+        done.append(not state.secret or self._delete_secret(state, dry_run=dry_run))
+        return 0 if all(done) else FAILED
 
     def _find_user(self, name: str) -> Entry | None:
         try:
@@ -100,12 +111,12 @@ class Purge:
             return None
 
     def _find_group(self, name: str) -> Entry | None:
-        """Find the group of that former name that was deleted last, preferably one of ours."""
+        """Find the group by its former or present name: the last deleted, preferably ours."""
         states = ((each, binned(each)) for each in self._client.read_directory().groups)
         found = [
             (state.is_of(self._rules), state.deleted_at, group.id)
             for group, state in states
-            if state and group_key(state.name) == group_key(name)
+            if state and group_key(name) in {group_key(state.name), name_of(group)}
         ]
         return self._client.group(max(found)[-1]) if found else None
 
@@ -133,7 +144,7 @@ class Purge:
     def _claimants(self, entry: Entry, state: Binned) -> Iterator[Resource]:
         """Yield the objects that will restore the entry, also after a pause."""
         namespaces = {state.mark.namespace, state.successor.partition("/")[0]} - {""}
-        claim = entry.id if isinstance(entry, User) else group_key(state.name)
+        claim = claim_in_bin(entry, state)
         for namespace in filter(self._rules.watches, sorted(namespaces)):
             for each in map(Resource, self._kube.iter_objects(kind_of(entry).kind, namespace)):
                 uuid = each.recorded.get("uuid")
@@ -162,6 +173,38 @@ class Purge:
             self._client.delete_user(entry.id)
         else:
             self._client.delete_group(entry.id)
+
+    def _delete_attribute(self, entry: Entry, name: str, *, dry_run: bool) -> bool:
+        """Delete an attribute whose object has left that to the entry, unless it is in use."""
+        target = Target.USER if isinstance(entry, User) else Target.GROUP
+        try:
+            found = self._client.read_directory()
+            others = (
+                each
+                for each in (found.users if target is Target.USER else found.groups)
+                if each.id != entry.id
+            )
+            if self._is_declared(target, name) or any(
+                name in each.attributes and not is_past_delay(each) for each in others
+            ):
+                return True
+            if not dry_run:
+                self._client.delete_attribute(target, name)
+        except (ApiFailure, LldapError) as error:
+            self._complain(
+                f"attribute {name} is left for you to delete: {explain_probe(error).message}"
+            )
+            return False
+        self._say(f"attribute {name} {'would be' if dry_run else 'was'} deleted")
+        return True
+
+    def _is_declared(self, target: Target, name: str) -> bool:
+        return any(
+            (each.spec["target"].upper(), each.spec["attributeName"].lower()) == (target.name, name)
+            for namespace in self._rules.namespaces or [None]
+            for kind, each in listed(self._rest, namespace)
+            if kind is LLDAP_ATTRIBUTE_SCHEMA and instance_of(each.raw) == self._rules.instance
+        )
 
     def _delete_secret(self, state: Binned, *, dry_run: bool) -> bool:
         words = f"Secret {state.mark.namespace}/{state.secret}"

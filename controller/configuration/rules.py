@@ -29,6 +29,8 @@ class Rules:
     deletion_delay_seconds: float = 0.0
     recycle_bin_seconds: float = 0.0
     mass_deletion_threshold: int = 0
+    mass_deletion_seconds: float | None = None
+    """Within so long deletions count together. None is the deletion delay."""
     recreate_deleted_accounts: bool = True
 
     @classmethod

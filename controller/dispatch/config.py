@@ -4,7 +4,13 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
-from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION, RECONCILING, STALLED
+from controller.api import (
+    BUILT_IN_ANNOTATION,
+    DRY_RUN_ANNOTATION,
+    PAUSED_ANNOTATION,
+    RECONCILING,
+    STALLED,
+)
 from controller.api.reasons import PROGRESSING_SECONDS, Reason
 from controller.dispatch.errors import closes_gate, explain, explain_probe, quiet_retries
 from controller.dispatch.gate import Gate
@@ -139,6 +145,8 @@ class _GateBreaker:
         expiry = expiry_of(resource)
         verified = ready_of(resource.recorded).get("reason") == Reason.VERIFIED
         if self.mirror.loaded or (verified and expiry and expiry <= self.clock.now()):
+            return False
+        if self.gate.outage and BUILT_IN_ANNOTATION in resource.annotations:
             return False
         self.gate.wait((resource.kind, resource.key))
         return True

@@ -11,6 +11,7 @@ from controller.process.clock import Clock
 
 PROBE_SECONDS = (1.0, 5.0)  # between two probes: soon after a restart, yet no storm of logins
 CHECK_SECONDS = 5.0  # while open: an lldap that was replaced, or rights that are gone
+OUTAGE_SECONDS = 15.0  # A shorter one, such as a restart of lldap, is in no idle object's status.
 
 _LOG = logging.getLogger("controller.dispatch.gate")
 
@@ -47,7 +48,7 @@ class Gate:
         self._random = random
         self.probed = False  # whether the first probe has ended, well or not
         self._looked = clock.monotonic()  # when the last probe or check ended
-        self._opened_at = clock.monotonic()
+        self._opened_at = self._closed_at = clock.monotonic()
         self._wake: Callable[[], None] = lambda: None
         self._jobs_while_open: Sequence[Job] = ()
         self._jobs: Sequence[Job] = ()
@@ -74,6 +75,15 @@ class Gate:
         """Whether lldap can be worked with."""
         return self._closed is None
 
+    @property
+    def outage(self) -> str:
+        """Why lldap has not been usable for a while, or nothing."""
+        closed, has_lasted = (
+            self._closed,
+            self._clock.monotonic() >= self._closed_at + OUTAGE_SECONDS,
+        )
+        return closed.message if closed is not None and has_lasted else ""
+
     def check(self, key: WorkKey) -> None:
         """Return if lldap can be worked with, else raise why not. `key` is queued when it can."""
         with self._lock:
@@ -99,6 +109,8 @@ class Gate:
     def close(self, error: ReasonedError) -> None:
         """Stop work for lldap until a probe succeeds."""
         with self._lock:
+            if self._closed is None:
+                self._closed_at = self._clock.monotonic()
             before, self._closed = self._closed, error
         if before is None and self._clock.monotonic() >= self._opened_at + CHECK_SECONDS:
             self._wake()

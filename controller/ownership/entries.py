@@ -6,7 +6,7 @@ from controller.configuration.rules import Rules
 from controller.harness import Resource, bounded
 from controller.kubernetes.cache import targets_of
 from lldap import Group, User
-from lldap.names import BUILT_IN_GROUPS, group_key
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key
 
 SHOWN_NAME_BYTES = 128  # of a group's name in a message, which has to say more than that
 DISABLED_DOMAIN = "@disabled.invalid"
@@ -56,6 +56,11 @@ def virtual_groups(rules: Rules) -> dict[str, str]:
         f"{rules.virtual_group_namespace}/{virtual_name(rules.instance, group)}": group
         for group in sorted(BUILT_IN_GROUPS)
     }
+
+
+def admin_group_key(rules: Rules) -> str:
+    """Return `namespace/name` of the object of lldap_admin."""
+    return f"{rules.virtual_group_namespace}/{virtual_name(rules.instance, LLDAP_ADMIN)}"
 
 
 def is_built_in(group: str) -> bool:

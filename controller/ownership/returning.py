@@ -105,18 +105,15 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
     return fail(Reason.CONFLICT, words, after=after)
 
 
-def restore_advice(mirror: Mirror, kind: Kind, name: str, namespace: str) -> str:
-    """Say how to get back what a name meant, if that is in the recycle bin. Else return "".
-
-    A group that has given up its name concerns only its own namespace.
-    """
+def restore_advice(mirror: Mirror, kind: Kind, name: str) -> str:
+    """Say how to get back what a name meant, if that is in the recycle bin. Else return ""."""
     named = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     found: Sequence[Entry] = [named] if named else []
     if named is None and kind is not LLDAP_USER:
         found = binned_groups(mirror, name)
     for entry in found:
         state = binned(entry)
-        if state is not None and (entry is named or state.mark.namespace == namespace):
+        if state is not None:
             again = f"apply {kind.kind} {state.mark.key} again"
             return f"{describe_stay(entry, state)}. To restore it, {again}"
     return ""

@@ -46,6 +46,15 @@ NAMES = re.compile(
     r"\b(?:(?:LLDAP|RESYNC|LEADER|LEASE|METRICS|LOG|POD|WATCH)_[A-Z_]+|lldap_operator_\w+)\b"
 )
 LISTS = [DOCS / "reference" / name for name in ("configuration.md", "metrics.md")]
+OF_LLDAP_AND_TESTS = {
+    "LLDAP_FORCE_LDAP_USER_PASS_RESET",
+    "LLDAP_FORCE_UPDATE_PRIVATE_KEY",
+    "LLDAP_LDAP_USER_DN",
+    "LLDAP_LDAP_USER_EMAIL",
+    "LLDAP_LDAP_USER_PASS",
+    "LLDAP_SERVERS",
+    "LLDAP_VERBOSE",
+}
 SUFFIX = re.compile(r"_(?:bucket|sum|count)$")
 
 
@@ -55,5 +64,6 @@ def test_pages_name_variables_and_metrics_that_there_are():
     named = {name for page in others for name in NAMES.findall(page.read_text())}
     # The secrets of a CI job are not variables of the operator.
     named -= {name for page in others for name in re.findall(r"secrets\.(\w+)", page.read_text())}
+    named -= OF_LLDAP_AND_TESTS
     assert len(named) > 25
     assert not {name for name in named if name not in known and SUFFIX.sub("", name) not in known}

@@ -16,6 +16,7 @@ from controller.api.names import (
     GRANTS_ATTRIBUTE,
     PASSWORD_ATTRIBUTE,
     PASSWORD_REVOKED_ANNOTATION,
+    RECREATE_ANNOTATION,
     RESET_PASSWORD_ANNOTATION,
     SECRET_NAME_ANNOTATION,
     SUCCESSOR_ANNOTATION,
@@ -181,6 +182,7 @@ _METADATA = {
         {PAUSED_ANNOTATION: "true"},
         {RECONCILE_AT_ANNOTATION: "now"},
         {RESET_PASSWORD_ANNOTATION: "now"},
+        {RECREATE_ANNOTATION: "any"},
         *(
             {SUCCESSOR_ANNOTATION: each}
             for each in ("team-b/victim", "team-b/victims", "a b/../\n")

@@ -1,9 +1,15 @@
 """A bed with the shipped setup for one admin, and what that admin does."""
 
-from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+import io
+from contextlib import redirect_stderr, redirect_stdout
+from importlib import import_module
+from types import SimpleNamespace
+
+from controller.commands.table import COMMANDS
 from controller.ownership.binned import binned_entries
 from tests.support import docsetups
 from tests.support.bed import Bed
+from tests.support.commandline import BedServers, parse, settings_of
 
 USER, GROUP = "LldapUser", "LldapGroup"
 PAST_THE_DELAY = 400
@@ -41,8 +47,22 @@ def held(bed):
     return {name for name, (_, state) in in_bin(bed).items() if state.held}
 
 
+def command(bed, *words):
+    """Run a command with the settings for one admin. Return its exit code and both streams."""
+
+    def wait_for_operator(_condition, seconds):
+        bed.clock.advance(seconds)
+        bed.settle()
+
+    arguments, clock = parse(*words), bed.clock
+    servers = BedServers(bed, arguments, docsetups.ONE_ADMIN | settings_of(bed))
+    servers.clock = SimpleNamespace(
+        now=clock.now, monotonic=clock.monotonic, wait=wait_for_operator
+    )
+    module = import_module(f"controller.commands.{COMMANDS[words[0]].module}")
+    with redirect_stdout(io.StringIO()) as said, redirect_stderr(said):
+        return module.main(arguments, servers), said.getvalue()
+
+
 def confirm(bed, *names):
-    for name in names:
-        entry, state = in_bin(bed)[name]
-        values = {RECYCLE_BIN_ATTRIBUTE: state.confirm(bed.clock.now()).values()}
-        bed.operator.directory.client.update_user(entry.id, insert=values)
+    assert command(bed, "deletions", "--confirm", *names)[0] == 0

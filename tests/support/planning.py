@@ -62,9 +62,9 @@ def report(bed, objects, *flags):
 
 
 def lines(bed, objects, *flags, **options):
-    """The lines of a plan without columns, and without the line that all changes have."""
+    """The lines of a plan without columns."""
     text = plan(bed, objects, *flags, **options)[1]
-    return [" ".join(line.split()) for line in text.splitlines() if "admission" not in line]
+    return [" ".join(line.split()) for line in text.splitlines()]
 
 
 def apply(bed, objects):

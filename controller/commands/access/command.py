@@ -17,6 +17,7 @@ from controller.commands.sources import Sources, connect_sources
 from controller.commands.words import printable, quoted
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import ReasonedError
+from controller.ownership.binned import binned, binned_groups, describe_stay
 from informers import ApiFailure
 from lldap import LldapError
 
@@ -77,6 +78,10 @@ def _lines(declared: Declarations, arguments: argparse.Namespace) -> Iterator[st
     if arguments.user is not None and (user := mirror.user(arguments.user)) is None:
         raise _unknown("user", arguments.user, (each.id for each in mirror.users()))
     if arguments.group is not None and (group := mirror.group_by_name(arguments.group)) is None:
+        for each in binned_groups(mirror, arguments.group):
+            if state := binned(each):
+                again = f"To restore it, apply LldapGroup {state.mark.key} again"
+                raise UnknownNameError(f"{describe_stay(each, state)}. {again}")
         raise _unknown("group", arguments.group, (each.display_name for each in mirror.groups()))
     rows = build_report(declared, user, group)
     if arguments.output != "text":

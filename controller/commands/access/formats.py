@@ -74,7 +74,7 @@ def membership_table(rows: Iterable[Row], *, users: bool, groups: bool) -> Itera
         why = "in no group" if row.group is None else "; ".join(row.reasons)
         until = f"{row.until.astimezone(datetime.UTC):%Y-%m-%d %H:%M} UTC" if row.until else ""
         lines.append((_marked(row.user, row.user_state), group, why, until))
-    return _table([line[shown] if groups else (line[0], *line[2:]) for line in lines])
+    return table([line[shown] if groups else (line[0], *line[2:]) for line in lines])
 
 
 def undeclared_table(entries: Iterable[Undeclared]) -> Iterator[str]:
@@ -90,7 +90,7 @@ def undeclared_table(entries: Iterable[Undeclared]) -> Iterator[str]:
                 ", ".join(map(_name, each.related)),
             )
         )
-    return _table(lines)
+    return table(lines)
 
 
 def _marked(name: str, state: str) -> str:
@@ -102,7 +102,8 @@ def _name(name: str) -> str:
     return quoted(name) if _AMBIGUOUS.search(name) else name
 
 
-def _table(lines: Sequence[Sequence[str]]) -> Iterator[str]:
+def table(lines: Sequence[Sequence[str]]) -> Iterator[str]:
+    """Yield the lines with their cells in columns."""
     columns = range(len(lines[0]))
     widths = [max(width(printable(line[column])) for line in lines) for column in columns]
     for line in lines:

@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from controller.access.declarations import Declarations
 from controller.access.generated import is_generated
 from controller.access.grants import Source
+from controller.access.lockout import seems_locked_out
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights, has_no_object
 from controller.access.specs import (
     allows,
     group_name_of,
-    has_disabled_address,
     has_expired,
     is_exact,
     spares,
@@ -21,9 +21,8 @@ from controller.access.specs import (
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, is_suspended
-from controller.login.record import is_password_revoked, read_record
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned
+from controller.ownership.binned import binned, binned_groups
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from lldap import Group, User
 from lldap.names import group_key
@@ -31,6 +30,7 @@ from lldap.names import group_key
 BY_HAND = "added in lldap"
 DISABLED = "disabled"
 IN_RECYCLE_BIN = "in the recycle bin"
+HELD = "its deletion is held, and it still gives access"
 OBJECT_DELETED = "its object was deleted, and it can still log in"
 
 _SOURCES = {
@@ -77,7 +77,7 @@ def build_report(
         elif rows:
             yield from (row for _, row in rows)
         else:
-            yield Row(user=each.id, user_state=_state(declared, each))
+            yield Row(user=each.id, user_state=_state(each))
 
 
 def find_undeclared(declared: Declarations) -> list[Undeclared]:
@@ -102,7 +102,7 @@ def find_undeclared(declared: Declarations) -> list[Undeclared]:
             Undeclared(
                 kind=kind,
                 name=name,
-                state="the operator's account" if is_own else _undeclared_state(declared, each),
+                state="the operator's account" if is_own else _undeclared_state(each),
                 is_privileged=is_privileged,
                 related=tuple(sorted(related)),
             )
@@ -118,7 +118,7 @@ def _rows_of(declared: Declarations, user: User) -> list[tuple[int | None, Row]]
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
     if any(each.id not in plan.facts.groups for each in named):
         plan = plan_access(declared, user, [*(each.group for each in plan.decisions), *named])
-    ends, state = _ends(declared, plan, memberships), _state(declared, user)
+    ends, state = _ends(declared, plan, memberships), _state(user)
     rows: list[tuple[int | None, Row]] = []
     for decision in plan.decisions:
         group = decision.group
@@ -129,7 +129,7 @@ def _rows_of(declared: Declarations, user: User) -> list[tuple[int | None, Row]]
                 user=user.id,
                 user_state=state,
                 group=group.display_name,
-                group_state=_state(declared, group),
+                group_state=_state(group),
                 is_member=is_member,
                 reasons=tuple(dict.fromkeys(_reasons(plan, decision))),
                 until=ends.get(group.id),
@@ -161,11 +161,13 @@ def _refused_rows(
         if key in answered or (group and group.id in shown):
             continue
         why = _why_refused(declared, group, [source for _, source, _ in requests])
+        if group is None and binned_groups(declared.mirror, key):
+            why = f", since the group is {IN_RECYCLE_BIN}"
         row = Row(
             user=user.id,
-            user_state=_state(declared, user),
+            user_state=_state(user),
             group=group.display_name if group else requests[0][2],
-            group_state=_state(declared, group) if group else "",
+            group_state=_state(group) if group else "",
             reasons=(*(text for text, _, _ in requests), f"not added yet{why}"),
         )
         yield (group.id if group else None), row
@@ -248,18 +250,14 @@ def _describe(plan: AccessPlan, answer: Answer) -> str:
     return text + (" (kept since the upgrade)" if answer.is_outdated else "")
 
 
-def _undeclared_state(declared: Declarations, entry: Entry) -> str:
-    state = _state(declared, entry)
+def _undeclared_state(entry: Entry) -> str:
+    state = _state(entry)
     if state or not isinstance(entry, User) or last_owner(entry) is None:
         return state
-    return DISABLED if has_disabled_address(entry) else OBJECT_DELETED
+    return OBJECT_DELETED
 
 
-def _state(declared: Declarations, entry: Entry) -> str:
-    if binned(entry) is not None:
-        return IN_RECYCLE_BIN
-    if not isinstance(entry, User) or not has_disabled_address(entry):
-        return ""
-    # A release before 0.3.0 disables an account without a record.
-    is_older = read_record(entry) is None and declared.account(entry).disabled
-    return DISABLED if is_older or is_password_revoked(entry) else ""
+def _state(entry: Entry) -> str:
+    if (state := binned(entry)) is not None:
+        return HELD if state.held else IN_RECYCLE_BIN
+    return DISABLED if isinstance(entry, User) and seems_locked_out(entry) else ""

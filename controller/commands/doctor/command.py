@@ -27,7 +27,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
     """Run all checks and return the exit code, 1 for a fault. Raises ConfigError."""
-    config, findings = servers.config, Findings(say)
+    config, findings = servers.config, Findings()
     if config.lldap_password_hash_key_file is None:
         found = "without it, the status of each LldapUser holds an unkeyed hash of its password"
         fix = "write 32 random bytes into a file and its path into this variable"
@@ -36,14 +36,20 @@ def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
         found = "it is Always, so any LldapUser can take over an account without an owner"
         fix = "remove the setting; an object that then says NotAdopted names a command for it"
         findings.note("LLDAP_ADOPTION", found, fix)
+    if config.lldap_recreate_deleted_accounts and not config.lldap_mass_deletion_threshold:
+        found = "`setup: one-admin` guards a single admin against slips: see docs/run/settings.md"
+        findings.note("setup", found)
     client, rest = servers.client, servers.rest
-    directory = check_lldap(config, client, findings)
+    directory = check_lldap(config, client, findings, servers.operator)
     if directory is not None:
         check_polling(config, client, directory, findings, servers.clock)
         check_passwords(servers.session, servers.credentials, findings)
     check_base_dn(config, servers.reach, findings)
     if servers.operator:
-        check_deployment(servers.operator, config, rest, findings)
+        check_deployment(
+            servers.operator, config, rest, findings, reaches_lldap=directory is not None
+        )
     ClusterChecks(servers, directory, findings).run()
-    say(findings.summary)
-    return 1 if findings.wrongs else 0
+    for line in findings.lines(verbose=bool(servers.flags.get("verbose"))):
+        say(line)
+    return int(findings.needs_attention if servers.flags.get("strict") else findings.wrongs > 0)

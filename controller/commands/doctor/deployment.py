@@ -11,6 +11,7 @@ from controller.api.reasons import Reason
 from controller.commands.connections import OperatorDeployment, listed
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config
+from controller.dispatch.gate import OUTAGE_SECONDS
 from controller.harness import ready_of
 from controller.kubernetes.resource import instance_of
 from controller.version import VERSION
@@ -20,7 +21,12 @@ _CONNECTION = "the operator's connection"
 
 
 def check_deployment(
-    operator: OperatorDeployment, config: Config, rest: RestClient, findings: Findings
+    operator: OperatorDeployment,
+    config: Config,
+    rest: RestClient,
+    findings: Findings,
+    *,
+    reaches_lldap: bool,
 ) -> None:
     """Check that the operator runs, in this version, and that it reaches lldap."""
     kubectl = f"kubectl -n {operator.namespace}"
@@ -39,13 +45,15 @@ def check_deployment(
         findings.ok("operator", f"{operator} has {ready}")
         in_the_pod = f"{kubectl} exec deployment/{operator.name} -- lldap-operator doctor"
         try:
-            _check_connection(config, rest, findings, in_the_pod)
+            _check_connection(config, rest, findings, in_the_pod, reaches_lldap=reaches_lldap)
         except ApiFailure as error:
             findings.unknown(_CONNECTION, str(error), in_the_pod)
 
 
-def _check_connection(config: Config, rest: RestClient, findings: Findings, fix: str) -> None:
-    """Look at the objects of the built-in groups, which exist once the operator has read lldap."""
+def _check_connection(
+    config: Config, rest: RestClient, findings: Findings, fix: str, *, reaches_lldap: bool
+) -> None:
+    """Look at the objects of the built-in groups, of which one reports a lasting outage."""
     states = [
         ready
         for kind, each in listed(rest, config.lldap_virtual_group_namespace)
@@ -55,7 +63,12 @@ def _check_connection(config: Config, rest: RestClient, findings: Findings, fix:
     failed = [each for each in states if each.get("reason") == Reason.LLDAP_UNAVAILABLE]
     if failed:
         findings.wrong(_CONNECTION, f"its groups report: {failed[0].get('message')}", fix)
+    elif refused := [each for each in states if each.get("reason") == Reason.FORBIDDEN]:
+        findings.attention(_CONNECTION, f"its groups report: {refused[0].get('message')}", fix)
+    elif not reaches_lldap:
+        found = f"its token may still work, and it reports a failure after {OUTAGE_SECONDS:g} s"
+        findings.unknown(_CONNECTION, found, "run doctor again in a minute")
     elif states:
-        findings.ok(_CONNECTION, "none of its groups reports that lldap is unavailable")
+        findings.ok(_CONNECTION, "it reports no failure to use lldap")
     else:
         findings.unknown(_CONNECTION, "it has not read lldap's built-in groups yet", fix)

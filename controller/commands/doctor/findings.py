@@ -1,18 +1,23 @@
 """The lines that `doctor` prints."""
 
-from collections.abc import Callable
+from collections.abc import Iterator
 
 from controller.commands.words import counted, printable
 
+_ORDER = ("WRONG", "attention", "unknown", "note", "ok")
+_ALWAYS_SHOWN = frozenset({"lldap", "operator", "the operator's connection"})
+
 
 class Findings:
-    """Prints each finding with its remedy, and counts the faults."""
+    """Collects each finding with its remedy, and counts the faults."""
 
-    def __init__(self, say: Callable[[str], None]) -> None:
+    def __init__(self) -> None:
         self.wrongs = self.unknowns = 0
         self.troubled = 0
-        """The objects that are not Ready or lack a group. They do not change the exit code."""
-        self._say = say
+        """The objects that are not Ready or lack a group. Only --strict fails for them."""
+        self.alarms = 0
+        """The other findings that need attention."""
+        self._found: list[tuple[str, str, str, str]] = []
 
     def ok(self, subject: str, found: str) -> None:
         """Report a check that passed."""
@@ -21,6 +26,12 @@ class Findings:
     def note(self, subject: str, found: str, fix: str = "") -> None:
         """Report something that works, but that an administrator should know."""
         self._tell("note", subject, found, fix)
+
+    def attention(self, subject: str, found: str, fix: str = "", *, objects: int = 0) -> None:
+        """Report something that waits for an administrator, or so many `objects` that do."""
+        self.troubled += objects
+        self.alarms += not objects
+        self._tell("attention", subject, found, fix)
 
     def wrong(self, subject: str, found: str, fix: str) -> None:
         """Report a fault, which makes the exit code 1."""
@@ -38,17 +49,36 @@ class Findings:
         self._tell("unknown", subject, found, fix)
 
     @property
-    def summary(self) -> str:
-        """The last line of the output."""
-        verb = "needs" if self.troubled == 1 else "need"
-        attention = f"{counted(self.troubled, 'object')} {verb} attention"
-        if not (self.wrongs or self.unknowns):
-            return f"the setup is right, but {attention}" if self.troubled else "nothing is wrong"
-        parts = [f"{self.wrongs} wrong"]
-        parts += [f"{self.unknowns} not checked"] if self.unknowns else []
-        return ", ".join([*parts, attention] if self.troubled else parts)
+    def needs_attention(self) -> bool:
+        """Whether --strict fails."""
+        return bool(self.wrongs or self.troubled or self.alarms)
 
-    def _tell(self, verdict: str, subject: str, found: str, fix: str = "") -> None:
-        self._say(printable(f"{verdict:8}{subject}: {found}"))
-        if fix:
-            self._say(printable(f"{'':8}-> {fix}"))
+    def lines(self, *, verbose: bool) -> Iterator[str]:
+        """Yield the worst findings first, and the summary last."""
+        for rank, subject, found, fix in sorted(self._found, key=lambda e: _ORDER.index(e[0])):
+            if verbose or rank != "ok" or subject in _ALWAYS_SHOWN:
+                yield printable(f"{'note' if rank == 'attention' else rank:8}{subject}: {found}")
+                if fix:
+                    yield printable(f"{'':8}-> {fix}")
+        yield self._summarize()
+
+    def _summarize(self) -> str:
+        counts = {"object": self.troubled, "finding": self.alarms}
+        what = " and ".join(counted(number, thing) for thing, number in counts.items() if number)
+        attention = what and f"{what} {'needs' if sum(counts.values()) == 1 else 'need'} attention"
+        if not (self.wrongs or self.unknowns):
+            # A finding may be about a setting, so only objects leave the setup in the clear.
+            return (
+                f"the setup is right, but {attention}"
+                if what and not self.alarms
+                else attention or "nothing is wrong"
+            )
+        parts = [
+            f"{self.wrongs} wrong",
+            self.unknowns and f"{self.unknowns} not checked",
+            attention,
+        ]
+        return ", ".join(map(str, filter(None, parts)))
+
+    def _tell(self, rank: str, subject: str, found: str, fix: str = "") -> None:
+        self._found.append((rank, subject, found, fix))

@@ -2,15 +2,17 @@
 
 from collections import defaultdict
 
+from controller.access.formergroups import is_former_object
 from controller.access.generated import is_generated
+from controller.access.lockout import seems_locked_out
 from controller.access.privileges import gives_rights
-from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_MEMBERSHIP, MARK_ATTRIBUTE, READY, Kind
-from controller.api.commands import command_line, purge_command
+from controller.api.commands import command_line
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, GROUPS_READY
 from controller.commands.connections import (
     listed,
 )
+from controller.commands.doctor import logins, recyclebin, undone
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.marks import invited, marked, words_of
@@ -24,12 +26,7 @@ from controller.kubernetes.resource import instance_of, service
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import (
     binned,
-    binned_entries,
-    describe_binned,
-    describe_stay,
-    format_time,
 )
-from controller.ownership.entries import Entry, kind_of
 from controller.ownership.mark import Mark, mark_of
 from informers import ApiFailure, StatusError, StatusKind
 from lldap import (
@@ -64,16 +61,27 @@ class ObjectChecks:
         else:
             self._finalizers(objects, rules)
         self._unserved(subject, objects)
+        served = [
+            each
+            for _, each in objects
+            if instance_of(each.raw) == rules.instance and rules.watches(each.namespace)
+        ]
+        if self._directory is not None:
+            recyclebin.check_recycle_bin(self._directory, rules, self._findings)
+            logins.check_logins(self._directory, served, rules, self._findings)
+        self._former_namespace(served, rules)
         self._conditions(objects, rules)
+        undone.check_undone_changes(
+            served, self._directory, self._servers.clock.now(), self._findings
+        )
         uids = {resource.uid for _, resource in objects}
         self._marks(uids, rules)
         self._invitations(rules)
         self._left_behind(uids, rules)
-        self._recycle_bin(rules)
         self._privileged_accounts(uids, rules)
         if self._directory is not None:
             for shared in describe_shared_ids([*self._directory.users, *self._directory.groups]):
-                self._findings.note("Unix ids", shared, ADVICE)
+                self._findings.attention("Unix ids", shared, ADVICE)
             ours = (each for _, each in objects if instance_of(each.raw) == rules.instance)
             check_server_key(ServerKey(self._servers.session), ours, self._findings)
 
@@ -113,6 +121,18 @@ class ObjectChecks:
         else:
             self._findings.ok(subject, "an operator serves each of them")
 
+    def _former_namespace(self, objects: list[Resource], rules: Rules) -> None:
+        former = [each for each in objects if is_former_object(rules, each)]
+        for namespace in sorted({each.namespace for each in former}):
+            names = " ".join(each.name for each in former if each.namespace == namespace)
+            self._findings.attention(
+                "LLDAP_VIRTUAL_GROUP_NAMESPACE",
+                f"it is {rules.virtual_group_namespace}, but it was {namespace} before",
+                "if an upgrade has dropped the Helm value setup or virtualGroupNamespace, give it "
+                "again. If the present value is right, copy any allowedNamespaces to the objects "
+                f"there, and run `kubectl -n {namespace} delete lldapgroup {names}`",
+            )
+
     def _conditions(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
         """List this operator's objects that are not Ready or lack a group."""
         found = [
@@ -121,16 +141,17 @@ class ObjectChecks:
             if instance_of(resource.raw) == rules.instance and rules.watches(resource.namespace)
             # The LldapUser speaks for the memberships of its spec.groups.
             if not (kind is LLDAP_MEMBERSHIP and is_generated(resource))
+            if not is_former_object(rules, resource)
             if (trouble := _trouble_of(resource))
         ]
-        self._findings.troubled += len(found)
         for subject, trouble in found[:SHOWN]:
-            self._findings.note(subject, trouble)
+            self._findings.attention(subject, trouble, objects=1)
         if len(found) > SHOWN:
-            self._findings.note(
+            self._findings.attention(
                 "objects",
                 f"{len(found) - SHOWN} more are not Ready or lack a group",
                 "`kubectl get lldap --all-namespaces` lists all objects",
+                objects=len(found) - SHOWN,
             )
         elif not found:
             self._findings.ok("objects", "each is Ready, and no user lacks a group")
@@ -154,11 +175,11 @@ class ObjectChecks:
         found = []
         for user in self._directory.users if self._directory else ():
             former = last_owner(user)
-            is_locked_out = binned(user) or has_disabled_address(user)
-            if former and not is_locked_out and not _has_object(user, uids, rules):
+            is_dealt_with = binned(user) or seems_locked_out(user)
+            if former and not is_dealt_with and not _has_object(user, uids, rules):
                 found.append(f"{user.id} ({former.key})")
         if found:
-            self._findings.note(
+            self._findings.attention(
                 "accounts whose object was deleted",
                 f"they can still log in: {list_names(sorted(found))}",
                 "to lock one out, apply its LldapUser again with disabled: true. To keep it "
@@ -181,36 +202,6 @@ class ObjectChecks:
             self._findings.note(
                 "marks", f"owned by objects that no longer exist: {list_names(dead)}", fix
             )
-
-    def _recycle_bin(self, rules: Rules) -> None:
-        """Name each entry in the recycle bin, with its times."""
-        if self._directory is None:
-            return
-        entries: list[Entry] = [*self._directory.users, *self._directory.groups]
-        found = binned_entries(entries, rules)
-        for entry, state in sorted(found, key=lambda each: each[1].delete_at):
-            locked = "disabled" if isinstance(entry, User) else "renamed"
-            when = (
-                "" if state.is_locked_out else f"to be {locked} at {format_time(state.lock_out_at)}"
-            )
-            words = f"{when or locked}, to be deleted at {format_time(state.delete_at)}"
-            purge = purge_command(kind_of(entry), state.name, rules.instance)
-            self._findings.note(
-                "recycle bin",
-                f"{describe_binned(entry, state)} of {state.mark.key}: {words}",
-                f"apply its object to restore it, or delete it at once with {purge}",
-            )
-        states = ((entry, binned(entry)) for entry in entries)
-        others = [(entry, state) for entry, state in states if state and not state.is_of(rules)]
-        for entry, state in others:
-            advice = "the operator there restores or deletes it"
-            if state.mark.instance == rules.instance:
-                advice += "; if that cluster is gone, add it to LLDAP_DEAD_CLUSTERS"
-            self._findings.note("recycle bin", describe_stay(entry, state), advice)
-        if found:
-            self._findings.note("recycle bin", f"entries: {len(found)}")
-        elif rules.recycle_bin_seconds and not others:
-            self._findings.ok("recycle bin", "it is empty")
 
     def _privileged_accounts(self, uids: set[str], rules: Rules) -> None:
         """Name the members of built-in groups that no LldapUser manages."""

@@ -28,7 +28,9 @@ def check_polling(
         findings.unknown("polling", explain_probe(error).message, "run doctor again")
         return
     seconds = clock.monotonic() - began
-    interval = poll_interval(seconds, shortest=shortest, resync_seconds=resync)
+    interval = poll_interval(
+        seconds, shortest=shortest, resync_seconds=resync, has_photos=client.photo_bytes > 0
+    )
     words = (
         every_resync if interval >= resync else f"lldap is polled every {round(interval, 1):g} s"
     )

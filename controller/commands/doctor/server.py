@@ -6,6 +6,7 @@ from controller.access.grants import GRANTS_SHAPE
 from controller.api import MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE
 from controller.commands.connections import (
+    OperatorDeployment,
     opaque_clients,
     whole_directory,
 )
@@ -64,13 +65,18 @@ _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
 }
 
 
-def check_lldap(config: Config, client: Client, findings: Findings) -> Directory | None:
+def check_lldap(
+    config: Config, client: Client, findings: Findings, operator: OperatorDeployment | None
+) -> Directory | None:
     """Check the login, and return what lldap holds if that can be read."""
     name = config.lldap_admin_username
     try:
         directory = whole_directory(client, name)
     except (LldapError, CredentialsError) as error:
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
+        if fix is _AGREE and operator and operator.secrets:
+            names = " or ".join(f"{operator.namespace}/{each}" for each in operator.secrets)
+            fix = fix.replace("the Secret", f"the Secret {names}")
         findings.wrong(subject, _describe(error), fix)
         return None
     found = f"{len(directory.users)} users and {len(directory.groups)} groups"

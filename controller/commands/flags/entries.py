@@ -56,3 +56,24 @@ def add_purge(parser: argparse.ArgumentParser) -> None:
     which.add_argument("--user", metavar="NAME", help="The username of the account.")
     which.add_argument("--group", metavar="NAME", help="The name that the group had.")
     parser.add_argument("--dry-run", action="store_true", help="Only say what would be deleted.")
+
+
+def add_doctor(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `doctor`."""
+    parser.add_argument(
+        "--strict", action="store_true", help="Exit with 1 whenever something needs attention."
+    )
+    parser.add_argument("--verbose", action="store_true", help="Also list the checks that pass.")
+
+
+def add_deletions(parser: argparse.ArgumentParser) -> None:
+    """Add the flags of `deletions`."""
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument(
+        "--confirm",
+        nargs="+",
+        action="extend",
+        metavar="NAME",
+        help="Let these go on: alice, or user/alice and group/alice if both are held.",
+    )
+    which.add_argument("--confirm-all", action="store_true", help="Let all go on.")

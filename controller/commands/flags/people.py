@@ -38,6 +38,18 @@ def add_create(parser: argparse.ArgumentParser) -> None:
 def add_account(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of a command that finds an LldapUser and waits for the operator."""
     parser.add_argument("name", metavar="NAME", help="The username in lldap.")
+    _add_search(parser)
+
+
+def add_recreate(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `recreate`."""
+    which = parser.add_mutually_exclusive_group(required=True)
+    which.add_argument("names", nargs="*", default=[], metavar="NAME", help="Usernames in lldap.")
+    which.add_argument("--all", action="store_true", help="All that say DeletedInLldap.")
+    _add_search(parser)
+
+
+def _add_search(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "-n",
         "--namespace",

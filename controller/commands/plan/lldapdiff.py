@@ -14,6 +14,8 @@ from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
 from lldap.picture import Picture
 
+HELD = "held until you confirm"
+
 _E = TypeVar("_E", User, Group)
 
 
@@ -43,7 +45,10 @@ def _removal(word: str, old: _E, new: _E | None) -> Entry:
     if new is None:
         what = "account" if isinstance(old, User) else "group"
         return Entry(word, name, Action.DELETE, steps=[f"delete the {what}"])
-    return Entry(word, name, Action.DELETE, steps=[] if state else ["move to the recycle bin"])
+    steps = [] if state else ["move to the recycle bin"]
+    if (now := binned(new)) and now.held and not (state and state.held):
+        steps.append(HELD)
+    return Entry(word, name, Action.DELETE, steps=steps)
 
 
 def _diff_schemas(before: Picture, after: Picture) -> Iterator[Entry]:

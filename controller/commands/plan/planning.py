@@ -6,8 +6,10 @@ from dataclasses import replace
 from typing import Final
 
 from controller.api import KINDS, LLDAP_USER
+from controller.api.commands import command_line
 from controller.api.reasons import Reason
-from controller.commands.plan.lldapdiff import diff_lldap
+from controller.commands.plan.lldapdiff import HELD, diff_lldap
+from controller.commands.plan.losses import add_deleted_secrets, mark_last_admins
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
 from controller.commands.plan.pruning import Scope
@@ -63,7 +65,7 @@ def _simulate(
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
     unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
     plan = Plan(
-        changes=_find_changes(staging, simulation, unseen),
+        changes=_find_changes(staging, simulation, unseen, sources.rules.own_user),
         blocked=list(map(staging.assumed.without_advice, find_blocked(staging))),
         warnings=sorted(simulation.warnings | staging.warnings),
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
@@ -72,6 +74,11 @@ def _simulate(
     after = simulation.lldap.picture
     shared = describe_shared_ids([*after.users.values(), *after.groups.values()])
     plan.warnings.extend(f"{each}: {ADVICE}" for each in shared)
+    if any(HELD in each.steps for each in plan.changes):
+        plan.warnings.append(
+            "held accounts can still log in, and held groups keep their members, until you confirm "
+            f"with {command_line('deletions', instance=sources.rules.instance)}"
+        )
     if is_outdated:
         plan.unknown.append(
             "which of these changes are yours: objects kept changing while they were read. Plan "
@@ -80,7 +87,9 @@ def _simulate(
     return staging, _with_doubtful_dependencies(plan) if staging.left_out else plan
 
 
-def _find_changes(staging: Staging, simulation: Simulation, unseen: dict[str, str]) -> list[Entry]:
+def _find_changes(
+    staging: Staging, simulation: Simulation, unseen: dict[str, str], own_user: str
+) -> list[Entry]:
     before, after = simulation.before, simulation.lldap.picture
     objects = (each for kind in KINDS for each in staging.cluster.objects[kind.kind].values())
     changes = _merged(
@@ -92,6 +101,8 @@ def _find_changes(staging: Staging, simulation: Simulation, unseen: dict[str, st
     )
     for entry in changes:
         entry.privileged |= entry.action is not Action.DELETE and is_privileged(entry, after)
+    mark_last_admins(changes, staging, before, after, own_user)
+    add_deleted_secrets(changes, staging)
     order = list(Action)
     return sorted(changes, key=lambda e: (order.index(e.action), e.privileged, e.type, e.name))
 
@@ -130,8 +141,6 @@ def _unknowns(
     is_signed = any(Resource(each).recorded.get("seal") for each in staging.before.values())
     if is_signed and sources.hash_key is None:
         yield "what only a signed status records: LLDAP_PASSWORD_HASH_KEY_FILE is not set"
-    if any(map(staging.is_changed, (*staging.declared, *staging.pruned))):
-        yield "whether the cluster's Roles and admission policies allow all of it"
 
 
 def _unknown_passwords(reasons: Iterable[tuple[str, str]]) -> Iterator[str]:

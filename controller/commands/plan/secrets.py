@@ -35,6 +35,8 @@ class StagedSecrets:
         self.cluster = ClusterCopy(clock, self._read)
         self.failure: ApiFailure | None = None
         """The error of a read for the operator, which would only put it into a status."""
+        self.listed: set[str] = set()
+        """The keys of the Secrets that the cluster has."""
         self._rest = rest
         self._unknown: dict[str, str] = {}  # The reason by key, by namespace, or by "" for all.
         self._password_keys: dict[str, set[str]] = defaultdict(set)
@@ -46,6 +48,7 @@ class StagedSecrets:
             for page in pages(ListWatch(self._rest, f"/api/v1{scope}/secrets", metadata_only=True)):
                 for item in page.items:
                     self.cluster.load({"kind": SECRET, "metadata": item["metadata"]})
+                    self.listed.add(Resource(item).key)
         except StatusError as error:
             if error.kind is not StatusKind.FORBIDDEN:
                 raise

@@ -28,7 +28,7 @@ from lldap import Client
 MAX_ROUNDS: Final = 100
 _PASSES_A_ROUND: Final = 50  # This is for each object, which needs only a few.
 
-_TOLD: Final = frozenset(EventReason) - {EventReason.RECORD_LOST}
+_TOLD: Final = frozenset(EventReason) - {EventReason.RECORD_LOST, EventReason.DELETION_HELD}
 
 
 class UnsettledError(Exception):
@@ -83,9 +83,13 @@ class Simulation:
         self._cluster = cluster
         self._clock = clock
         # The delay and the rate limit change only when something happens, and no manifest
-        # declares object classes.
+        # declares object classes. The guard has to see all deletions before the first lock-out.
         rules = replace(
-            sources.rules, deletion_delay_seconds=0, user_object_classes=(), group_object_classes=()
+            sources.rules,
+            deletion_delay_seconds=1 if sources.rules.mass_deletion_threshold else 0,
+            mass_deletion_seconds=sources.rules.deletion_delay_seconds,
+            user_object_classes=(),
+            group_object_classes=(),
         )
         parts = Parts(
             rules=rules,

@@ -102,6 +102,11 @@ def _operators_in(reader: Reader, namespace: str, accounts: Collection[str]) -> 
                 image=container.image,
                 replicas=obj["spec"].get("replicas", 1),
                 ready_replicas=obj.get("status", {}).get("readyReplicas", 0),
+                secrets=tuple(
+                    each["secret"]["secretName"]
+                    for each in template["spec"].get("volumes") or ()
+                    if "secret" in each
+                ),
             )
             instance = unwrapped(container.setting("lldap_instance")) or DEFAULT_INSTANCE
             yield Found(deployment, instance, container)

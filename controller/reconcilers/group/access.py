@@ -240,7 +240,7 @@ def _refuse_broken_includes(declared: Declarations, resource: Resource, top: Gro
                 continue  # An upgrade makes no group unready. The message names the kept members.
             problem = f"it is a built-in group; {allow_namespace_advice(owner, resource.namespace)}"
         elif owner is None and not (group and declared.is_open_to_all(group)):
-            problem = restore_advice(declared.mirror, LLDAP_GROUP, name, resource.namespace) or (
+            problem = restore_advice(declared.mirror, LLDAP_GROUP, name) or (
                 "no LldapGroup has it in lldap yet; create one, correct the name, or wait"
             )
         else:

@@ -63,6 +63,8 @@ class VirtualGroupReconciler:
         """Undo edits of the object, and apply what it says about the group's members."""
         group = virtual_groups(self.rules)[resource.key]
         self._restore(resource, group)
+        if group == LLDAP_ADMIN and self.directory.gate.outage:
+            self.directory.gate.check((resource.kind, resource.key))
         if full_pass_asked(resource):
             with self.directory.writing(resource, ()):
                 self.directory.refresh()

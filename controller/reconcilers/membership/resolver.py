@@ -121,7 +121,7 @@ def _describe_absence(declared: Declarations, namespace: str, kind: Kind, name: 
     entry = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     instance = "" if rules.instance == DEFAULT_INSTANCE else f" for the instance {rules.instance}"
     create = f"an {kind.kind} in the namespace {namespace}{instance}"
-    if advice := restore_advice(mirror, kind, name, namespace):
+    if advice := restore_advice(mirror, kind, name):
         return advice
     if entry is None:
         nearest = _nearest_group(declared, namespace, name) if kind is LLDAP_GROUP else None

@@ -18,7 +18,7 @@ class RecentDeletions:
 
     def __init__(self, rules: Rules, cache: Cache) -> None:
         self._threshold = rules.mass_deletion_threshold
-        self._delay = rules.deletion_delay_seconds
+        self._delay = rules.mass_deletion_seconds or rules.deletion_delay_seconds
         self._cache = cache
         self._lock = threading.Lock()
         self._times: dict[Kind, dict[str, float]] = {LLDAP_USER: {}, LLDAP_GROUP: {}}

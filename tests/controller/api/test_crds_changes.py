@@ -97,7 +97,15 @@ COMMON = {
     "observedGeneration": 1,
     "conditions": [CONDITION, CONDITION | {"type": "Stalled"}],
 }
-ACCOUNT = {"uuid": "1-2", "origin": "Adopted", "managed": ["mail", "department"], "seal": "aa"}
+ACCOUNT = {
+    "uuid": "1-2",
+    "origin": "Adopted",
+    "managed": ["mail", "department"],
+    "seal": "aa",
+    "undoneChanges": [
+        {"type": "Edited", "name": "email", "lastTime": "2030-01-01T00:00:00Z", "count": 1}
+    ],
+}
 STATUS = {
     LLDAP_USER: {
         **COMMON,

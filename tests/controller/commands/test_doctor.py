@@ -90,11 +90,11 @@ class Ward:
     def ask_as(self, token):
         self._server.kubeconfig(self.folder / "kubeconfig", token=token)
 
-    def doctor(self, **environ):
+    def doctor(self, flags=("--verbose",), **environ):
         """The exit code and what was said."""
         for name, value in {**self.environ, **environ}.items():
             self._monkeypatch.setenv(name, value)
-        code = main(["doctor"])
+        code = main(["doctor", *flags])
         said = self._capsys.readouterr().out
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
         assert "doctor`" not in said
@@ -135,6 +135,14 @@ def test_nothing_is_wrong_and_nothing_is_changed(ward):
         assert expected in said
     assert ward.lldap.directory() == before
     assert ward.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"] == version
+
+
+def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(ward):
+    code, said = ward.doctor(["--strict"])
+    assert (code, said.count("\nok "), said.count("setup: one-admin")) == (0, 1, 1)
+    ward.user("unserved")
+    assert [ward.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
+    assert ward.doctor([])[1].startswith("note    LldapUser team-a/unserved: ")
 
 
 # --- what can be wrong -------------------------------------------------------------------------

@@ -9,6 +9,7 @@ from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.bed import Bed
+from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
 from tests.support.planning import apply, lines, plan
@@ -46,7 +47,6 @@ def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
             "unknown: whether the objects of namespace team-b would be pruned: the files have no "
             "object there. Give --selector without --namespace to say which objects the files own"
         ),
-        "unknown: whether the cluster's Roles and admission policies allow all of it",
         "1 to create, 2 to change, 1 to delete",
     ]
     apply(bed, files)
@@ -111,7 +111,7 @@ CHANGES = {
         [MANAGED, password("S3cr3t two")],
     ),
     "+ app create; set the password; email: app@example.org": ([], [GENERATED]),
-    "- app delete the account": ([GENERATED], [CREW]),
+    "- app delete the account; delete the Secret team-a/app": ([GENERATED], [CREW]),
     "0 to create, 0 to change, 0 to delete, 1 blocked": (
         [],
         [user("ida", None, {"annotations": {DRY_RUN_ANNOTATION: "true"}})],
@@ -216,8 +216,8 @@ def test_a_long_comment_keeps_what_matters(bed, monkeypatch):
     bed.settle()
     files = [ADMINS, *map(user, "abc"), user("z", groups=["lldap_admin"])]
     found = lines(bed, files, "--output=markdown")[3:-1]
-    assert [line[0] for line in found] == ["!", "!", "4"]
-    assert found[-1] == "4 more lines: see them with --output text"
+    assert [line[0] for line in found] == ["+", "!", "!", "2"]
+    assert found[-1] == "2 more lines: see them with --output text"
 
 
 def admin(metadata=(), **spec):
@@ -256,6 +256,7 @@ MARKS = {
 @pytest.mark.parametrize("case", MARKS)
 def test_a_change_is_marked_if_privileges_grow_last_longer_or_change_hands(bed, case):
     before, after = MARKS[case]
+    Directory(bed).make_user("deputy", "lldap_admin")  # Losing the last admin is marked too.
     apply(bed, [ADMINS, *before])
     files = after if case == "~ closed" else [ADMINS, *after]
     assert lines(bed, files, "--prune")[0][0] == case[0]

@@ -98,7 +98,9 @@ def test_the_selector_of_the_guides_workflow_finds_a_removal_from_the_example(be
     objects = [each for each in objects if each["kind"] != "Namespace"]
     apply(bed, objects)
     rest = [each for each in objects if each["metadata"]["name"] != "bob"]
-    assert "- bob delete the account" in lines(bed, rest, "--prune", "--selector=app=people")
+    assert "- bob delete the account; delete the Secret team-a/bob-first-password" in lines(
+        bed, rest, "--prune", "--selector=app=people"
+    )
 
 
 def deletion(name):

@@ -242,7 +242,7 @@ def test_who_has_nothing_to_do_stays_ready_and_who_has_is_told_once(bed):
     assert bed.ready("LldapUser", "new") == ("False", "LldapUnavailable")
     bed.clear_logs()
     bed.run(900, step=5)
-    assert bed.api_writes() == []
+    assert [path.split("/")[-2] for _, path in bed.api_writes()] == ["default--lldap-admin"]
     for number in range(1, 5):
         assert bed.ready("LldapUser", f"user{number}") == VERIFIED
     bed.lldap.hooks.clear()
@@ -262,7 +262,7 @@ def test_a_start_with_lldap_down_keeps_what_was_ready(bed):
     bed.settle()
     bed.clear_logs()
     bed.run(300, step=5)
-    assert bed.api_writes() == []
+    assert [path.split("/")[-2] for _, path in bed.api_writes()] == ["default--lldap-admin"]
     assert bed.ready("LldapUser", "alice") == VERIFIED
     for name in ("bob", "carol"):
         assert bed.ready("LldapUser", name) == ("False", "LldapUnavailable")

@@ -271,4 +271,7 @@ def test_an_outage_is_logged_once(bed, caplog):
     with caplog.at_level(logging.INFO):
         bed.run(300, step=5)
     assert not bed.operator.gate.is_open
-    assert 1 <= len(caplog.messages) <= 2, caplog.messages
+    assert [each[0] for each in bed.events.seen if each[1] == "Warning"] == [
+        "LldapGroup default--lldap-admin"
+    ]
+    assert 2 <= len(caplog.messages) <= 3, caplog.messages  # That event is logged too.

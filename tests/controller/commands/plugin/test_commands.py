@@ -137,7 +137,7 @@ def test_a_kubeconfig_may_be_a_pipe(laptop):
 @pytest.mark.parametrize(
     ("replicas", "ready", "is_cut_off", "line"),
     [
-        (2, 2, False, "ok      the operator's connection: none of its groups reports"),
+        (2, 2, False, "ok      the operator's connection: it reports no failure"),
         (2, 2, True, "WRONG   the operator's connection: its groups report: no route"),
         (2, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator has no Pod"),
         (0, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator is scaled to 0"),

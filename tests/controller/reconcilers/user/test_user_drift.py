@@ -62,7 +62,8 @@ def test_a_changed_field_is_put_right_and_counted_once(bed):
     assert drift(bed) == (1, 1)
     assert bed.mutations() == ["updateUser"]
     note = "user alice: set email, displayName; set attributes text"
-    assert bed.events.seen == [("LldapUser alice", "Normal", "DriftRepaired", note)]
+    assert bed.events.reasons() == ["ChangeUndone", "DriftRepaired"]
+    assert bed.events.seen[1] == ("LldapUser alice", "Normal", "DriftRepaired", note)
 
 
 def test_a_deleted_account_and_a_changed_password_are_drift_too(bed):

@@ -1,0 +1,84 @@
+"""Finds two losses that would otherwise hide in a plan: the last admin, and a generated Secret."""
+
+from collections.abc import Iterable, Iterator
+
+from controller.access.specs import group_name_of, has_disabled_address, user_id_of
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api.passwordsecret import password_secret_ref
+from controller.commands.plan.clustercopy import SECRET
+from controller.commands.plan.result import Action, Entry
+from controller.commands.plan.staging import Staging
+from controller.harness import Object, Resource
+from controller.login.record import GENERATING, policy_of
+from controller.login.status import PasswordStatus
+from controller.ownership.binned import binned
+from controller.ownership.entries import claim_of, name_of
+from lldap.names import LLDAP_ADMIN, group_key
+from lldap.picture import Picture
+
+
+def mark_last_admins(
+    changes: list[Entry], staging: Staging, before: Picture, after: Picture, own_user: str
+) -> None:
+    """Mark the changes after which lldap has no admin but the operator, at once or at an expiry."""
+    had, has = (_admins(each) - {own_user} for each in (before, after))
+    step = "no admin is left but the operator"
+    if has:
+        objects = staging.cluster.objects
+        had -= _expiring(staging.before.values())
+        has -= _expiring(
+            [*objects[LLDAP_USER.kind].values(), *objects[LLDAP_MEMBERSHIP.kind].values()]
+        )
+        step = "each admin but the operator expires"
+    for entry in () if has else changes:
+        if entry.type == "user" and entry.name in had:
+            entry.privileged = True
+            entry.steps.append(step)
+
+
+def _admins(picture: Picture) -> set[str]:
+    group_ids = {key for key, group in picture.groups.items() if name_of(group) == LLDAP_ADMIN}
+    return {
+        user.id
+        for user in picture.users.values()
+        if not group_ids.isdisjoint(picture.group_ids_by_user.get(user.id, ()))
+        and not (has_disabled_address(user) or binned(user))
+    }
+
+
+def _expiring(objects: Iterable[Object]) -> set[str]:
+    return {
+        claim_of(each) if each.kind == LLDAP_USER.kind else user_id_of(each)
+        for each in map(Resource, objects)
+        if each.spec.get("expiresAt")
+        and (each.kind == LLDAP_USER.kind or group_key(group_name_of(each)) == LLDAP_ADMIN)
+    }
+
+
+def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
+    """Name each generated Secret that goes. It gets its own line if its account stays."""
+    users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
+    owners = {each.recorded.get("uuid"): each for each in users}
+    deleted = {e.name: e for e in changes if e.type == "user" and e.action is Action.DELETE}
+    for old, key in _generated_secrets(staging):
+        owner, new = owners.get(old.recorded.get("uuid")), ""
+        if owner is not None and policy_of(owner) in GENERATING:
+            new = f"{owner.namespace}/{password_secret_ref(owner.raw).get('name')}"
+        has_moved = new not in {"", key}
+        if staging.secrets.why_unknown(old):
+            is_gone = has_moved and new.startswith(f"{old.namespace}/")
+        else:
+            is_gone = key in staging.secrets.listed and key not in staging.cluster.objects[SECRET]
+        if is_gone and claim_of(old) in deleted:
+            deleted[claim_of(old)].steps.append(f"delete the Secret {key}")
+        elif is_gone:
+            moved = [f"what mounts it needs {new}"] if has_moved else []
+            changes.append(Entry(SECRET, key, Action.DELETE, steps=["delete", *moved]))
+
+
+def _generated_secrets(staging: Staging) -> Iterator[tuple[Resource, str]]:
+    for user in map(Resource, staging.before.values()):
+        if user.kind == LLDAP_USER.kind and (
+            name := PasswordStatus(user.recorded).generated_secret
+        ):
+            yield user, f"{user.namespace}/{name}"

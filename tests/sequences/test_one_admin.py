@@ -1,0 +1,269 @@
+"""Random days of one admin, with the shipped settings, Git and lldap's web UI.
+
+There is no model. These properties hold whatever the order of events:
+
+1. After the polls, a resync changes nothing.
+2. A locked-out account is in no group.
+3. During its delay, an entry of the recycle bin loses nothing.
+4. Applying does what `plan` said, also to Secrets.
+5. No password of a leaver opens a new person's account.
+6. No edit of a person's own profile is undone or erased.
+
+`DAYS=500 SEED=1000` plays other days, and more of them.
+"""
+
+import os
+import random
+
+import pytest
+
+from tests.behaviour.access import groups_of, password_in
+from tests.controller.reconcilers.recyclebin.helpers import purge
+from tests.support import manifestfiles, planning
+from tests.support.accounts import attributes
+from tests.support.directory import Directory
+from tests.support.oneadmin import (
+    GROUP,
+    PAST_THE_DELAY,
+    USER,
+    command,
+    held,
+    in_bin,
+    one_admin_bed,
+    restart,
+    wait,
+)
+
+pytestmark = pytest.mark.slow
+
+PEOPLE, GROUPS = ("ann", "ben", "cem", "dan"), ("staff", "club", "choir")
+FIRST = int(os.environ.get("SEED") or 0)
+STEPS = 20
+
+
+class Day:
+    """`files` is the admin's folder, by the name in lldap."""
+
+    def __init__(self, seed):
+        self.random, self.bed = random.Random(seed), one_admin_bed()
+        self.ui, self.files, self.history = Directory(self.bed), {}, []
+        self.profiles, self.passwords, self.number = {}, {}, 0
+        self.calm_at = 0.0
+        self.ui.make_group("staff")
+        self.ui.make_user("ann", "staff", "lldap_admin")
+        self.ui.make_user("ben", "staff")
+        wait(self.bed)
+        files = {name: manifestfiles.group(name) for name in GROUPS}
+        files["sshkey"] = manifestfiles.schema("sshkey", isEditable=True, isVisible=True)
+        files["app"] = manifestfiles.user("app", passwordPolicy="Generate", groups=["staff"])
+        self.commit(files | {name: self.person(name) for name in PEOPLE})
+
+    def person(self, name, email=""):
+        spec = {
+            "email": email or f"{name}{self.number}@example.org",
+            "passwordPolicy": "GenerateOnce",
+            "profilePolicy": "InitialOnly",
+            "groups": self.random.sample([*GROUPS, "lldap_admin"], self.random.randint(0, 2)),
+        }
+        for field, value, chance in (
+            ("displayName", f"From Git {self.number}", 0.5),
+            ("attributes", attributes(sshkey=[f"git-{self.number}"]), 0.5),
+            ("deletionPolicy", "Delete", 0.5),
+            ("disabled", True, 0.15),
+        ):
+            spec |= {field: value} if self.random.random() < chance else {}
+        return manifestfiles.user(name, **spec)
+
+    def account(self):
+        """A person whom lldap has, or None."""
+        return self.random.choice([each for each in PEOPLE if self.ui.has_user(each)] or [None])
+
+    # --- Git -------------------------------------------------------------------------------
+
+    def commit(self, files):
+        """Plan, apply and prune. Either wait out the delay and compare, or stay within it."""
+        bed, before = self.bed, self.observe()
+        is_comparable = all(state.held or state.is_locked_out for _, state in in_bin(bed).values())
+        said = planning.report(bed, list(files.values()), "--prune")
+        planning.apply(bed, files.values())
+        kept = {(each["kind"], each["metadata"]["name"]) for each in files.values()}
+        for each in self.files.values():
+            if (each["kind"], each["metadata"]["name"]) not in kept:
+                bed.delete(each["kind"], each["metadata"]["name"])
+        self.history.append(self.files or files)
+        self.files = files
+        if is_comparable and self.is_calm and self.random.random() < 0.7:
+            wait(bed, PAST_THE_DELAY)
+            assert happened(before, self.observe()) == foreseen(said), "property 4"
+        else:
+            self.calm_at = bed.clock.monotonic() + PAST_THE_DELAY
+
+    @property
+    def is_calm(self):
+        """Whether no earlier commit is still within its delay."""
+        return self.bed.clock.monotonic() >= self.calm_at
+
+    def edit_person(self):
+        """A person without a file comes as a namesake, with another address."""
+        name = self.random.choice(PEOPLE)
+        email = self.files[name]["spec"]["email"] if name in self.files else ""
+        self.commit(self.files | {name: self.person(name, email)})
+
+    def delete_files(self):
+        names = [each for each in self.files if each != "sshkey"]
+        gone = self.random.sample(names, min(len(names), self.random.choice([1, 1, 1, 4, 9])))
+        self.commit({name: each for name, each in self.files.items() if name not in gone})
+
+    def revert(self):
+        self.commit(self.random.choice(self.history[-3:]))
+
+    def rename_object(self):
+        if "app" in self.files:
+            self.commit(
+                self.files
+                | {"app": self.files["app"] | {"metadata": {"name": f"app-{self.number}"}}}
+            )
+
+    # --- the web UI ------------------------------------------------------------------------
+
+    def edit_own_profile(self):
+        if name := self.account():
+            own = self.profiles[self.ui.uuid(name)] = f"own-{self.number}"
+            self.ui.edit(name, display_name=own)
+            self.ui.set_attribute(name, "sshkey", own)
+
+    def change_members(self):
+        name, group = self.account(), self.random.choice([*GROUPS, "lldap_admin"])
+        if name and self.ui.has_group(group):
+            (self.ui.remove if name in self.ui.members(group) else self.ui.add)(name, group)
+
+    def change_password(self):
+        if name := self.account():
+            self.bed.lldap.set_password(name, f"chosen at step {self.number}")
+
+    def delete_account(self):
+        if name := self.account():
+            self.ui.delete_user(name)
+
+    # --- commands and time -----------------------------------------------------------------
+
+    def purge_entry(self):
+        if names := sorted(in_bin(self.bed)):
+            name = self.random.choice(names)
+            purge(self.bed, **{"group" if name in GROUPS else "user": name})
+
+    def confirm_one(self):
+        if names := sorted(held(self.bed)):
+            assert command(self.bed, "deletions", "--confirm", self.random.choice(names))[0] == 0
+
+    def recreate_all(self):
+        assert command(self.bed, "recreate", "--all")[0] == 0
+
+    def restart_operator(self):
+        restart(self.bed)
+
+    def wait_out_delay(self):
+        wait(self.bed, PAST_THE_DELAY)
+
+    IN_GIT = (edit_person, edit_person, delete_files, delete_files, revert, rename_object)
+    BY_HAND = (edit_own_profile, change_members, change_password, delete_account, purge_entry)
+    OTHERS = (confirm_one, recreate_all, restart_operator, wait_out_delay)
+
+    # --- the properties --------------------------------------------------------------------
+
+    def play(self):
+        for self.number in range(1, STEPS + 1):
+            step = self.random.choice(self.IN_GIT + self.BY_HAND + self.OTHERS)
+            before = self.ui.kept()
+            step(self)
+            before = self.ui.kept() if step in self.BY_HAND else before
+            wait(self.bed)
+            self.check_delay(before)
+            self.check_accounts()
+            self.check_resync()
+
+    def check_resync(self):
+        def state():
+            objects = ((kind, n) for kind in (USER, GROUP) for n in self.bed.names(kind, "people"))
+            return self.ui.kept(), {each: self.bed.ready(*each) for each in objects}
+
+        before = state()
+        self.bed.operator.directory.refresh()
+        self.bed.operator.compare_all()
+        self.bed.settle()
+        assert state() == before, "property 1"
+
+    def check_delay(self, before):
+        """A membership has two ends. It may go with the other one, or with that one's file."""
+        after = self.ui.kept()
+        waiting = {n: e for n, (e, state) in in_bin(self.bed).items() if not state.is_locked_out}
+        for name, entry in waiting.items():
+            key = f"{'group' if name in GROUPS else 'user'} {entry.id}"
+            (*values, links, password), (*now, links_now, password_now) = before[key], after[key]
+            assert (values, password) == (now, password_now), "property 3"
+            for lost in set(links) - set(links_now):
+                if name in GROUPS:
+                    assert lost not in waiting, "property 3"
+                else:
+                    assert after[f"group {lost}"][0]["display_name"].startswith("recycle-bin-"), (
+                        "property 3"
+                    )
+
+    def check_accounts(self):
+        past_delay = {name for name, (_, state) in in_bin(self.bed).items() if state.is_locked_out}
+        for name in filter(self.ui.has_user, PEOPLE):
+            row, uuid = self.ui.user(name), self.ui.uuid(name)
+            if name in past_delay or self.bed.current(USER, name) == ("True", "Disabled"):
+                assert groups_of(self.bed, name) == set(), "property 2"
+            if own := self.profiles.get(uuid):
+                assert (row.columns["display_name"], *row.attributes["sshkey"]) == (own, own), (
+                    "property 6"
+                )
+            password = password_in(self.bed, f"{name}-password")
+            if password and name in self.files and self.bed.login(name, password) == 200:
+                person = uuid, self.bed.get(USER, name)["metadata"]["uid"]
+                assert set(self.passwords.get(password, person)) & set(person), "property 5"
+                self.passwords[password] = person
+
+    def observe(self):
+        binned = {entry.uuid for entry, _ in in_bin(self.bed).values()}
+        users = {
+            key: ({g for g in groups if not g[0].startswith("recycle-bin-")}, password, disabled)
+            for key, (groups, password, disabled) in planning.observe(self.bed).items()
+            if not key[0].startswith("recycle-bin-")
+        }
+        return users, binned, held(self.bed), set(self.bed.names("Secret", "people"))
+
+
+def happened(before, after):
+    """A plan calls the way into the recycle bin a deletion, and the way out a creation."""
+    (old, was_binned, was_held, had), (new, is_binned, is_held, has) = before, after
+    restored = {key for key in new if key[1] in was_binned - is_binned}
+    old = {key: each for key, each in old.items() if key[1] not in was_binned or key in restored}
+    old |= {key: (*old[key][:2], False) for key in restored & old.keys()}
+    new = {key: each for key, each in new.items() if key[1] not in is_binned}
+    return {
+        *planning.happened(old, new),
+        *((name, "create") for name, _ in restored),
+        *((name, "held") for name in is_held - was_held),
+        *((f"people/{name}", "delete") for name in had - has),
+    }
+
+
+def foreseen(said):
+    steps = [(each["name"], step) for each in said["changes"] for step in each["steps"]]
+    return {
+        *planning.foreseen(said),
+        *((name, "held") for name, step in steps if step.startswith("held")),
+        *((each["name"], "delete") for each in said["changes"] if each["type"] == "Secret"),
+        *(
+            (step.split()[-1], "delete")
+            for _, step in steps
+            if step.startswith("delete the Secret")
+        ),
+    }
+
+
+@pytest.mark.parametrize("seed", range(FIRST, FIRST + int(os.environ.get("DAYS") or 20)))
+def test_the_properties_hold_all_day(seed):
+    Day(seed).play()
