@@ -2107,7 +2107,7 @@ spec:
             app.kubernetes.io/name: lldap-operator
       containers:
       - name: operator
-        image: lldap-operator:0.4.0
+        image: lldap-operator:0.5.0
         imagePullPolicy: IfNotPresent
         args:
         - run
