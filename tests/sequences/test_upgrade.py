@@ -117,13 +117,15 @@ def person(bed, name, policy, namespace="", **spec):
     bed.user(name, namespace, passwordPolicy=policy, passwordSecretRef={"name": name}, **spec)
 
 
-def use_every_released_feature(bed):
+def use_every_released_feature(bed, *, allows_namespaces=False):
+    """Releases after 0.2.0 give the same members only if two groups allow team-b."""
+    other = ["team-b"] if allows_namespaces else []
     directory = Directory(bed)
     directory.make_user("adopted")
     directory.make_group("club")
     bed.start()
     bed.settle()
-    allowed = {"allowedNamespaces": ["team-a"], "exactMembers": True}
+    allowed = {"allowedNamespaces": ["team-a", *other], "exactMembers": True}
     bed.merge("LldapGroup", ADMINS, {"spec": allowed}, OWN)
     bed.schema("cost-center")
     for name in ("staff", "oncall", "devs"):
@@ -151,7 +153,7 @@ def use_every_released_feature(bed):
     bed.annotate(USER, "paused", "paused")
     bed.delete(USER, "retained")
     bed.merge("LldapGroup", "devs", {"spec": {"displayName": "engineers"}})
-    bed.group("payroll", exactMembers=True)
+    bed.group("payroll", exactMembers=True, **({"allowedNamespaces": other} if other else {}))
     bed.annotate("LldapGroup", "payroll", "successor", "team-a/payroll", "team-b")
     bed.run(5)
     bed.delete("LldapGroup", "payroll", "team-b")

@@ -44,6 +44,7 @@ def bed(release_before, release):
         use_every_released_feature(old)
     with release.running(bed) as old:
         use_first_passwords_and_the_bin(old)
+    assert members(bed)[name_in_the_bin(bed)] == {"first", "guest"}
     return bed
 
 
@@ -66,7 +67,6 @@ def use_first_passwords_and_the_bin(bed):
     bed.delete("LldapGroup", "project")
     work(bed)
     assert_first_passwords_and_the_bin(bed)
-    assert members(bed)[name_in_the_bin(bed)] == {"first", "guest"}
 
 
 def assert_first_passwords_and_the_bin(bed):
