@@ -38,6 +38,8 @@ pytestmark = pytest.mark.slow
 
 PEOPLE, GROUPS = ("ann", "ben", "cem", "dan"), ("staff", "club", "choir")
 FIRST = int(os.environ.get("SEED") or 0)
+DAYS = int(os.environ.get("DAYS") or 20)
+REGRESSIONS = (127, 280, 294, 301, 378)  # A Secret goes that no living object names.
 STEPS = 20
 
 
@@ -264,6 +266,6 @@ def foreseen(said):
     }
 
 
-@pytest.mark.parametrize("seed", range(FIRST, FIRST + int(os.environ.get("DAYS") or 20)))
+@pytest.mark.parametrize("seed", sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS}))
 def test_the_properties_hold_all_day(seed):
     Day(seed).play()

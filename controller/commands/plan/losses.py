@@ -58,27 +58,26 @@ def _expiring(objects: Iterable[Object]) -> set[str]:
 def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
     """Name each generated Secret that goes. It gets its own line if its account stays."""
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
-    owners = {each.recorded.get("uuid"): each for each in users}
+    in_use = {
+        claim_of(each): f"{each.namespace}/{password_secret_ref(each.raw).get('name')}"
+        for each in users
+        if policy_of(each) in GENERATING and "uuid" in each.recorded
+    }
     deleted = {e.name: e for e in changes if e.type == "user" and e.action is Action.DELETE}
-    for old, key in _generated_secrets(staging):
-        owner, new = owners.get(old.recorded.get("uuid")), ""
-        if owner is not None and policy_of(owner) in GENERATING:
-            new = f"{owner.namespace}/{password_secret_ref(owner.raw).get('name')}"
-        has_moved = new not in {"", key}
-        if staging.secrets.why_unknown(old):
-            is_gone = has_moved and new.startswith(f"{old.namespace}/")
+    for key, user in (staging.secrets.deleted() | dict(_renamed_unseen(staging, in_use))).items():
+        if user in deleted:
+            deleted[user].steps.append(f"delete the Secret {key}")
         else:
-            is_gone = key in staging.secrets.listed and key not in staging.cluster.objects[SECRET]
-        if is_gone and claim_of(old) in deleted:
-            deleted[claim_of(old)].steps.append(f"delete the Secret {key}")
-        elif is_gone:
-            moved = [f"what mounts it needs {new}"] if has_moved else []
+            new = in_use.get(user, key)
+            moved = [f"what mounts it needs {new}"] if new != key else []
             changes.append(Entry(SECRET, key, Action.DELETE, steps=["delete", *moved]))
 
 
-def _generated_secrets(staging: Staging) -> Iterator[tuple[Resource, str]]:
+def _renamed_unseen(staging: Staging, in_use: dict[str, str]) -> Iterator[tuple[str, str]]:
+    """Go by the statuses where the caller may not read Secrets."""
     for user in map(Resource, staging.before.values()):
-        if user.kind == LLDAP_USER.kind and (
-            name := PasswordStatus(user.recorded).generated_secret
-        ):
-            yield user, f"{user.namespace}/{name}"
+        name = user.kind == LLDAP_USER.kind and PasswordStatus(user.recorded).generated_secret
+        if name and staging.secrets.why_unknown(user):
+            namespace, _, new = in_use.get(claim_of(user), "").partition("/")
+            if namespace == user.namespace and new != name:
+                yield f"{namespace}/{name}", claim_of(user)

@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Final
 
 from controller.api import PasswordPolicy
+from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.connections import pages
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy, merge_patch
@@ -35,8 +36,8 @@ class StagedSecrets:
         self.cluster = ClusterCopy(clock, self._read)
         self.failure: ApiFailure | None = None
         """The error of a read for the operator, which would only put it into a status."""
-        self.listed: set[str] = set()
-        """The keys of the Secrets that the cluster has."""
+        self.generated: dict[str, str] = {}
+        """The username of each generated Secret that the cluster has, by the Secret's key."""
         self._rest = rest
         self._unknown: dict[str, str] = {}  # The reason by key, by namespace, or by "" for all.
         self._password_keys: dict[str, set[str]] = defaultdict(set)
@@ -48,11 +49,21 @@ class StagedSecrets:
             for page in pages(ListWatch(self._rest, f"/api/v1{scope}/secrets", metadata_only=True)):
                 for item in page.items:
                     self.cluster.load({"kind": SECRET, "metadata": item["metadata"]})
-                    self.listed.add(Resource(item).key)
+                    if account := Resource(item).annotations.get(ACCOUNT_ANNOTATION):
+                        self.generated[Resource(item).key] = account.partition("/")[2]
         except StatusError as error:
             if error.kind is not StatusKind.FORBIDDEN:
                 raise
             self._unknown[namespace] = _MAY_NOT_READ
+
+    def deleted(self) -> dict[str, str]:
+        """Return those of `generated` that the operator has deleted in the copy."""
+        stored = self.cluster.objects[SECRET]
+        return {
+            key: user
+            for key, user in self.generated.items()
+            if key not in stored and not self._why_unknown(key)
+        }
 
     def hide(self, user: Resource, why: str) -> None:
         """Note that the password of a user cannot be known."""
