@@ -48,7 +48,7 @@ class Reader:
                 if "kubectl delete" in block.text:
                     self._check_new_accounts()
                 self._follow(block, home)
-                if "disabled: true" in block.text or "disable bob" in block.text:
+                if "disable bob" in block.text:
                     before.pop("bob", None)
                 if block.language == "sh":
                     self._check_nobody_lost_access(before, block)

@@ -45,6 +45,23 @@ def authelia_values():
     return ldap
 
 
+def make_groups(admin):
+    for group, members in GROUPS.items():
+        admin.make_group(group, *members)
+    for group in admin.ask("{groups {id displayName}}")["groups"]:
+        for member in BUILT_IN.get(group["displayName"], ()):
+            admin.add(member, group["id"])
+
+
+def accounts_of(admin):
+    """The uuid, the address and the groups of each account."""
+    users = admin.ask("{users {id uuid email groups {displayName}}}")["users"]
+    return {
+        each["id"]: (each["uuid"], each["email"], {g["displayName"] for g in each["groups"]})
+        for each in users
+    }
+
+
 class Household(Walk):
     """Runs the commands of pages one by one. Their output depends on the order of the pages."""
 
@@ -68,18 +85,10 @@ class Household(Walk):
             self.passwords[user] = own_password(user)
             done = self.admin.session.register(user, own_password(user), stretch=self.bed.stretch)
             assert done == (200, 200)
-        for group, members in GROUPS.items():
-            self.admin.make_group(group, *members)
-        for group in self.admin.ask("{groups {id displayName}}")["groups"]:
-            for member in BUILT_IN.get(group["displayName"], ()):
-                self.admin.add(member, group["id"])
+        make_groups(self.admin)
 
     def accounts(self):
-        users = self.admin.ask("{users {id uuid email groups {displayName}}}")["users"]
-        return {
-            each["id"]: (each["uuid"], each["email"], {g["displayName"] for g in each["groups"]})
-            for each in users
-        }
+        return accounts_of(self.admin)
 
     def _meanwhile(self):
         if time.monotonic() >= self._real + STEP_SECONDS:
@@ -91,7 +100,8 @@ class Household(Walk):
     def _run(self, block):
         for command in filter(None, _END_OF_COMMAND.split(block.text)):
             # Two pages make this account, and a reader makes it once.
-            if not ("create application authelia" in command and "svc-authelia" in self.expected):
+            is_done = "create application authelia" in command and "svc-authelia" in self.expected
+            if not is_done and command != "kubectl lldap doctor":  # It only reads.
                 self.type(command)
 
     def run(self, command):

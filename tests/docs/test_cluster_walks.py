@@ -9,7 +9,7 @@ import pytest
 
 from lldap.opaque import Argon2
 from tests.docs.test_inline import kubectl_commands
-from tests.docs.test_start import APPLY_AGAIN
+from tests.docs.test_start import APPLY_AGAIN, BACK_OUT, EXPORT, START
 from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
@@ -66,6 +66,7 @@ def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader)
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_two_releases_of_the_chart_come_and_go(reader):
+    reader.go(START, stop=EXPORT)
     reader.go(HELM_PAGE, stop=SWITCH)
     left = run(reader, "kubectl -n lldap-operator get -o name secrets,deployments")
     assert left.split() == ["secret/lldap-operator"]
@@ -75,7 +76,7 @@ def test_two_releases_of_the_chart_come_and_go(reader):
 def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
     reader.go(DOCS / "quickstart.md")
     before = run(reader, OBJECTS), reader.nodes.lldap.directory()
-    (values,) = (block for block in blocks(HELM_PAGE) if block.file)
+    (values,) = (block for block in blocks(START) if block.file)
     (reader.shell.folder / values.file).write_text(values.text)
     if is_helm_3():
         above_the_block = HELM_PAGE.read_text().partition(SWITCH)[2].partition("```")[0]
@@ -99,18 +100,17 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_one_admin_moves_in_loses_the_namespace_people_and_backs_out(reader):
-    start = DOCS / "start.md"
     run(reader, "kubectl create namespace auth")
-    reader.go(start, stop="## 2. Export")
+    reader.go(START, stop=EXPORT)
     lldap = reader.nodes.lldap
     make_family(lldap.lldap, Argon2(permits=1))
-    reader.go(start, start="## 2. Export", stop="## Back out")
+    reader.go(START, start=EXPORT, stop=BACK_OUT)
     run(reader, "kubectl delete namespace people --timeout=60s")
     run(reader, APPLY_AGAIN)
     run(reader, "until kubectl -n people get lldapgroup/default--lldap-admin; do sleep 0.2; done")
     run(reader, "kubectl -n people wait --for=condition=GroupsReady lldapuser/alice")
     assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
-    reader.go(start, start="## Back out")
+    reader.go(START, start=BACK_OUT)
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     assert log_in(lldap.lldap, "alice", own_password("alice")).rights() == "admin"
 

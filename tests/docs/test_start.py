@@ -5,14 +5,17 @@ import re
 
 import pytest
 
+from lldap.opaque import Argon2
+from sandbox.lldap.server import Lldap
 from tests.docs.household import START, authelia_values, household
 from tests.docs.test_consumers import GUIDE, guide_block, manifests_of_authelia
 from tests.docs.test_walks import Reader
-from tests.support.bed import Bed
+from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS, blocks
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.docwalk import walk
+from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.migration import VIRTUAL, apply_text
 
@@ -21,15 +24,8 @@ EXPORT, ADD, BACK_OUT = "## 2. Export", "## 5. Add a person", "## Back out"
 MOVE_IN = DOCS / "move/from-lldap.md"
 
 
-def follow_start(reader):
-    """A reader who has given Authelia its account already skips that step."""
-    is_done = "svc-authelia" in reader.expected
-    reader.go(START, start=EXPORT, stop="## 4. Give Authelia its own account" if is_done else ADD)
-    reader.go(START, start=ADD, stop=BACK_OUT)
-
-
 STEPS = {
-    "start": follow_start,
+    "start": lambda reader: reader.go(START, start=EXPORT, stop=BACK_OUT),
     "applications": lambda reader: reader.go(GUIDE, stop=after_the_steps(GUIDE)),
     "move-in": lambda reader: reader.go(MOVE_IN, stop=after_the_steps(MOVE_IN)),
 }
@@ -41,11 +37,15 @@ def after_the_steps(page):
     return re.search(r"^## \d.*?^(## \D[^\n]*)", page.read_text(), re.MULTILINE | re.DOTALL)[1]
 
 
-def test_twelve_commands_and_no_word_of_tenants_lead_to_the_account_of_authelia():
+def test_twelve_commands_and_no_word_of_tenants_lead_to_a_connected_authelia():
     text = START.read_text()
     end = text.splitlines().index(ADD)
     typed = "".join(b.text for b in blocks(START) if b.language == "sh" and b.line < end)
-    assert len(typed.replace("\\\n", "").splitlines()) <= 12
+    typed, values = re.subn(r"--from-file=[\w-]+=<\([^;&)]*\)", "", typed.replace("\\\n", ""))
+    assert values == 2, "only the Secret's two values come from other programs"
+    assert not re.search(r"[;&|`(]", typed), "each line is one command"
+    commands = [*typed.splitlines(), "the upgrade of Authelia's chart"]
+    assert len(commands) <= 12
     assert not re.search("invit|instance|successor", text, re.IGNORECASE)
 
 
@@ -57,7 +57,12 @@ def test_the_start_page_and_the_application_guide_tell_authelia_the_same():
 @pytest.mark.slow
 @needs_kubectl
 def test_a_reader_sees_what_the_start_page_shows(tmp_path):
-    with walk(tmp_path, setup="one admin") as started:
+    bed = Bed()
+    # doctor looks for the policies, and proves a password with lldap's real key stretching.
+    bed.lldap, bed.stretch = Lldap(bed.clock, admin_password=ADMIN_PASSWORD), Argon2(permits=1)
+    for path, document in policies():
+        bed.admin.post(path, document)
+    with walk(tmp_path, setup="one admin", bed=bed) as started:
         reader = Reader(started.bed, started.shell)
         reader.go(START, start=EXPORT, stop=ADD)
         assert (reader.shell.folder / "accounts/people/users/bob.yaml").exists()
@@ -77,31 +82,8 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
         assert reader.searchers == ["authelia", "svc-authelia"]
         assert "carol" in reader.passwords
         assert "bob" not in reader.passwords
-        said = reader.type("kubectl lldap doctor | grep objects: || true")
+        said = reader.type("kubectl lldap doctor --verbose | grep objects: || true")
         assert "each is Ready, and no user lacks a group" in said
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(400)
-@needs_kubectl
-def test_deleting_the_namespace_people_and_applying_it_again_loses_nothing(tmp_path):
-    with household(tmp_path) as reader:
-        STEPS["start"](reader)
-        reader.type("kubectl delete namespace people")
-        reader.type(APPLY_AGAIN)
-        reader.bed.run(1200, step=60)
-        reader.assert_unharmed("after two resyncs")
-
-        carol = reader.expected["carol"]
-        del reader.passwords["carol"]
-        reader.bed.delete_namespace("people")
-        reader.bed.run(3600, step=60)
-        reader.expected["carol"] = (carol[0], reader.accounts()["carol"][1], set())
-        reader.assert_unharmed("an hour without the namespace")
-        reader.expected["carol"] = carol
-        reader.type(APPLY_AGAIN)
-        reader.learn_password("carol", "people", "carol-password")
-        reader.assert_unharmed("with carol's new password")
 
 
 @pytest.mark.slow

@@ -21,7 +21,9 @@ HOME = "lldap-operator"
 NAMESPACES = ("default", HOME, "kube-system")
 PATIENCE_SECONDS = 20.0
 IDLE_SECONDS = 0.2
-_CAN_BE_REPEATED = re.compile(r"kubectl (-n \S+ )?(apply|wait|get|describe|logs|lldap access) ")
+_CAN_BE_REPEATED = re.compile(
+    r"kubectl (-n \S+ )?(apply|wait|get|describe|logs|lldap (access|doctor))\b"
+)
 
 
 class Walk:

@@ -47,7 +47,7 @@ def held(bed):
     return {name for name, (_, state) in in_bin(bed).items() if state.held}
 
 
-def command(bed, *words):
+def command(bed, *words, environ=None):
     """Run a command with the settings for one admin. Return its exit code and both streams."""
 
     def wait_for_operator(_condition, seconds):
@@ -55,7 +55,7 @@ def command(bed, *words):
         bed.settle()
 
     arguments, clock = parse(*words), bed.clock
-    servers = BedServers(bed, arguments, docsetups.ONE_ADMIN | settings_of(bed))
+    servers = BedServers(bed, arguments, environ or docsetups.ONE_ADMIN | settings_of(bed))
     servers.clock = SimpleNamespace(
         now=clock.now, monotonic=clock.monotonic, wait=wait_for_operator
     )
