@@ -49,6 +49,7 @@ nav:
   - Quick start without an lldap: quickstart.md
   - Everyday tasks:
       - Joining and leaving: guides/joining-and-leaving.md
+      - Working beside the web UI: guides/web-ui.md
       - Users: guides/users.md
       - Passwords: guides/passwords.md
       - Groups and memberships: guides/groups.md
