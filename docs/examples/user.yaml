@@ -4,9 +4,9 @@
 #   kubectl wait --for=condition=Ready lldapuser/alice
 #
 # The operator makes her first password, if generated passwords are switched on
-# (docs/run/install.md). To read it:
+# (docs/run/settings.md). To read it:
 #
-#   kubectl get secret alice-password -o jsonpath='{.data.password}' | base64 -d
+#   kubectl lldap password alice
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
@@ -18,6 +18,8 @@ spec:
   displayName: Alice Example
   firstName: Alice
   lastName: Example
+  # Her names are only first values, and her own edits stay. Manage, the default, undoes them.
+  profilePolicy: InitialOnly
   # Custom attributes. Each needs an LldapAttributeSchema (attribute-schema.yaml).
   attributes:
     - name: cost-center
