@@ -4,9 +4,8 @@ from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.names import RESERVED_GROUP_PREFIX
 from controller.configuration.rules import Rules
 from controller.harness import Resource, bounded
-from controller.kubernetes.cache import targets_of
 from lldap import Group, User
-from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, user_key
 
 SHOWN_NAME_BYTES = 128  # of a group's name in a message, which has to say more than that
 DISABLED_DOMAIN = "@disabled.invalid"
@@ -30,7 +29,10 @@ def name_of(entry: Entry) -> str:
 
 def claim_of(resource: Resource) -> str:
     """Return the name that an LldapUser or LldapGroup asks for, even in an invalid spec."""
-    return next(iter(targets_of(kind_of(resource))(resource.raw)), "")
+    is_user, spec = resource.kind == LLDAP_USER.kind, resource.spec
+    field, key = ("username", user_key) if is_user else ("displayName", group_key)
+    name = spec.get(field) if isinstance(spec, dict) else None
+    return key(name) if isinstance(name, str) else ""
 
 
 def describe_entry(entry: Entry) -> str:
