@@ -7,6 +7,7 @@ from controller.access.specs import disabled_reason, has_disabled_address
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
+from controller.kubernetes.resource import in_dry_run
 from controller.login.record import is_password_revoked, read_record
 from controller.ownership.binned import binned_entries
 from controller.ownership.entries import claim_of
@@ -33,7 +34,7 @@ def accounts_to_lock_out(declared: Declarations) -> Iterator[User]:
 
 
 def count_pending_lock_outs(declared: Declarations) -> int:
-    """Count the accounts that must be locked out and are not, also while lldap is down."""
+    """Count the accounts that must be locked out and are not, also in an outage or a pause."""
     mirror = declared.mirror
 
     def is_open(user: User | None) -> bool:
@@ -51,7 +52,7 @@ def count_pending_lock_outs(declared: Declarations) -> int:
 
 def _disabled_objects(declared: Declarations) -> Iterator[Resource]:
     for each in declared.cache.users_that_end():
-        if disabled_reason(each, declared.now) and declared.is_active(each):
+        if disabled_reason(each, declared.now) and not in_dry_run(each):
             yield each
 
 

@@ -190,7 +190,9 @@ def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
             "POD_NAMESPACE": HOME,
         }
         said = []
-        with closing(Servers({"leader_elect": "true"}, environ, SystemClock())) as servers:
+        with closing(
+            Servers({"leader_elect": "true", "verbose": True}, environ, SystemClock())
+        ) as servers:
             assert run_doctor(servers, said.append) == 0, said
     assert said[-1] == "nothing is wrong"
     found = "\n".join(said)

@@ -162,7 +162,8 @@ class _Meaning:
             "owners": [self._words.get(o["uid"]) for o in metadata.get("ownerReferences", ())],
             "deleting": "deletionTimestamp" in metadata,
             "spec": obj.get("spec"),
-            "status": self._status(obj),
+            # Like events, the undone changes tell of the way, which a fault alters.
+            "status": {k: v for k, v in self._status(obj).items() if k != "undoneChanges"},
         }
 
     def _status(self, obj):

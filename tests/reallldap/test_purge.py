@@ -50,4 +50,4 @@ def test_doctor_lists_the_bin_and_purge_empties_it(real_server, crds, namespace,
     deleted = f"user dana of {namespace}/dana was deleted in lldap\n"
     assert run("purge", "--user", "dana") == (0, f"{deleted}Secret {namespace}/dana was deleted\n")
     assert run("purge", "--group", "chess")[0] == 0
-    assert "recycle bin: it is empty" in run("doctor")[1]
+    assert "recycle bin: it is empty" in run("doctor", "--verbose")[1]

@@ -25,7 +25,7 @@ EXCEPTIONS = {
         "controller.harness.handler:fail.*",
         "informers:Registration.wake",
     ],
-    # The changelog says what to do about these.
+    # docs/run/upgrade.md says what to do about these.
     "manifests": [
         "* NetworkPolicy/lldap-operator /spec/egress/*",
         "* NetworkPolicy/lldap-operator /spec/policyTypes/1",

@@ -1,17 +1,18 @@
-"""Finds the people and applications that cannot log in or search."""
+"""Finds the people and applications whose access is not what their Ready objects suggest."""
 
 import datetime
 from collections.abc import Sequence
 
 from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK
 from controller.access.privileges import gives_rights
-from controller.access.specs import has_disabled_address, named_groups
+from controller.access.specs import disabled_reason, has_disabled_address, named_groups
 from controller.api import LLDAP_USER, Origin, PasswordPolicy
 from controller.api.commands import command_line
 from controller.commands.doctor.findings import Findings
 from controller.commands.words import list_names
 from controller.configuration.rules import Rules
 from controller.harness import Resource
+from controller.kubernetes.resource import is_suspended
 from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import name_of
@@ -22,9 +23,13 @@ _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)  # A later first password has 
 
 
 def check_logins(
-    directory: Directory, objects: Sequence[Resource], rules: Rules, findings: Findings
+    directory: Directory,
+    objects: Sequence[Resource],
+    rules: Rules,
+    now: datetime.datetime,
+    findings: Findings,
 ) -> None:
-    """Check the admins, the applications' groups and the people's passwords."""
+    """Check the admins, the lock-outs, the applications' groups and the people's passwords."""
     owners = {each.recorded.get("uuid"): each for each in objects if each.kind == LLDAP_USER.kind}
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = {m for each in directory.groups if name_of(each) == LLDAP_ADMIN for m in each.members}
@@ -37,6 +42,9 @@ def check_logins(
             f"add {LLDAP_ADMIN} to a person's spec.groups, or see {WAY_BACK}",
         )
     accounts = [(user, owners.get(user.uuid)) for _, user in sorted(enabled.items())]
+    if held_up := [u.id for u, o in accounts if o and is_suspended(o) and disabled_reason(o, now)]:
+        found = f"these are disabled or expired, but can still log in: {list_names(held_up)}"
+        findings.attention("lock-outs", found, "remove their annotation paused or dry-run")
     _check_applications(directory, accounts, findings)
     _check_passwords(accounts, rules, findings)
 

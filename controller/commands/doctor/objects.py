@@ -68,7 +68,9 @@ class ObjectChecks:
         ]
         if self._directory is not None:
             recyclebin.check_recycle_bin(self._directory, rules, self._findings)
-            logins.check_logins(self._directory, served, rules, self._findings)
+            logins.check_logins(
+                self._directory, served, rules, self._servers.clock.now(), self._findings
+            )
         self._former_namespace(served, rules)
         self._conditions(objects, rules)
         undone.check_undone_changes(

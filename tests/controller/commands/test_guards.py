@@ -2,6 +2,8 @@
 
 import pytest
 
+from controller.access.lockout import count_pending_lock_outs
+from controller.api import PAUSED_ANNOTATION
 from controller.commands.connections import OperatorDeployment
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
@@ -249,3 +251,10 @@ def test_purging_the_last_holder_deletes_the_attribute_that_waited_for_it(bed):
         assert "user attribute room" in Directory(bed).dump()
         assert purge(bed, user=name)[0] == 0
     assert "user attribute room" not in Directory(bed).dump()
+
+
+def test_a_lock_out_that_a_pause_holds_up_is_reported(bed):
+    bed.annotate(USER, "ann", PAUSED_ANNOTATION)
+    planning.apply(bed, [person("ann", disabled=True)])
+    assert "but can still log in: ann" in doctor(bed)
+    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 1
