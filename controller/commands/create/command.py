@@ -36,6 +36,11 @@ _POWERS: Final = {
     "lldap_strict_readonly": "read all accounts",
     "lldap_password_manager": "set the password of everybody who is not an admin",
 }
+# The operator makes a deleted object again without its list, and the applications leave the group.
+_NEVER_PRUNED: Final = {
+    "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
 
 
 @reporting
@@ -103,7 +108,9 @@ def _allow(folder: ExportFolder, group: str, namespace: str, servers: Servers) -
     if live.namespace == namespace or live.spec.get(ALLOWED_NAMESPACES):
         return allows(live, namespace)
     spec = {"displayName": group, ALLOWED_NAMESPACES: [namespace]}
-    folder.add(new_manifest(LLDAP_GROUP, live.key, spec, instance))
+    manifest = new_manifest(LLDAP_GROUP, live.key, spec, instance)
+    manifest.body["metadata"]["annotations"] = dict(_NEVER_PRUNED)
+    folder.add(manifest)
     return True
 
 

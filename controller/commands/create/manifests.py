@@ -10,6 +10,7 @@ from controller.api import (
     INSTANCE_LABEL,
     LLDAP_GROUP,
     LLDAP_USER,
+    DeletionPolicy,
     Kind,
     PasswordPolicy,
 )
@@ -81,6 +82,8 @@ def _user(arguments: argparse.Namespace) -> dict[str, Any]:
         spec["username"] = name = f"svc-{arguments.name.removeprefix('svc-')}"
         spec["email"] = arguments.email or f"{name.replace(' ', '-')}@example.org"
         spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
+        # One pruned file is no mass deletion, and would lock everybody out of the application.
+        spec["deletionPolicy"] = DeletionPolicy.RETAIN.value
         spec["secretTemplate"] = {"annotations": {"reloader.stakater.com/match": "true"}}
         groups = groups or ["lldap_strict_readonly"]
     return {field: value for field, value in {**spec, "groups": groups}.items() if value}

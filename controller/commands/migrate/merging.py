@@ -65,7 +65,10 @@ class Merger:
         if manifest.kind == SECRET:
             return _merge_secret(written, manifest)
         spec, new = dict(written["spec"]), manifest.body["spec"]
-        if self._is_policy_asked_for and "deletionPolicy" in new:
+        # Everybody's login may depend on an application's account, so its written policy stays.
+        is_application = spec.get("passwordPolicy") == PasswordPolicy.GENERATE
+        keeps_policy = self._access_only and is_application and spec.get("deletionPolicy")
+        if self._is_policy_asked_for and "deletionPolicy" in new and not keeps_policy:
             spec["deletionPolicy"] = new["deletionPolicy"]
         if manifest.kind == LLDAP_USER.kind:
             self._merge_user(spec, new)

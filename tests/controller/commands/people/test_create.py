@@ -66,6 +66,17 @@ def test_a_copied_or_second_application_and_a_lost_namespace_take_nothing(admin)
     assert readers(admin) == everybody
 
 
+def test_an_application_goes_on_working_without_its_object(admin):
+    admin.create("application gate -n auth")
+    admin.apply()
+    password = admin.run("password svc-gate")[1]
+    admin.bed.delete("LldapUser", "svc-gate", "auth")
+    admin.bed.run(700, step=50)
+    assert readers(admin) == {"svc-gate"}
+    assert admin.can_log_in("svc-gate", password)
+    assert admin.bed.exists("Secret", "svc-gate-password", "auth")
+
+
 @pytest.mark.parametrize("cluster", [True, False])
 def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, cluster):
     admin.create("application gate -n auth")
