@@ -99,7 +99,7 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_one_admin_moves_in_loses_the_namespace_people_and_backs_out(reader):
+def test_one_admin_moves_in_loses_each_namespace_and_backs_out(reader):
     run(reader, "kubectl create namespace auth")
     reader.go(START, stop=EXPORT)
     lldap = reader.nodes.lldap
@@ -109,6 +109,11 @@ def test_one_admin_moves_in_loses_the_namespace_people_and_backs_out(reader):
     run(reader, APPLY_AGAIN)
     run(reader, "until kubectl -n people get lldapgroup/default--lldap-admin; do sleep 0.2; done")
     run(reader, "kubectl -n people wait --for=condition=GroupsReady lldapuser/alice")
+    assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
+    run(reader, "kubectl delete namespace lldap-operator --timeout=60s")
+    reader.nodes.look()
+    reader.shell.replacements["kubectl create namespace people\n"] = ""
+    reader.go(START, stop=EXPORT)
     assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
     reader.go(START, start=BACK_OUT)
     assert "lldap-operator" not in run(reader, WHAT_GOES)

@@ -1,0 +1,177 @@
+"""After the start page, no single slip costs anybody a password or a group."""
+
+import re
+from contextlib import contextmanager
+
+import pytest
+
+from tests.docs.household import START
+from tests.reallldap.bed import LldapAdmin
+from tests.reallldap.startpage import (
+    APPLY,
+    DOCTOR,
+    HOME,
+    MARKS,
+    OPERATOR,
+    VALUES,
+    after_the_start_page,
+    line_of_page,
+)
+from tests.support.bed import ADMIN_PASSWORD
+from tests.support.oneadmin import PAST_THE_DELAY, held, in_bin
+
+pytestmark = MARKS
+DELETE = "--deletion-policy Delete"
+
+
+class AutheliaOutageError(Exception):
+    """Nothing is lost, but Authelia found nobody between the slip and its revert."""
+
+
+UNTIL_THE_REVERT = pytest.mark.xfail(
+    strict=True,
+    raises=AutheliaOutageError,
+    reason="the object of a built-in group is made again without allowedNamespaces",
+)
+FOLDERS = {
+    "accounts": (),
+    "accounts/auth": (),  # It has nothing but accounts/auth/users.
+    "accounts/people": UNTIL_THE_REVERT,
+    "accounts/people/attribute-schemas": (),
+    "accounts/people/groups": UNTIL_THE_REVERT,
+    "accounts/people/users": (),
+}
+
+
+@pytest.fixture
+def site(tmp_path):
+    with after_the_start_page(tmp_path) as site:
+        yield site
+
+
+def export_with(site, option):
+    if option:
+        assert f"`{option}` in place of `--undeclared`" in START.read_text()
+        site.type(line_of_page("export").replace("--undeclared", option))
+        site.type(APPLY)
+        kept = {
+            "people/users/admin",
+            "people/users/alice",
+            "people/users/person3",
+            "auth/users/svc-authelia",
+        }
+        assert set(site.type("grep -rl Retain accounts/*/users").split()) == {
+            f"accounts/{each}.yaml" for each in kept
+        }
+
+
+@contextmanager
+def nothing_is_lost(site):
+    """Compare lldap before a slip and after its revert. The page itself has disabled bob."""
+    before = site.accounts(), site.web_ui.identities(), site.profiles()
+    yield
+    site.wait(PAST_THE_DELAY)
+    assert (site.accounts(), site.web_ui.identities(), site.profiles()) == before
+    assert site.locked_out() == {"bob"}
+    assert site.authelia_finds("alice")
+    assert not in_bin(site)
+
+
+def delete_and_revert(site, deletion, revert):
+    with nothing_is_lost(site):
+        before = site.accounts()
+        site.type(deletion)
+        site.wait(PAST_THE_DELAY)
+        changed = {user for user, account in site.accounts().items() if account != before[user]}
+        assert changed <= {"svc-authelia"}
+        has_worked = site.authelia_finds("alice")
+        if held(site):
+            assert "kubectl lldap deletions" in site.type(DOCTOR, 1)
+        site.type(revert)
+    site.type(DOCTOR)
+    if changed or not has_worked:
+        raise AutheliaOutageError
+
+
+@pytest.mark.parametrize(
+    ("folder", "option"),
+    [
+        *(pytest.param(folder, "", marks=marks) for folder, marks in FOLDERS.items()),
+        ("accounts/people/users", DELETE),
+        pytest.param("accounts/people/groups", DELETE, marks=UNTIL_THE_REVERT),
+    ],
+)
+def test_a_folder_is_deleted(site, folder, option):
+    assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
+    export_with(site, option)
+    delete_and_revert(site, f"kubectl delete -R -f {folder} --wait=false", APPLY)
+
+
+@pytest.mark.parametrize("option", ["", DELETE])
+def test_the_namespace_people_is_deleted(site, option):
+    export_with(site, option)
+    delete_and_revert(site, "kubectl delete namespace people --wait=false", line_of_page("&&"))
+
+
+def test_the_operators_namespace_is_deleted_with_the_only_copy_of_the_hash_key(site):
+    export_with(site, DELETE)
+    with nothing_is_lost(site):
+        key = site.stored(HOME, HOME, "hash-key")
+        site.type(f"kubectl delete namespace {HOME} --wait=false", operator=False)
+        site.wait()  # The Pod outlives the start of the deletion.
+        site.clock.advance(PAST_THE_DELAY)
+        assert site.authelia_finds("alice")
+        site.type(line_of_page(f"create namespace {HOME}"), operator=False)
+        site.install()
+        assert site.stored(HOME, HOME, "hash-key") != key
+    site.type(DOCTOR)
+
+
+def test_the_last_admin_is_disabled_as_authelias_former_account(site):
+    """`disabled` is never held, so the page, plan, a Warning and doctor have to speak."""
+    assert "former account, **unless it is lldap's `admin`**" in START.read_text()
+    site.web_ui = LldapAdmin(site, OPERATOR, site.stored(HOME, HOME))
+    for user in ("alice", "person3"):
+        site.edit(f"accounts/people/users/{user}.yaml", groups=["family"])
+    site.type(APPLY)
+    with nothing_is_lost(site):
+        site.edit("accounts/people/users/admin.yaml", disabled=True)
+        plan = site.type(line_of_page("plan"), 1)
+        assert re.search("^! admin .*no admin is left", plan, re.MULTILINE)
+        site.type(APPLY)
+        site.wait(PAST_THE_DELAY)
+        assert "NoAdminLeft" in site.events.reasons()
+        assert "docs/run/locked-out.md" in site.type(DOCTOR, 1)
+        site.edit("accounts/people/users/admin.yaml", disabled=False)
+        site.type(APPLY)
+        site.web_ui = LldapAdmin(site, "admin", site.type("kubectl lldap password admin").strip())
+        site.set_password("admin", ADMIN_PASSWORD)
+    site.type(DOCTOR)
+
+
+def test_authelias_file_is_copied_for_a_second_application(site):
+    with nothing_is_lost(site):
+        rename = "s/authelia/nextcloud/; s/\\bauth\\b/apps/"
+        site.type(f"sed '{rename}' accounts/auth/users/svc-authelia.yaml > accounts/copy.yaml")
+        site.type(APPLY)
+        site.wait(PAST_THE_DELAY)
+        assert site.authelia_finds("alice")
+        assert "allowedNamespaces" in site.type(DOCTOR, 1)
+        site.type("kubectl delete -f accounts/copy.yaml")
+        assert "svc-nextcloud" in site.type("kubectl lldap doctor"), "the account is retained"
+        site.web_ui.delete_user("svc-nextcloud")
+
+
+def test_helm_is_upgraded_without_the_setup(site):
+    export_with(site, DELETE)
+    with nothing_is_lost(site):
+        before = site.accounts()
+        site.upgrade(VALUES.replace("setup: one-admin\n", ""))
+        site.wait(PAST_THE_DELAY)
+        assert site.accounts() == before
+        assert site.authelia_finds("alice")
+        assert "LLDAP_VIRTUAL_GROUP_NAMESPACE" in site.type(DOCTOR, 1)
+        site.upgrade(VALUES)
+        (advice,) = re.findall("run `(.*)`", site.type(DOCTOR, 1))
+        site.type(advice)
+    site.type(DOCTOR)
