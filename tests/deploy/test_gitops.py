@@ -12,8 +12,9 @@ import yaml
 
 from controller.api import API_VERSION, KINDS
 from tests.deploy.test_folders import settings_of
-from tests.gitops.guide import GUIDE
-from tests.support.docpages import blocks
+from tests.docs.test_consumers import manifests_of_authelia
+from tests.support.docpages import DOCS, blocks
+from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
 
@@ -156,36 +157,38 @@ def test_flux(kind):
         assert flux_verdict(check, case.obj) == case.flux, name
 
 
+def saved_file(page):
+    return next(yaml.safe_load(block.text) for block in blocks(DOCS / page) if block.file)
+
+
 def sample(name):
     return yaml.safe_load((DEPLOY / "gitops" / f"{name}.yaml").read_text())["spec"]
 
 
 @pytest.mark.slow
-def test_every_way_to_install_the_operator_switches_the_recycle_bin_on(tmp_path):
-    values = sample("flux/operator-helmrelease")["values"]
+def test_every_way_to_install_the_operator_has_the_setup_of_the_start_page(tmp_path):
+    values = saved_file("start.md")
+    assert values == sample("flux/operator-helmrelease")["values"]
     assert values == sample("argocd/operator")["source"]["helm"]["valuesObject"]
-    (text,) = (b.text for b in blocks(GUIDE) if b.file == "lldap-operator/kustomization.yaml")
-    for manifests in (render(**values), overlay(tmp_path, text.replace("../deploy", "DEPLOY"))):
-        settings = settings_of(manifests)
-        assert settings["LLDAP_DELETION_DELAY_SECONDS"] == "300"
-        assert settings["LLDAP_RECYCLE_BIN_SECONDS"] == "7d"
+    kustomization = saved_file("run/install.md")
+    kustomization["resources"].append("../deploy/crds")
+    text = yaml.safe_dump(kustomization).replace("../deploy", "DEPLOY")
+    for manifests in (render(**values), overlay(tmp_path, text)):
+        assert settings_of(manifests).items() >= ONE_ADMIN.items()
 
 
-@pytest.mark.slow
-def test_the_overlay_of_the_guide_can_keep_the_setup_for_one_admin(tmp_path):
-    (text,) = (b.text for b in blocks(GUIDE) if b.file == "lldap-operator/kustomization.yaml")
-    changed = yaml.safe_load(text.replace("../deploy", "DEPLOY"))
-    changed["resources"][-3:] = ["DEPLOY/one-admin"]
-    del changed["components"]
-    settings = settings_of(overlay(tmp_path, yaml.safe_dump(changed)))
-    assert settings["LLDAP_VIRTUAL_GROUP_NAMESPACE"] == "people"
+def test_the_example_has_the_account_of_authelia_as_create_writes_it():
+    built = build("../docs/examples/gitops")
+    written = list(yaml.safe_load_all(manifests_of_authelia()))
+    assert {each["metadata"]["namespace"] for each in written} == {"auth", "people"}
+    for each in written:
+        each["metadata"]["labels"] = {"app": "people"}
+        assert each in built
 
 
 def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
     people = sample("flux/kustomization-sample")
-    delay = sample("flux/operator-helmrelease")["values"]["settings"][
-        "LLDAP_DELETION_DELAY_SECONDS"
-    ]
+    delay = rules_of(ONE_ADMIN)["deletion_delay_seconds"]
     assert sum(int(people[name].removesuffix("s")) for name in ("timeout", "retryInterval")) < delay
     assert not people["force"]
 

@@ -11,7 +11,7 @@ from tests.support.docpages import DOCS
 from tests.support.migration import apply_object
 
 FOLDER = DOCS / "examples"
-# gitops/ is applied by kubectl in the walk through guides/gitops.md.
+# gitops/ is validated in the walk through guides/gitops.md, and synced by make gitops-test.
 FOLDERS = {"kyverno", "attributes", "hook-operator", "gitops", "posix", "rotation"}
 
 

@@ -1,7 +1,7 @@
 """`make gitops-test`: plays the GitOps guide with a real Argo CD, API server and lldap.
 
 Arguments name the cases to play. No Pod runs: Argo CD installs the chart, and the operator is a
-process with the chart's settings and service account.
+process with the chart's settings and service account. Every run begins with the start page.
 """
 
 import os
@@ -11,7 +11,7 @@ import sys
 import tempfile
 import traceback
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -21,6 +21,7 @@ from sandbox.controlplane import ASSETS_VARIABLE
 from tests.gitops import argocd
 from tests.gitops.argocd import Application
 from tests.gitops.cases import CASES, DELAY_SECONDS
+from tests.gitops.startpage import Admin
 from tests.gitops.team import Team
 from tests.reallldap.bed import RealLldap
 from tests.reallldap.servers import VERSIONS, running_lldap
@@ -58,10 +59,16 @@ def main(names):
         url, _ = stack.enter_context(running_lldap(LLDAP))
         argocd.start(stack, cluster, folder)
         api = stack.enter_context(cluster.api())
-        operator = install_the_operator(cluster, api, folder)
-        cluster.start_garbage_collector(manager)
-        start_the_operator(stack, cluster, api, folder, url)
         kubeconfig = shutil.copy(cluster.write_kubeconfig(cluster.admin), folder / "admin")
+        lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
+        admin = Admin(api, lldap, url, folder, kubeconfig)
+        admin.install()
+        cluster.start_garbage_collector(manager)
+        start = partial(running_operator, cluster, api, folder, url)
+        with start("helm"):
+            admin.move_in()
+        admin.type(f"helm uninstall {NAME} -n {NAME}")
+        operator = install_the_operator(api, folder)
 
         def play(case):
             with cluster.api() as own, closing(RealLldap(url, SystemClock())) as lldap:
@@ -69,17 +76,19 @@ def main(names):
 
         say(f"Argo CD {VERSION}, lldap {LLDAP}, deletion delay {DELAY_SECONDS} s\n")
         say("| case | result | seen |\n|---|---|---|")
+        with start("argocd"):
+            passed = [row(step.__name__, step) for step in admin.steps()]
+        # These cases run side by side, so their single deletions would add up to a mass deletion.
+        stack.enter_context(start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
         chosen = names or list(cases)
         # Most of a case is waiting for the deletion delay.
         with ThreadPoolExecutor(max_workers=4) as pool:
-            passed = list(pool.map(lambda name: row(name, partial(play, cases[name])), chosen))
+            passed += list(pool.map(lambda name: row(name, partial(play, cases[name])), chosen))
         passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
     return 0 if all(passed) else 1
 
 
-def install_the_operator(cluster, api, folder):
-    cluster.make_namespace(NAME)
-    cluster.kubectl("-n", NAME, "create", "secret", "generic", NAME)
+def install_the_operator(api, folder):
     operator = Application(api, folder / NAME, "operator")
     operator.copy(DEPLOY, "deploy")
     operator.commit()
@@ -87,7 +96,8 @@ def install_the_operator(cluster, api, folder):
     return operator
 
 
-def start_the_operator(stack, cluster, api, folder, url):
+@contextmanager
+def running_operator(cluster, api, folder, url, name, **changed):
     settings = api.call("GET", f"/api/v1/namespaces/{NAME}/configmaps/{NAME}-config").body["data"]
     here = {
         "KUBECONFIG": str(cluster.write_kubeconfig(cluster.account(NAME, NAME))),
@@ -99,11 +109,15 @@ def start_the_operator(stack, cluster, api, folder, url):
         "RETRY_SECONDS": "5",
         "CALL_SECONDS": "30",
     }
-    replica = Replica("operator", folder / "operator", settings | here)
-    replica.log = folder / "operator.log"
-    stack.callback(replica.kill)
-    replica.start()
-    replica.wait_working(argocd.SECONDS)
+    replica = Replica("operator", folder / f"operator-{name}", settings | here | changed)
+    replica.log = folder / f"operator-{name}.log"
+    try:
+        replica.start()
+        replica.wait_working(argocd.SECONDS)
+        yield
+        replica.stop()
+    finally:
+        replica.kill()
 
 
 def delete_the_operator(cluster, chart):

@@ -6,8 +6,7 @@ import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL
 from tests.gitops.argocd import Application, wait
-from tests.gitops.guide import GUIDE, run_block
-from tests.support.docpages import blocks
+from tests.gitops.guide import run_block
 
 DELAY_SECONDS = 60
 AFTER_THE_DELAY = DELAY_SECONDS + 15
@@ -18,19 +17,22 @@ def annotated(name, value="true"):
 
 
 def first_sync(team):
+    files = [str(each.relative_to(team.folder)) for each in team.folder.rglob("*.yaml")]
+    team.write("kustomization", {"resources": files})
+    del team.app.manifest["spec"]["source"]["directory"]
     uuids = team.start()
     team.assert_nothing_lost(uuids)
     assert set(team.app.verdicts()) == {"alice", "bob", "developers"}
     history = team.app.status()["history"]
     team.sync()
     assert team.app.status()["history"] == history
-    return "Healthy; a second commit without changes needs no sync"
+    return "Healthy, with a kustomization; a second commit without changes needs no sync"
 
 
 def rename(team):
     team.add_group("testers")
     uuids = team.start()
-    team.edit("people/bob", {"name": "robert"})
+    team.edit("users/bob", {"name": "robert"})
     team.edit("groups/developers", {"name": "engineers"})
     team.edit("groups/testers", {"name": "qa"})
     team.sync()
@@ -44,8 +46,10 @@ def _another_application(team, namespace):
     """Return an Application with bob's manifest, which is still to be committed."""
     other = Application(team.api, team.app.folder.with_name(f"{team.name}-other"), "people")
     other.manifest["spec"]["destination"]["namespace"] = namespace
-    (other.folder / "people").mkdir()
-    (other.folder / "people" / "bob.yaml").write_text(yaml.safe_dump(team.read("people/bob")))
+    bob = team.read("users/bob")
+    bob["metadata"]["namespace"] = namespace
+    (other.folder / "accounts").mkdir()
+    (other.folder / "accounts" / "bob.yaml").write_text(yaml.safe_dump(bob))
     return other
 
 
@@ -59,7 +63,7 @@ def _another_namespace(team):
 def move_to_another_application(team):
     uuids = team.start()
     other = _another_application(team, team.name)
-    team.remove("people/bob")
+    team.remove("users/bob")
     team.sync()
     other.commit()
     other.wait_synced()
@@ -73,9 +77,9 @@ def move_to_another_namespace(team):
     staff = _another_namespace(team)
     uuids = team.start()
     other = _another_application(team, staff)
-    team.edit("people/bob", annotated("successor", f"{staff}/bob"), deletionPolicy="Retain")
+    team.edit("users/bob", annotated("successor", f"{staff}/bob"), deletionPolicy="Retain")
     team.sync()
-    team.remove("people/bob")
+    team.remove("users/bob")
     team.sync()
     other.commit()
     other.wait_synced()
@@ -89,7 +93,7 @@ def move_without_a_successor(team):
     staff = _another_namespace(team)
     uuids = team.start()
     other = _another_application(team, staff)
-    team.remove("people/bob")
+    team.remove("users/bob")
     team.sync()
     other.commit()
     team.wait_until_bob_is_locked_out()
@@ -104,7 +108,7 @@ def move_without_a_successor(team):
 
 def revert_within_the_delay(team):
     uuids = team.start()
-    team.remove("people/bob")
+    team.remove("users/bob")
     team.sync()
     assert team.objects.get("LldapUser", "bob") is None
     assert team.groups("bob") == {"developers"}
@@ -120,7 +124,7 @@ def revert_after_the_delay(team):
     team.start()
     team.by_hand.make_group(team.full("club"), team.full("bob"))
     uuids = team.uuids()
-    team.remove("people/bob")
+    team.remove("users/bob")
     team.sync()
     team.wait_until_bob_is_locked_out()
     team.app.revert()
@@ -139,7 +143,7 @@ def emptied_folder(team):
         number = team.objects.get("LldapGroup", group)["status"]["groupId"]
         team.by_hand.add(team.full("guest"), number)
     uuids = team.uuids()
-    everything = ("people/alice", "people/bob", "groups/developers", "groups/testers")
+    everything = ("users/alice", "users/bob", "groups/developers", "groups/testers")
 
     team.remove("namespace", *everything)
     team.app.commit()
@@ -161,7 +165,7 @@ def emptied_folder(team):
 def lock_out_behind_a_mistyped_group(team):
     team.start()
     team.add_user("carl", groups=["no-such-group"])
-    team.remove("people/alice")
+    team.remove("users/alice")
     team.sync(health="Progressing")
     assert team.objects.get("LldapUser", "alice") is None
     return _commit_a_lock_out(team)
@@ -169,7 +173,7 @@ def lock_out_behind_a_mistyped_group(team):
 
 def lock_out_behind_a_wrong_date(team):
     uuids = team.start()
-    team.edit("people/alice", expiresAt="31.12.2040")
+    team.edit("users/alice", expiresAt="31.12.2040")
     team.app.commit()
     wait(lambda: team.app.status().get("operationState", {}).get("retryCount", 0) > 0)
     seen = _commit_a_lock_out(team)
@@ -178,7 +182,7 @@ def lock_out_behind_a_wrong_date(team):
 
 
 def _commit_a_lock_out(team):
-    team.edit("people/bob", disabled=True)
+    team.edit("users/bob", disabled=True)
     began = time.monotonic()
     team.app.commit()
     team.wait_until_bob_is_locked_out()
@@ -191,13 +195,13 @@ def lock_out_with_kubectl(team):
     uuids = team.start()
     run_block(team.kubeconfig, '"disabled": true', people=team.name)
     team.wait_until_bob_is_locked_out()
-    team.edit("people/bob", firstName="Bob")
+    team.edit("users/bob", firstName="Bob")
     team.sync()
     assert team.objects.get("LldapUser", "bob")["spec"]["disabled"]
     run_block(team.kubeconfig, '"disabled": null', people=team.name)
     team.assert_nothing_lost(uuids)
 
-    team.edit("people/bob", disabled=False)
+    team.edit("users/bob", disabled=False)
     team.sync()
     run_block(team.kubeconfig, '"disabled": true', people=team.name)
     wait(lambda: team.objects.get("LldapUser", "bob")["spec"]["disabled"], expected=False)
@@ -207,9 +211,9 @@ def lock_out_with_kubectl(team):
 def committed_lock_out_and_a_rename(team):
     uuids = team.start()
     run_block(team.kubeconfig, '"disabled": true', people=team.name)
-    team.edit("people/bob", disabled=True)
+    team.edit("users/bob", disabled=True)
     team.sync()
-    team.edit("people/bob", {"name": "robert"})
+    team.edit("users/bob", {"name": "robert"})
     team.sync()
     assert team.app.verdicts()["robert"] == ("Healthy", "Disabled")
     time.sleep(AFTER_THE_DELAY)
@@ -222,9 +226,9 @@ def health_verdicts(team):
     for name in ("dry-off", "paused-off", "paused-ready"):
         team.add_user(name)
     team.sync()
-    team.edit("people/dry-off", dry, disabled=True)
-    team.edit("people/paused-off", paused, disabled=True)
-    team.edit("people/paused-ready", paused)
+    team.edit("users/dry-off", dry, disabled=True)
+    team.edit("users/paused-off", paused, disabled=True)
+    team.edit("users/paused-ready", paused)
     team.add_user("dry-new", dry)
     team.add_user("dry-fail", dry, username=team.full("alice"))
     team.add_user("paused-new", paused)
@@ -253,30 +257,6 @@ def health_verdicts(team):
     return ", ".join(f"{reason} {health}" for health, reason in names_by_verdict)
 
 
-def protected_from_pruning(team):
-    (text,) = (block.text for block in blocks(GUIDE) if "lldap_strict_readonly" in block.text)
-    built_in = team.app.folder / "built-in-groups"
-    built_in.mkdir()
-    (built_in / "readonly.yaml").write_text(text.replace("[people]", f"[{team.name}]"))
-    (built_in / "kustomization.yaml").write_text("resources: [readonly.yaml]")
-    (team.app.folder / "kustomization.yaml").write_text("resources: [people, built-in-groups]")
-    team.app.manifest["spec"]["source"]["path"] = "."
-    team.add_user("reader", groups=["lldap_strict_readonly"])
-    team.sync()
-    assert team.groups("reader") == {"lldap_strict_readonly"}
-    (team.app.folder / "kustomization.yaml").write_text("resources: [people]")
-    team.remove("namespace")
-    team.edit("people/bob", firstName="Bob")
-    team.sync(sync="OutOfSync")
-    group = team.objects.get(
-        "LldapGroup", yaml.safe_load(text)["metadata"]["name"], "lldap-operator"
-    )
-    assert group["spec"]["allowedNamespaces"] == [team.name]
-    namespace = team.api.call("GET", f"/api/v1/namespaces/{team.name}").body
-    assert namespace["status"]["phase"] == "Active"
-    return "the Namespace and a built-in group stay when their files are removed"
-
-
 def stop_the_operator(team):
     """No Pod runs here, so the other cases keep their operator."""
     path = "/apis/apps/v1/namespaces/lldap-operator/deployments/lldap-operator"
@@ -285,13 +265,13 @@ def stop_the_operator(team):
         return team.api.call("GET", path).body["spec"]["replicas"]
 
     run_block(team.kubeconfig, "--replicas=0")
-    wait(replicas, 2)
+    wait(replicas, 1)
     run_block(team.kubeconfig, '"enabled": false')
     run_block(team.kubeconfig, "--replicas=0")
     time.sleep(AFTER_THE_DELAY)
     assert replicas() == 0
     run_block(team.kubeconfig, '"enabled": null')
-    wait(replicas, 2)
+    wait(replicas, 1)
     return "scaled back up, unless automatic sync is switched off first"
 
 
@@ -310,5 +290,4 @@ CASES = (
     lock_out_behind_a_wrong_date,
     lock_out_with_kubectl,
     health_verdicts,
-    protected_from_pruning,
 )

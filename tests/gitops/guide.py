@@ -10,7 +10,7 @@ from tests.support.kustomize import KUBECTL
 GUIDE = DOCS / "guides" / "gitops.md"
 
 
-def run_block(kubeconfig, *words, **names):
+def run_block(kubeconfig, *words, folder=None, **names):
     """Run the one block of commands that has all `words`, with `names` replaced."""
     commands = (block.text for block in blocks(GUIDE) if block.language == "sh")
     (text,) = (each for each in commands if all(word in each for word in words))
@@ -23,6 +23,7 @@ def run_block(kubeconfig, *words, **names):
             "HOME": str(Path(kubeconfig).parent),
             "KUBECONFIG": str(kubeconfig),
         },
+        cwd=folder,
         capture_output=True,
         text=True,
         check=False,

@@ -1,4 +1,4 @@
-"""A copy of docs/examples/gitops that Argo CD syncs, and its accounts in the real lldap."""
+"""A copy of docs/examples/gitops/people that Argo CD syncs, and its accounts in the real lldap."""
 
 import re
 import secrets
@@ -30,8 +30,10 @@ class Team:
         self.objects = People(api, self.name)
         self.app = Application(api, folder, "people")
         self.app.manifest["spec"]["destination"]["namespace"] = self.name
-        self.app.copy(EXAMPLE, "people")
-        self.folder = folder / "people"
+        self.app.copy(EXAMPLE / "people", "accounts")
+        self.folder = folder / "accounts"
+        (self.folder / "groups/default--lldap-password-manager.yaml").unlink()
+        (self.folder / ".gitkeep").touch()
         self._password = secrets.token_hex(12)
         for file in self.folder.rglob("*.yaml"):
             text = re.sub(
@@ -58,13 +60,6 @@ class Team:
         manifest["spec"] |= spec
         self.write(file, manifest)
 
-    def kustomize(self, **fields):
-        self.write("kustomization", self.read("kustomization") | fields)
-
-    def add(self, file, manifest):
-        self.write(file, manifest)
-        self.kustomize(resources=[*self.read("kustomization")["resources"], f"{file}.yaml"])
-
     def add_user(self, name, metadata=None, **spec):
         account = {"username": self.full(name), "email": f"{self.full(name)}@example.org"}
         self._add("LldapUser", name, metadata, account | {"passwordPolicy": "Ignore"} | spec)
@@ -73,17 +68,15 @@ class Team:
         self._add("LldapGroup", name, metadata, {"displayName": self.full(name)} | spec)
 
     def _add(self, kind, name, metadata, spec):
-        folder = "people" if kind == "LldapUser" else "groups"
+        folder = "users" if kind == "LldapUser" else "groups"
         head = {"apiVersion": API_VERSION, "kind": kind}
-        self.add(
+        self.write(
             f"{folder}/{name}", head | {"metadata": {"name": name} | (metadata or {}), "spec": spec}
         )
 
     def remove(self, *files):
         for file in files:
             (self.folder / f"{file}.yaml").unlink()
-        listed = self.read("kustomization")["resources"]
-        self.kustomize(resources=[each for each in listed if (self.folder / each).exists()])
 
     def sync(self, **expected):
         self.app.commit()

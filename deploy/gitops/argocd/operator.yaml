@@ -1,5 +1,5 @@
 # Installs the operator from the chart in your repository's copy of deploy/.
-# Create the namespace and the Secret lldap-operator first: see docs/guides/gitops.md.
+# Create the namespaces and the Secret first: see docs/guides/gitops.md.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
@@ -13,17 +13,16 @@ spec:
     path: deploy/chart
     helm:
       valuesObject:
+        # Your values.yaml of docs/start.md.
+        setup: one-admin
         image:
           repository: registry.example.org/lldap-operator
         lldap:
-          url: https://lldap.example.org
+          url: http://lldap.lldap.svc:17170
           username: kubernetes
-          existingSecret: lldap-operator
         generatedPasswords:
-          enabled: true
-        settings:
-          LLDAP_DELETION_DELAY_SECONDS: 300
-          LLDAP_RECYCLE_BIN_SECONDS: 7d
+          ldapUrl: ldap://lldap.lldap.svc:3890
+          baseDn: dc=example,dc=org
   destination:
     server: https://kubernetes.default.svc
     namespace: lldap-operator

@@ -1,4 +1,4 @@
-# Your repository, with a copy of deploy/ and the folder people/. The other samples refer to it.
+# Your repository, with a copy of deploy/ and the folder accounts/. The other samples refer to it.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata:

@@ -1,4 +1,4 @@
-# Applies the folder people/ of your repository: a copy of docs/examples/gitops.
+# Applies the folder accounts/ of your repository: see docs/guides/gitops.md.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -8,7 +8,7 @@ spec:
   sourceRef:
     kind: GitRepository
     name: people
-  path: ./people
+  path: ./accounts
   prune: true
   # With `true`, Flux deletes an object that the API server refuses, for example for a wrong date.
   force: false

@@ -1,5 +1,5 @@
 # Installs the operator from the chart. Use either this file or operator-kustomization.yaml.
-# Create the namespace and the Secret lldap-operator first: see docs/guides/gitops.md.
+# Create the namespaces and the Secret first: see docs/guides/gitops.md.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:
@@ -20,14 +20,13 @@ spec:
     remediation:
       retries: 3
   values:
+    # Your values.yaml of docs/start.md.
+    setup: one-admin
     image:
       repository: registry.example.org/lldap-operator
     lldap:
-      url: https://lldap.example.org
+      url: http://lldap.lldap.svc:17170
       username: kubernetes
-      existingSecret: lldap-operator
     generatedPasswords:
-      enabled: true
-    settings:
-      LLDAP_DELETION_DELAY_SECONDS: 300
-      LLDAP_RECYCLE_BIN_SECONDS: 7d
+      ldapUrl: ldap://lldap.lldap.svc:3890
+      baseDn: dc=example,dc=org

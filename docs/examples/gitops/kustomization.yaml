@@ -1,16 +1,15 @@
-# A folder for Git, with one file for each person and each group. Run the operator with
-#   LLDAP_DELETION_DELAY_SECONDS=120
-#   LLDAP_RECYCLE_BIN_SECONDS=7d
-# as the samples in deploy/gitops do. Otherwise, removing a file deletes the account at once.
+# The folder accounts/ of docs/start.md, with an optional kustomization. It sets no `namespace`,
+# which would move Authelia's account and its Secret out of `auth`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: people
 labels:
   - pairs: {app: people} # for kubectl lldap plan --prune --selector app=people
 components:
   - secret-names # for secretGenerator and namePrefix
 resources:
-  - namespace.yaml
-  - people/alice.yaml
-  - people/bob.yaml
-  - groups/developers.yaml
+  - auth/users/svc-authelia.yaml
+  - people/namespace.yaml
+  - people/groups/default--lldap-password-manager.yaml
+  - people/groups/developers.yaml
+  - people/users/alice.yaml
+  - people/users/bob.yaml

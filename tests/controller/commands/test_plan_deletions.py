@@ -95,7 +95,9 @@ def test_the_selector_of_the_guides_workflow_finds_a_removal_from_the_example(be
     assert "--prune --selector app=people" in (DOCS / "guides/validate-and-plan.md").read_text()
     built = subprocess.check_output([KUBECTL, "kustomize", DOCS / "examples/gitops"], text=True)
     objects = list(yaml.safe_load_all(built.replace("namespace: people", "namespace: team-a")))
-    objects = [each for each in objects if each["kind"] != "Namespace"]
+    objects = [
+        each for each in objects if each["metadata"]["name"] in {"alice", "bob", "developers"}
+    ]
     apply(bed, objects)
     rest = [each for each in objects if each["metadata"]["name"] != "bob"]
     assert "- bob delete the account; delete the Secret team-a/bob-first-password" in lines(
