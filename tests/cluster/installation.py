@@ -22,6 +22,16 @@ DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
 )
 
 
+def check_doctor(said):
+    """Only the test's own doings may need attention: a member added by hand, and accounts left."""
+    own = r"Lldap\w+ \S+/(exact|first1): .* undid |accounts whose object was deleted"
+    count = len(re.findall(rf"^note +({own}).*\n +->", said, re.MULTILINE))
+    summary = f"{count} findings? needs? attention" if count else "nothing is wrong"
+    assert re.search(f"^{summary}$", said, re.MULTILINE), said
+    assert not re.search(r"\b403\b", said), said
+    return "doctor finds no fault"
+
+
 class Installation:
     """`name` is that of the Deployment, and of the Helm release if there is one."""
 
@@ -86,10 +96,7 @@ class Installation:
         return self.kubectl("exec", self.deployment, "--", *command, check=check).strip()
 
     def doctor(self):
-        said = self.execute(NAME, "doctor")
-        assert said.endswith("nothing is wrong"), said
-        assert not re.search(r"\b403\b", said), said
-        return "doctor: nothing is wrong"
+        return check_doctor(self.execute(NAME, "doctor"))
 
     def holder(self, but=""):
         """The process that holds the Lease, when it is another than `but`."""

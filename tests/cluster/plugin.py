@@ -10,7 +10,7 @@ from pathlib import Path
 import yaml
 
 from controller.version import VERSION
-from tests.cluster.installation import NAME
+from tests.cluster.installation import NAME, check_doctor
 from tests.cluster.place import run, wait
 from tests.cluster.population import manifest
 from tests.support.docpages import DOCS, blocks
@@ -106,8 +106,8 @@ class PluginCases:
         offline = f"-n {TEAM} --lldap-virtual-group-namespace {NAME}"
         laptop.expect(f"import-bootstrap bootstrap {offline}", out="username: ida")
         with self._team():
-            assert "nothing is wrong" in laptop.run(FIRST_STEPS)[0]
-            assert "nothing is wrong" in laptop.run(IN_THE_POD)[0]
+            check_doctor(laptop.run(FIRST_STEPS)[0])
+            check_doctor(laptop.run(IN_THE_POD)[0])
             laptop.expect("access --user pia", out=f"spec.groups of {TEAM}/pia")
             laptop.expect("export --user pia --output exported")
             laptop.expect("validate --allow-external exported", out="0 mistakes")
@@ -172,7 +172,7 @@ class PluginCases:
             for binding, right in zip(bindings, lacking, strict=True):
                 laptop.expect(f"access {as_ann}", 2, err=right)
                 self._place.shell(binding)
-            laptop.expect(f"doctor {as_ann}", out="nothing is wrong")
+            check_doctor(laptop.expect(f"doctor {as_ann}"))
             laptop.expect(f"access {as_ann}", out="lldap_admin")
             laptop.expect(f"plan new.yaml {as_ann}", 1, out="+ new")
             laptop.expect(f"export --user pia {as_ann}", out="username: pia")
@@ -200,5 +200,5 @@ class PluginCases:
     def several_operators(self, instance):
         """Two releases of the chart are installed, and the second serves `instance`."""
         self.laptop.expect("access", 2, err=f"instance {instance}: Deployment")
-        self.laptop.expect(f"doctor --lldap-instance {instance}", out="nothing is wrong")
+        check_doctor(self.laptop.expect(f"doctor --lldap-instance {instance}"))
         return "the plugin lists both, and works with the chosen one"
