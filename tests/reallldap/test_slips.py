@@ -24,13 +24,13 @@ pytestmark = MARKS
 DELETE = "--deletion-policy Delete"
 
 
-class AutheliaOutageError(Exception):
-    """Nothing is lost, but Authelia found nobody between the slip and its revert."""
+class OutageError(Exception):
+    """Nothing is lost, but somebody lacked a group between the slip and its revert."""
 
 
 UNTIL_THE_REVERT = pytest.mark.xfail(
     strict=True,
-    raises=AutheliaOutageError,
+    raises=OutageError,
     reason="the object of a built-in group is made again without allowedNamespaces",
 )
 FOLDERS = {
@@ -77,20 +77,21 @@ def nothing_is_lost(site):
     assert not in_bin(site)
 
 
-def delete_and_revert(site, deletion, revert):
+def delete_and_revert(site, deletion, revert, known="svc-authelia"):
+    """An outage of any other account than `known` is no expected failure."""
     with nothing_is_lost(site):
         before = site.accounts()
         site.type(deletion)
         site.wait(PAST_THE_DELAY)
         changed = {user for user, account in site.accounts().items() if account != before[user]}
-        assert changed <= {"svc-authelia"}
+        assert changed <= {known}
         has_worked = site.authelia_finds("alice")
         if held(site):
             assert "kubectl lldap deletions" in site.type(DOCTOR, 1)
         site.type(revert)
     site.type(DOCTOR)
     if changed or not has_worked:
-        raise AutheliaOutageError
+        raise OutageError
 
 
 @pytest.mark.parametrize(
@@ -105,6 +106,15 @@ def test_a_folder_is_deleted(site, folder, option):
     assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
     export_with(site, option)
     delete_and_revert(site, f"kubectl delete -R -f {folder} --wait=false", APPLY)
+
+
+@pytest.mark.xfail(
+    strict=True, raises=OutageError, reason="an adopted account is not in the bin, so not held"
+)
+def test_a_folder_is_deleted_after_git_gave_an_adopted_person_a_group(site):
+    site.edit("accounts/people/users/person20.yaml", groups=["wiki"])
+    site.type(APPLY)
+    delete_and_revert(site, "kubectl delete -R -f accounts --wait=false", APPLY, "person20")
 
 
 @pytest.mark.parametrize("option", ["", DELETE])
