@@ -166,9 +166,15 @@ def _ask_group_owner(account: AccountFacts, group: GroupFacts, answer: Answer) -
 
 
 def _allows(owner: Resource, group: GroupFacts, namespace: str) -> bool:
-    """A former object counts until the present one has a list, so that a revocation there works."""
-    former = group.former_objects if is_blank(owner) else ()
-    return allows(owner, namespace) or any(allows(each, namespace) for each in former)
+    """The operator makes a built-in group's object anew after a prune or a change of namespace.
+
+    Such an object takes no member out under the guard, nor one that a former object allows. That
+    ends when it gets a list, so that a revocation there always works.
+    """
+    return allows(owner, namespace) or (
+        is_blank(owner)
+        and (group.is_guarded or any(allows(each, namespace) for each in group.former_objects))
+    )
 
 
 def _is_refused(account: AccountFacts, group: GroupFacts, answer: Answer) -> bool:

@@ -63,6 +63,8 @@ class GroupFacts:
     is_returning: bool = False
     """The account is a member, and a restored LldapGroup is about to take the group back."""
     is_built_in: bool = False
+    is_guarded: bool = False
+    """The group is built in, and the guard against mass deletion is on."""
     former_objects: tuple[Resource, ...] = ()
     """These stood for the built-in group before its namespace was changed."""
     is_open_to_all: bool = False

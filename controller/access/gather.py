@@ -147,6 +147,7 @@ def _group_facts(
         is_active=is_active,
         is_returning=_is_returning(declared, group, filter(declared.is_active, rivals)),
         is_built_in=(built_in := is_built_in(name)),
+        is_guarded=built_in and declared.rules.mass_deletion_threshold > 0,
         former_objects=former_objects(declared, group) if built_in else (),
         is_open_to_all=owner is None and declared.is_open_to_all(group),
         joinable_name=name if name in names and (coming == name or not is_active) else None,

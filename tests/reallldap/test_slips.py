@@ -22,25 +22,14 @@ from tests.support.oneadmin import PAST_THE_DELAY, held, in_bin
 
 pytestmark = MARKS
 DELETE = "--deletion-policy Delete"
-
-
-class OutageError(Exception):
-    """Nothing is lost, but somebody lacked a group between the slip and its revert."""
-
-
-UNTIL_THE_REVERT = pytest.mark.xfail(
-    strict=True,
-    raises=OutageError,
-    reason="the object of a built-in group is made again without allowedNamespaces",
+FOLDERS = (
+    "accounts",
+    "accounts/auth",  # It has nothing but accounts/auth/users.
+    "accounts/people",
+    "accounts/people/attribute-schemas",
+    "accounts/people/groups",
+    "accounts/people/users",
 )
-FOLDERS = {
-    "accounts": (),
-    "accounts/auth": (),  # It has nothing but accounts/auth/users.
-    "accounts/people": UNTIL_THE_REVERT,
-    "accounts/people/attribute-schemas": (),
-    "accounts/people/groups": UNTIL_THE_REVERT,
-    "accounts/people/users": (),
-}
 
 
 @pytest.fixture
@@ -77,29 +66,27 @@ def nothing_is_lost(site):
     assert not in_bin(site)
 
 
-def delete_and_revert(site, deletion, revert, known="svc-authelia"):
-    """An outage of any other account than `known` is no expected failure."""
+def delete_and_revert(site, deletion, revert, *losing):
+    """Only the accounts in `losing` lack something between the slip and its revert."""
     with nothing_is_lost(site):
         before = site.accounts()
         site.type(deletion)
         site.wait(PAST_THE_DELAY)
         changed = {user for user, account in site.accounts().items() if account != before[user]}
-        assert changed <= {known}
-        has_worked = site.authelia_finds("alice")
+        assert changed == set(losing)
+        assert site.authelia_finds("alice")
         if held(site):
             assert "kubectl lldap deletions" in site.type(DOCTOR, 1)
         site.type(revert)
     site.type(DOCTOR)
-    if changed or not has_worked:
-        raise OutageError
 
 
 @pytest.mark.parametrize(
     ("folder", "option"),
     [
-        *(pytest.param(folder, "", marks=marks) for folder, marks in FOLDERS.items()),
+        *((folder, "") for folder in FOLDERS),
         ("accounts/people/users", DELETE),
-        pytest.param("accounts/people/groups", DELETE, marks=UNTIL_THE_REVERT),
+        ("accounts/people/groups", DELETE),
     ],
 )
 def test_a_folder_is_deleted(site, folder, option):
@@ -108,10 +95,7 @@ def test_a_folder_is_deleted(site, folder, option):
     delete_and_revert(site, f"kubectl delete -R -f {folder} --wait=false", APPLY)
 
 
-@pytest.mark.xfail(
-    strict=True, raises=OutageError, reason="an adopted account is not in the bin, so not held"
-)
-def test_a_folder_is_deleted_after_git_gave_an_adopted_person_a_group(site):
+def test_a_group_that_git_gave_an_adopted_person_goes_with_the_file_and_comes_back_with_it(site):
     site.edit("accounts/people/users/person20.yaml", groups=["wiki"])
     site.type(APPLY)
     delete_and_revert(site, "kubectl delete -R -f accounts --wait=false", APPLY, "person20")

@@ -42,3 +42,15 @@ def test_either_object_can_still_revoke(bed, namespace):
         bed.delete(GROUP, OBJECT)
     wait(bed)
     assert groups_of(bed, "app") == set()
+
+
+def test_under_the_guard_only_a_list_revokes_and_a_deleted_object_admits_nobody(bed):
+    restart(bed)
+    bed.delete(GROUP, OBJECT)
+    wait(bed)
+    bed.user("late", "auth", groups=[READERS])
+    wait(bed, 700)
+    assert Directory(bed).members(READERS) == {"app"}
+    bed.merge(GROUP, OBJECT, {"spec": {"allowedNamespaces": []}})
+    wait(bed)
+    assert Directory(bed).members(READERS) == set()
