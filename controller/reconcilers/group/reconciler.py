@@ -69,7 +69,7 @@ class GroupReconciler:
             self.entries.converge(task, self)
         owned = self.ownership.entries(resource)
         if freed := former - set(map(name_of, owned)):
-            self.members.wake_naming(freed)
+            self.members.wake_naming([*freed, *map(name_of, owned)])
         group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
         if isinstance(group, Group) and not is_built_in(group.display_name):
             note = self.members.converge(resource, group)

@@ -133,3 +133,13 @@ def test_a_back_off_holds_up_no_lock_out(bed):
     bed.user("ann", disabled=True)
     bed.settle()
     assert bed.ready(USER, "ann") == ("True", "Disabled")
+
+
+def test_a_user_that_saw_its_group_renamed_learns_that_the_name_is_back(bed):
+    Directory(bed).rename_group("staff", "other")
+    operator = bed.operator
+    operator.mirror.refresh(operator.directory.client)
+    for kind, name, status in ((USER, "app", "False"), (GROUP, "staff", "True")):
+        operator.queues.add(kind, f"people/{name}", 0)
+        bed.settle()
+        assert bed.condition(USER, "app", "GroupsReady")["status"] == status
