@@ -504,6 +504,10 @@ spec:
                       description: How often it was undone.
                       type: integer
                       format: int64
+                    observedGeneration:
+                      description: The metadata.generation at that time.
+                      type: integer
+                      format: int64
               grantsAccess:
                 description: Whether allowedNamespaces or includeGroups may have added members. If so,
                   deleting this object waits until lldap answers.
@@ -1259,6 +1263,10 @@ spec:
                       format: date-time
                     count:
                       description: How often it was undone.
+                      type: integer
+                      format: int64
+                    observedGeneration:
+                      description: The metadata.generation at that time.
                       type: integer
                       format: int64
               reconcileAt:

@@ -126,6 +126,11 @@ _UNDONE_CHANGE: Final = Object(
             required=True,
             description="How often it was undone.",
         ),
+        Field(
+            name="observedGeneration",
+            type=Integer(format="int64"),
+            description="The metadata.generation at that time.",
+        ),
     )
 )
 UNDONE_CHANGES: Final = Field(

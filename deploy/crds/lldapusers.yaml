@@ -467,6 +467,10 @@ spec:
                       description: How often it was undone.
                       type: integer
                       format: int64
+                    observedGeneration:
+                      description: The metadata.generation at that time.
+                      type: integer
+                      format: int64
               reconcileAt:
                 description: The last value of the reconcile-at annotation that the operator has handled.
                 type: string

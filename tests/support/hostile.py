@@ -229,6 +229,7 @@ _ACCOUNT_STATUS = {
     "status.undoneChanges[].type": ([_UNDONE | {"type": "Other"}],),
     "status.undoneChanges[].name": ([_UNDONE | {"name": "victim"}],),
     "status.undoneChanges[].lastTime": ([_UNDONE],),
+    "status.undoneChanges[].observedGeneration": ([_UNDONE | {"observedGeneration": 9}],),
     "status.undoneChanges[].count": ([_UNDONE | {"count": -1}],),
     **_STATUS,
     "status.uuid": ("uuid of victim", "uuid of ceo", "uuid of admin", "", "x" * 70_000),

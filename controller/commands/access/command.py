@@ -8,6 +8,7 @@ from functools import partial
 from typing import Final
 
 from controller.access.declarations import Declarations
+from controller.api import LLDAP_USER
 from controller.commands.access import formats
 from controller.commands.access.report import build_report, find_undeclared
 from controller.commands.access.snapshot import read_snapshot
@@ -20,6 +21,7 @@ from controller.harness import ReasonedError
 from controller.ownership.binned import binned, binned_groups, describe_stay
 from informers import ApiFailure
 from lldap import LldapError
+from lldap.names import user_key
 
 UNKNOWN_NAME: Final = 1
 ERROR: Final = 2
@@ -76,6 +78,9 @@ def _lines(declared: Declarations, arguments: argparse.Namespace) -> Iterator[st
         return _for_programs(arguments.output, formats.UNDECLARED_COLUMNS, records)
     mirror, user, group = declared.mirror, None, None
     if arguments.user is not None and (user := mirror.user(arguments.user)) is None:
+        for waiting in declared.cache.rivals(LLDAP_USER, user_key(arguments.user)):
+            why = f"the condition Ready of LldapUser {waiting.key} says why"
+            raise UnknownNameError(f"lldap has no user {quoted(arguments.user)}; {why}")
         raise _unknown("user", arguments.user, (each.id for each in mirror.users()))
     if arguments.group is not None and (group := mirror.group_by_name(arguments.group)) is None:
         for each in binned_groups(mirror, arguments.group):

@@ -1,6 +1,7 @@
 """The checks of the Kubernetes cluster."""
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import partial
 
 from controller.api import KINDS, Kind
@@ -55,6 +56,7 @@ class ClusterChecks:
             **{kind.crd_name: partial(self._definition, kind) for kind in KINDS},
             **dict.fromkeys(POLICIES, self._policy),
             "rights in Kubernetes": self._rights,
+            f"namespace {self._config.lldap_virtual_group_namespace}": self._namespace,
             "objects": ObjectChecks(self._servers, self._directory, self._findings).run,
         }
         for subject, check in checks.items():
@@ -107,6 +109,13 @@ class ClusterChecks:
             self._findings.wrong(subject, "the policy's binding does not deny", fix)
         else:
             self._findings.ok(subject, "the policy is installed, and it denies")
+
+    def _namespace(self, subject: str) -> None:
+        name = self._config.lldap_virtual_group_namespace
+        with suppress(StatusError):  # Neither the operator nor the plugin's role may ask.
+            if self._get(f"/api/v1/namespaces/{name}") is None:
+                fix = f"run `kubectl create namespace {name}`, then plan and apply your files"
+                self._findings.attention(subject, "it is for the built-in groups, and is gone", fix)
 
     def _rights(self, subject: str) -> None:
         config, operator = self._config, self._servers.operator

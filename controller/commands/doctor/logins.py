@@ -95,9 +95,10 @@ def _check_passwords(
     if replaced:
         findings.attention(
             "destroyed passwords",
-            f"only a new first password opens {list_names(replaced)}",
-            f"give each person what {command_line('password', 'NAME', instance=rules.instance)} "
-            "prints, and ask them to change it",
+            f"only a new first password opens these, as after they were enabled again: "
+            f"{list_names(replaced)}",
+            "for a person who has left, commit `disabled: true`. Give the others what "
+            f"{command_line('password', 'NAME', instance=rules.instance)} prints",
         )
 
 

@@ -216,7 +216,7 @@ class ObjectChecks:
             if names and user.id != rules.own_user and not _has_object(user, uids, rules):
                 found.append(f"{user.id} ({', '.join(names)})")
         if found:
-            fix = "declare each one as an LldapUser, or take it out of those groups in lldap"
+            fix = "declare each one as an LldapUser, or remove in lldap a right that it should lack"
             self._findings.note("privileged accounts", f"no object for {list_names(found)}", fix)
         else:
             self._findings.ok(

@@ -8,7 +8,7 @@ from controller.api.names import UndoneType
 from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import Findings
 from controller.commands.words import counted
-from controller.harness import Resource
+from controller.harness import Object, Resource
 from controller.ownership.entries import claim_of, name_of
 from controller.reconcilers.common.drift import describe_undone
 from lldap import Directory
@@ -36,19 +36,19 @@ def check_undone_changes(
                 f"{change} in lldap; the operator undid that {counted(item['count'], 'time')}, "
                 f"last at {item['lastTime']}"
             )
-            if _is_settled(resource, what, name, members):
+            if _is_settled(resource, item, members):
                 findings.note(subject, found)
             else:
                 findings.attention(subject, found, f"to make the change stay, {edit}")
 
 
 def _is_settled(
-    resource: Resource, what: str, name: str, members: dict[str, frozenset[str]] | None
+    resource: Resource, item: Object, members: dict[str, frozenset[str]] | None
 ) -> bool:
-    if what == UndoneType.EDITED:
-        return name not in (resource.recorded.get("managed") or ())
+    """The status has no values, so apart from members any later edit counts as the answer."""
+    what, name = str(item["type"]), item.get("name", "")
     if members is None or what not in {UndoneType.MEMBER_ADDED, UndoneType.MEMBER_REMOVED}:
-        return False
+        return bool(item.get("observedGeneration") != resource.generation)
     own = claim_of(resource)
     user, group = (own, group_key(name)) if resource.kind == LLDAP_USER.kind else (name, own)
     return (user in members.get(group, ())) == (what == UndoneType.MEMBER_ADDED)

@@ -16,6 +16,7 @@ from controller.commands.people.password import (
     wait_for_password,
 )
 from controller.commands.people.users import (
+    PASSING,
     WORKING,
     RefusedError,
     Users,
@@ -88,6 +89,8 @@ def _is_done(user: Resource, value: str) -> bool:
     status = PasswordStatus(user.recorded)
     if status.done_reset == reset_digest(value):
         return True
+    if reason_of(user) in PASSING - WORKING:
+        return False  # The reset may be half done, and the operator will finish it.
     if _can_be_reset(user) and status.observed_reset == reset_digest(value):
         raise RefusedError(describe_state(user))
     return False
@@ -99,7 +102,10 @@ def _withdraw(users: Users, user: Resource) -> None:
         users.patch(user, _annotation(None))
     except ApiFailure:
         outcome = "could not be withdrawn. If the operator does it"
-    complain(f"The reset {outcome}, {printable(command_for('password', user))} has the password.")
+    complain(
+        f"The reset {outcome}, the old password is lost. Once the object is Ready, "
+        f"{printable(command_for('password', user))} then has the new one."
+    )
 
 
 def _annotation(value: str | None) -> Object:

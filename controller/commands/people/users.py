@@ -38,6 +38,7 @@ WORKING: Final = frozenset({"", Reason.PENDING, Reason.PROGRESSING, Reason.DRIFT
 PASSING: Final = WORKING | {
     Reason.DEPENDENCY_NOT_READY,
     Reason.LLDAP_UNAVAILABLE,
+    Reason.FORBIDDEN,  # The Pod may not have the operator's new password yet.
     Reason.KUBERNETES_UNAVAILABLE,
 }
 """The reasons that may go away without a change of the object."""

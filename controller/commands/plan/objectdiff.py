@@ -109,6 +109,9 @@ def find_blocked(staging: Staging) -> Iterator[Blocked]:
             if kind is LLDAP_MEMBERSHIP and is_generated(resource) and resource.owners:
                 object_id = LLDAP_USER.kind, f"{resource.namespace}/{resource.owners[0]['name']}"
                 message = message.replace(key, "spec.groups")
+                user = staging.cluster.objects[LLDAP_USER.kind].get(object_id[1])
+                if user and state_of(user)[0] == Reason.DELETED_IN_LLDAP:
+                    continue  # The user's own line says all.
             if is_new or object_id in staging.declared:
                 yield Blocked(" ".join(object_id), reason, message, is_new)
 

@@ -217,6 +217,17 @@ class Staging:
                 f"Flux undoes what kubectl set in {', '.join(applied.undone)} of {file}: commit "
                 "the change to keep it"
             )
+        if (
+            new.spec.get("disabled")
+            and file.resource.spec.get("disabled") is None
+            and not applied.uncertain
+            and "spec.disabled" not in file.unknown
+        ):
+            self.warnings.add(
+                f"{file} stays disabled by a command, but its file does not say so. Commit "
+                "`disabled: true`, or an object that is made anew enables the account. To enable "
+                "it now, remove spec.disabled with kubectl edit"
+            )
         if new.deleting:
             self._notes.add(f"whether {file}, which is being deleted, is applied again afterwards")
 

@@ -32,6 +32,8 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
     edit = f"write the new value of {name} into the spec"
     if is_user and name != "email" and not resource.spec.get("profilePolicy"):
         edit += "; profilePolicy: InitialOnly leaves to people what they may edit"
+    elif not is_user and name == "displayName":
+        edit += ", and into every manifest that names the group"
     words: dict[str, tuple[str, str]] = {
         UndoneType.EDITED: (f"{name} was changed", edit),
         UndoneType.MEMBER_REMOVED: (
@@ -85,6 +87,7 @@ class UndoneChanges:
                 **({"name": name} if name else {}),
                 "lastTime": format_time(self.clock.now()),
                 "count": sum(each["count"] for each in same) + 1,
+                "observedGeneration": resource.generation,
             }
             self._lists[resource.uid] = [item, *(e for e in items if e not in same)][:MAX_UNDONE]
         if what is UndoneType.MEMBER_REMOVED or (what, name) == (UndoneType.EDITED, "email"):

@@ -111,6 +111,8 @@ class VirtualGroupReconciler:
             ]
             resource.refreshed(self.kube.json_patch(resource, operations))
         resource.refreshed(self._apply(resource.key))
+        if not (foreign or moved or resource.recorded):
+            return  # A manifest has made the object before the operator could.
         self.publisher.events.warning(
             resource,
             EventReason.SPEC_RESTORED,

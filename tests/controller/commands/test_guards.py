@@ -123,6 +123,8 @@ def test_recreate_brings_back_one_account_or_all_that_were_deleted_in_lldap(bed)
     wait(bed)
     said = planning.plan(bed, [BOSS, *OTHERS])
     assert (said[0], "still blocked: LldapUser people/ann: DeletedInLldap" in said[1]) == (0, True)
+    assert said[1].endswith(" 3 blocked")
+    assert "LldapUser people/ann says why" in command(bed, "access", "--user", "ann")[1]
     assert "3 objects need attention" in doctor(bed)
     assert command(bed, "recreate", "ann", "boss")[0] == 1
     assert command(bed, "recreate", "ben")[0] == 0
@@ -258,3 +260,38 @@ def test_a_lock_out_that_a_pause_holds_up_is_reported(bed):
     planning.apply(bed, [person("ann", disabled=True)])
     assert "but can still log in: ann" in doctor(bed)
     assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 1
+
+
+def test_an_undone_address_needs_attention_until_the_file_has_it(bed):
+    Directory(bed).edit("ann", mail="new@example.org")
+    wait(bed)
+    assert "write the new value of email into the spec" in doctor(bed)
+    planning.apply(bed, [person("ann", email="new@example.org")])
+    assert doctor(bed) == ""
+
+
+def test_plan_warns_of_a_lock_out_that_the_file_lacks(bed):
+    assert command(bed, "disable", "ann", "--yes")[0] == 0
+    assert "but its file does not say so" in planning.plan(bed, OTHERS)[1]
+    assert planning.lines(bed, [person("ann", disabled=True)]) == ["nothing to do"]
+
+
+def test_doctor_names_a_deleted_namespace_and_plan_blames_nobody(bed):
+    bed.delete_namespace("people")
+    wait(bed)
+    assert "`kubectl create namespace people`" in command(bed, "doctor")[1]
+    admins = group("default--lldap-admin", displayName="lldap_admin")
+    assert "undid" not in planning.plan(bed, [admins, BOSS])[1]
+
+
+def test_a_reset_waits_through_an_outage_that_begins_halfway(bed):
+    def fail_for_a_while(call, forward):
+        is_down = not has_own_password(bed, "ann") and bed.clock.monotonic() < end
+        return refuse(call, forward) if is_down else forward(call)
+
+    planning.apply(bed, [person("ann", passwordPolicy="GenerateOnce")])
+    end = bed.clock.monotonic() + 30
+    bed.lldap.hooks.append(fail_for_a_while)
+    code, said = command(bed, "reset-password", "ann", "--yes")
+    assert (code, bed.login("ann", said.split()[-1])) == (0, 200)
+    assert bed.clock.monotonic() >= end

@@ -255,6 +255,10 @@ spec:
                       description: How often it was undone.
                       type: integer
                       format: int64
+                    observedGeneration:
+                      description: The metadata.generation at that time.
+                      type: integer
+                      format: int64
               grantsAccess:
                 description: Whether allowedNamespaces or includeGroups may have added members. If so,
                   deleting this object waits until lldap answers.
