@@ -38,7 +38,8 @@ $username is disabled: no password, no groups, no e-mail address.
 Commit `disabled: true` in the spec of LldapUser $namespace/$name.
   Without that, an object that is made anew from its file enables the account.
 To enable the account, take the field out of the file, apply that, and run:
-  kubectl -n $namespace patch lldapuser $name --type=merge --patch='{"spec": {"disabled": null}}'
+  kubectl -n $namespace patch lldapuser $name --field-manager=flux-client-side-apply \
+--type=merge --patch='{"spec": {"disabled": null}}'
 Still valid: sessions and tokens of applications, open LDAP connections, and passkeys and SSH keys
   where the application's filter finds disabled people. See "What stays valid" in the manual.""")
 
