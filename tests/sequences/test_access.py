@@ -113,3 +113,14 @@ def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch)
     assert compare(shrunk)[0]
     monkeypatch.undo()
     assert not compare(shrunk)[0]
+
+
+@pytest.mark.parametrize("edit", [{}, {"groups": []}, {"disabled": True}], ids=str)
+def test_a_restored_group_keeps_a_retained_user_after_its_pause_only_if_the_last_spec_asks(edit):
+    name = "a paused user that is being deleted with Retain does not rejoin a restored group"
+    history = History.of(REGRESSIONS[name])
+    comparison, steps = Comparison(history.settings), list(history.steps)
+    steps.insert(steps.index(["delete", "bob", "background"]), ["edit", "bob", edit])
+    for step in [*steps, ["rest", "bob", ""], ["settle"]]:
+        comparison.player.play(step)
+    assert ("bob is in green" in comparison.observer.facts()) == (not edit)
