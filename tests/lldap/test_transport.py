@@ -373,11 +373,14 @@ def test_the_deadline_is_that_of_the_whole_call(connect, slow):
     assert len(server.connections) == 2
 
 
-def test_a_server_that_does_not_read_is_left_at_the_deadline(connect):
+def test_a_server_that_does_not_read_is_left_at_the_deadline(connect, monkeypatch):
+    body = b"x" * 50_000_000
+    # Compressing would use up the deadline, and leave too little to fill the socket's buffers.
+    monkeypatch.setattr("lldap.transport.COMPRESSED_ABOVE", len(body))
     transport, _ = connect(lambda connection: connection.stop.wait(10.0))
     began = time.monotonic()
     with pytest.raises(OutcomeUnknown, match="within"):
-        send(transport, timeout=0.4, body=b"x" * 50_000_000)
+        send(transport, timeout=0.4, body=body)
     assert time.monotonic() - began < 2.0
 
 
