@@ -40,7 +40,7 @@ NOT_FOUND = Response(404, b"404 page not found\n", TEXT)
 
 
 class ApiServer:
-    """Any thread may call `request`; nothing waits. One thread calls `step` from time to time."""
+    """Any thread may call `request`; nothing waits. Somebody calls `step` from time to time."""
 
     def __init__(
         self,
@@ -62,6 +62,7 @@ class ApiServer:
         self._authorizer = authorizer or Authorizer()
         self._served = ServedResources()
         self._crd_lock = threading.Lock()  # a CRD is read and served before the next one is
+        self._step_lock = threading.Lock()  # A test may step while the HTTP server does.
         plugins = (
             OwnerReferencesPermissionEnforcement(self._authorizer, self._served).admit,
             Policies(self.store, self._authorizer).admit,
@@ -98,8 +99,9 @@ class ApiServer:
 
     def step(self) -> None:
         """Do what is due without a request: collect garbage, end deleted namespaces and CRDs."""
-        self.garbage_collector.step()
-        self._lifecycle.step()
+        with self._step_lock:
+            self.garbage_collector.step()
+            self._lifecycle.step()
 
     def request(self, request: Request) -> Response:
         """Answer a request; every failure is an answer."""

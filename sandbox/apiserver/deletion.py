@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass
 
 from sandbox.apiserver import errors
@@ -56,11 +57,13 @@ class Lifecycle:
         self._served = served
 
     def step(self) -> None:
-        """Do one round."""
+        """Do one round. What fails, as when a client deleted an object first, is tried again."""
         for namespace in self._deleting(NAMESPACES):
-            self._end_namespace(namespace)
+            with suppress(errors.StatusError):
+                self._end_namespace(namespace)
         for crd in self._deleting(CRDS):
-            self._end_crd(crd)
+            with suppress(errors.StatusError):
+                self._end_crd(crd)
 
     def _deleting(self, storage: str) -> list[Object]:
         return [obj for obj in self._store.snapshot(storage)[0] if is_deleting(obj)]
