@@ -1,4 +1,7 @@
-"""`python -m tests.released [TREE]` adds what a release offers to tests/data/released."""
+"""`python -m tests.released [TREE]` adds what a release offers to tests/data/released.
+
+With `--check` it adds nothing, and fails if there is something to add.
+"""
 
 import os
 import sys
@@ -28,5 +31,15 @@ def record(tree="."):
         (DATA / f"{part}.txt").write_text("".join(f"{line}\n" for line in lines))
 
 
+def check(parts=PARTS):
+    new = [line for part, offered in parts.items() for line in set(offered()) - released(part)]
+    if new:
+        advice = "These names are not recorded: run `python -m tests.released`, and commit."
+        sys.exit("\n".join([*sorted(new), advice]))
+
+
 if __name__ == "__main__":
-    record(*sys.argv[1:])
+    if sys.argv[1:] == ["--check"]:
+        check()
+    else:
+        record(*sys.argv[1:])

@@ -10,7 +10,7 @@ from inspect import Parameter
 from itertools import pairwise
 from pathlib import Path
 
-EXPORTING = ("workqueue", "informers", "lldap", "lldap.opaque", "lldap.passwords", "controller.api")
+PRODUCT = ("controller", "informers", "lldap", "workqueue")
 DOCUMENTED = (  # modules that the manual sends people to, or that a HarnessConfig needs
     "controller/harness/*.py",
     "controller/clock.py",
@@ -24,17 +24,20 @@ DOCUMENTED = (  # modules that the manual sends people to, or that a HarnessConf
     "controller/watching/ownwrites.py",
     "lldap/classify.py",
     "lldap/names.py",
+    "lldap/passwords.py",
     "lldap/values.py",
 )
-PACKAGES = ("controller", "informers", "lldap", "workqueue", "tests")
+PACKAGES = (*PRODUCT, "tests")
 SPECIAL = {"__len__", "__contains__", "__iter__", "__getitem__", "__enter__", "__call__"}
 DEFINITION = re.compile(r"^(?:(?:def|class) ([A-Za-z]\w*)|([A-Za-z]\w*)(?::.*)? = )", re.MULTILINE)
 
 
 def offered():
     files = [file for pattern in DOCUMENTED for file in Path().glob(pattern)]
+    packages = (file for folder in PRODUCT for file in Path(folder).rglob("__init__.py"))
+    files += [file for file in packages if "__all__" in file.read_text()]
     paths = [".".join(file.with_suffix("").parts).removesuffix(".__init__") for file in files]
-    for path in (*EXPORTING, *paths):
+    for path in paths:
         module = importlib.import_module(path)
         defined = map("".join, DEFINITION.findall(inspect.getsource(module)))
         for name in getattr(module, "__all__", defined):

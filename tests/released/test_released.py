@@ -5,7 +5,7 @@ from fnmatch import fnmatchcase
 import pytest
 
 from tests.released import python_api
-from tests.released.__main__ import PARTS, released
+from tests.released.__main__ import PARTS, check, released
 from tests.support.docpages import ROOT
 
 EXCEPTIONS = {
@@ -73,3 +73,9 @@ def test_nothing_that_was_released_is_lost(part, monkeypatch):
 )
 def test_each_kind_of_loss_is_seen(line, is_kept):
     assert python_api.is_kept(f"workqueue:{line}") is is_kept
+
+
+def test_a_name_that_is_not_recorded_stops_a_release():
+    check({"python": lambda: released("python")})
+    with pytest.raises(SystemExit, match="workqueue:Stack"):
+        check({"python": lambda: ["workqueue:Stack()"]})
