@@ -8,6 +8,7 @@ from controller.api.reasons import Reason
 from controller.harness import fail
 from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
 from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownerstate import OwnerState, owner_state
 from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS
 
@@ -77,11 +78,11 @@ def refuse_protected(declared: Declarations, namespace: str, entry: Entry) -> No
         )
 
 
-def has_no_object(declared: Declarations, entry: Entry) -> bool:
-    """Tell whether no object manages the entry. An owner that cannot be looked up counts as one."""
-    mark = mark_of(entry.attributes)
-    is_unowned = not isinstance(mark, Mark) or declared.ownership.seems_dead(kind_of(entry), mark)
-    return is_unowned and declared.owner(entry) is None
+def owner_state_of(declared: Declarations, entry: Entry) -> OwnerState:
+    """Return who has the entry, by the operator's caches."""
+    is_owned = declared.owner(entry) is not None
+    is_named = bool(declared.cache.rivals(kind_of(entry), name_of(entry)))
+    return owner_state(entry, declared.rules, is_owned=is_owned, is_named=is_named)
 
 
 def count_undeclared_privileged(declared: Declarations) -> int:
@@ -90,7 +91,8 @@ def count_undeclared_privileged(declared: Declarations) -> int:
     groups = filter(None, map(mirror.group_by_name, BUILT_IN_GROUPS))
     members = {user for each in groups for user in mirror.members(each.id)}
     users = filter(None, map(mirror.user, members - {declared.rules.own_user}))
-    return sum(has_no_object(declared, user) for user in users)
+    owned = {OwnerState.OWNED, OwnerState.OTHER_CLUSTER, OwnerState.UNWATCHED}
+    return sum(owner_state_of(declared, user) not in owned for user in users)
 
 
 def refuse_own_account(declared: Declarations, user_id: str) -> None:

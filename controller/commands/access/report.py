@@ -10,7 +10,7 @@ from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.lockout import seems_locked_out
 from controller.access.plan import AccessPlan, plan_access
-from controller.access.privileges import gives_rights, has_no_object
+from controller.access.privileges import gives_rights, owner_state_of
 from controller.access.specs import (
     allows,
     group_name_of,
@@ -24,6 +24,7 @@ from controller.kubernetes.resource import expiry_of, is_suspended
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned, binned_groups
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
+from controller.ownership.ownerstate import OwnerState
 from lldap import Group, User
 from lldap.names import group_key
 
@@ -81,13 +82,14 @@ def build_report(
 
 
 def find_undeclared(declared: Declarations) -> list[Undeclared]:
-    """Return the accounts and groups without an object, the privileged ones first."""
+    """Return the accounts and groups without an object in this cluster, privileged ones first."""
     mirror, found = declared.mirror, []
     entries: list[Entry] = [*mirror.users(), *mirror.groups()]
     for each in entries:
         if isinstance(each, Group) and is_built_in(each.display_name):
             continue
-        if not has_no_object(declared, each):
+        owner = owner_state_of(declared, each)
+        if owner in {OwnerState.OWNED, OwnerState.UNWATCHED}:
             continue
         related: Iterable[str]
         if isinstance(each, User):
@@ -102,7 +104,7 @@ def find_undeclared(declared: Declarations) -> list[Undeclared]:
             Undeclared(
                 kind=kind,
                 name=name,
-                state="the operator's account" if is_own else _undeclared_state(each),
+                state="the operator's account" if is_own else _undeclared_state(each, owner),
                 is_privileged=is_privileged,
                 related=tuple(sorted(related)),
             )
@@ -250,9 +252,11 @@ def _describe(plan: AccessPlan, answer: Answer) -> str:
     return text + (" (kept since the upgrade)" if answer.is_outdated else "")
 
 
-def _undeclared_state(entry: Entry) -> str:
-    state = _state(entry)
-    if state or not isinstance(entry, User) or last_owner(entry) is None:
+def _undeclared_state(entry: Entry, owner: OwnerState) -> str:
+    state, mark = _state(entry), last_owner(entry)
+    if mark and owner is OwnerState.OTHER_CLUSTER:
+        return "; ".join(filter(None, [f"owned by cluster {mark.cluster}", state]))
+    if state or not isinstance(entry, User) or mark is None:
         return state
     return OBJECT_DELETED
 

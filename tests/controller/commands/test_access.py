@@ -94,11 +94,13 @@ def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
     found = json.loads("".join(access(bed, "--undeclared", "-o", "json")[1]))
     assert [(each["kind"], each["name"], each["privileged"]) for each in found] == [
         ("user", "admin", True),
+        ("user", "far", True),
         ("user", "root", True),
         ("user", "007", False),
         ("group", HOSTILE, False),
         ("group", "book-club", False),
     ]
+    assert found.pop(1)["state"].startswith("owned by cluster ")
     assert access(bed, "--undeclared")[1][2].split() == ["user", "root", "yes", "lldap_admin"]
     bed.operator.directory.refresh()
     assert count_undeclared_privileged(bed.operator.reconcilers.declarations()) == 1

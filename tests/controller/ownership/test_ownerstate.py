@@ -1,0 +1,48 @@
+"""Each owner attribute gives one state."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from controller.api import MARK_ATTRIBUTE
+from controller.configuration.rules import Rules
+from controller.ownership.ownerstate import owner_state
+
+RULES = Rules(
+    instance="default",
+    cluster="home",
+    own_user="admin",
+    virtual_group_namespace="people",
+    dead_clusters=frozenset({"old"}),
+    namespaces=frozenset({"people"}),
+)
+
+
+def state(mark, rules=RULES, **known):
+    entry = SimpleNamespace(attributes={MARK_ATTRIBUTE: [mark]})
+    return owner_state(entry, rules, **{"is_owned": False, **known}).name
+
+
+@pytest.mark.parametrize(
+    ("mark", "alone", "named", "owned"),
+    [
+        ("", "FREE", "NAMED", "OWNED"),
+        ("invite default people/ann", "FREE", "NAMED", "OWNED"),
+        ("created home default people/ann 1", "ABANDONED", "NAMED", "OWNED"),
+        ("created old default far/ann 1", "ABANDONED", "NAMED", "OWNED"),
+        ("invit default people/ann", *["UNREADABLE"] * 3),
+        ("created office default people/ann 1", *["OTHER_CLUSTER"] * 3),
+        ("created home second people/ann 1", *["UNWATCHED"] * 3),
+        ("created old second people/ann 1", *["UNWATCHED"] * 3),
+        ("created home default far/ann 1", *["UNWATCHED"] * 3),
+    ],
+)
+def test_the_state_follows_from_the_attribute_and_the_objects(mark, alone, named, owned):
+    found = state(mark), state(mark, is_named=True), state(mark, is_named=True, is_owned=True)
+    assert found == (alone, named, owned)
+
+
+@pytest.mark.parametrize("rules", [None, replace(RULES, cluster="")])
+def test_no_owner_is_called_gone_or_foreign_while_the_cluster_is_unknown(rules):
+    assert state("created home default people/ann 1", rules) == "UNWATCHED"
