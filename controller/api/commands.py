@@ -14,6 +14,20 @@ def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) ->
     return f"`{shlex.join(('kubectl', 'lldap', command, *ordered))}`"
 
 
+def account_command(
+    command: str, *usernames: str, options: tuple[str, ...] = (), instance: str = DEFAULT_INSTANCE
+) -> str:
+    """Return a command that takes usernames, in a form in which none passes for an option."""
+    if any(each.startswith("-") for each in usernames):
+        return command_line(command, *options, "--", *usernames, instance=instance)
+    return command_line(command, *usernames, *options, instance=instance)
+
+
+def folder_command(command: str, *usernames: str, instance: str = DEFAULT_INSTANCE) -> str:
+    """Return such a command that also writes into the folder of the manual."""
+    return account_command(command, *usernames, options=("--output", "accounts"), instance=instance)
+
+
 def entry_option(kind: Kind, name: str) -> tuple[str, ...]:
     """Return `--user NAME` or `--group NAME`, in a form in which no name passes for an option."""
     option = "--user" if kind is LLDAP_USER else "--group"

@@ -96,6 +96,17 @@ COMMANDS = {
         settings=_OF_THE_CLUSTER,
         finds_operator=False,
     ),
+    "enable": Command(
+        "people.enable",
+        "end a lock-out",
+        "Removes spec.disabled, and prints each new first password.",
+        "0 enabled, 1 refused or not done in time, 2 an error",
+        ("carol", "carol --timeout 5m"),
+        people.add_account,
+        operands="NAME",
+        settings=_OF_THE_CLUSTER,
+        finds_operator=False,
+    ),
     "recreate": Command(
         "people.recreate",
         "create accounts again that were deleted in lldap",

@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import time
+from contextlib import contextmanager
 
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.docpages import ROOT
@@ -112,6 +113,20 @@ class Shell:
             path.chmod(0o755)
         return folder
 
+    @contextmanager
+    def _keyboard(self, text):
+        """Yield a block's standard input: a terminal with a yes for each question, or `typed`."""
+        if questions := re.findall(r"lldap (?:disable|reset-password) (?!.*--yes)", text):
+            keys, terminal = os.openpty()
+            with os.fdopen(keys, "wb", buffering=0) as typing, os.fdopen(terminal) as typed:
+                typing.write(b"y\n" * len(questions))
+                yield typed
+        else:
+            keyboard = self._state.with_name("keyboard")
+            keyboard.write_text(f"{self.typed}\n")
+            with keyboard.open() as typed:
+                yield typed
+
     def run(self, text, meanwhile):
         """Run a block, calling `meanwhile` all the time; its exit code and what it said."""
         state = self._state
@@ -122,9 +137,7 @@ class Shell:
             f"trap '{{ export -p; declare -f; }} > {state}' EXIT\nset -euo pipefail\n"
             f"{text}"
         )
-        keyboard = state.with_name("keyboard")
-        keyboard.write_text(f"{self.typed}\n")
-        with self._output.open("w") as output, keyboard.open() as typed:
+        with self._output.open("w") as output, self._keyboard(text) as typed:
             process = subprocess.Popen(
                 ["/bin/bash", "-c", script],
                 cwd=self.folder,
