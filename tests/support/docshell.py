@@ -155,7 +155,8 @@ class Shell:
             finally:
                 process.kill()
                 process.wait()
-        return process.returncode, self._output.read_text()
+        # A terminal echoes the answer, which ends the line of the question.
+        return process.returncode, self._output.read_text().replace("[y/N] ", "[y/N] y\n")
 
 
 def shows(expected, output):
