@@ -8,12 +8,14 @@ There is no model. These properties hold whatever the order of events:
 4. Applying does what `plan` said, also to Secrets.
 5. No password of a leaver opens a new person's account.
 6. No edit of a person's own profile is undone or erased.
+7. Neither a rebuilt cluster nor a reverted prune changes who has which access.
 
 `DAYS=500 SEED=1000` plays other days, and more of them.
 """
 
 import os
 import random
+from contextlib import contextmanager
 
 import pytest
 
@@ -21,6 +23,8 @@ from tests.behaviour.access import groups_of, password_in
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import manifestfiles, planning
 from tests.support.accounts import attributes
+from tests.support.backups import rebuild_cluster
+from tests.support.bed import HASH_KEY
 from tests.support.directory import Directory
 from tests.support.oneadmin import (
     GROUP,
@@ -167,15 +171,63 @@ class Day:
     def wait_out_delay(self):
         wait(self.bed, PAST_THE_DELAY)
 
+    def disable_without_commit(self):
+        if (name := self.account()) in self.files and "disabled" not in self.files[name]["spec"]:
+            self.bed.merge(USER, name, {"spec": {"disabled": True}})
+
+    # --- disasters -------------------------------------------------------------------------
+
+    def lose_cluster(self, hash_key=HASH_KEY):
+        with self.applying_git_afterwards():
+            rebuild_cluster(self.bed, hash_key)
+
+    def lose_cluster_and_hash_key(self):
+        self.lose_cluster(self.random.randbytes(32))
+
+    def prune_and_revert(self):
+        """The revert may come after the delay if there are enough objects for a hold."""
+        with self.applying_git_afterwards():
+            accounts = [each for each in (*PEOPLE, "app") if each in self.files]
+            owners = [e for e in accounts if e == "app" or self.bed.ready(USER, e)[0] == "True"]
+            for each in self.files.values():
+                self.bed.delete(each["kind"], each["metadata"]["name"])
+            wait(self.bed, self.random.choice([30, PAST_THE_DELAY]) if len(owners) > 2 else 30)
+
+    @contextmanager
+    def applying_git_afterwards(self):
+        def access():
+            rows = {name: self.ui.user(name) for name in filter(self.ui.has_user, (*PEOPLE, "app"))}
+            return {
+                name: (
+                    row.columns["uuid"],
+                    address := row.columns["mail"],
+                    groups_of(self.bed, name),
+                    name == "app" or address.endswith("@disabled.invalid") or row.password,
+                )
+                for name, row in rows.items()
+            }
+
+        self.wait_out_delay()
+        before = access()
+        yield
+        planning.apply(self.bed, self.files.values())
+        self.wait_out_delay()
+        assert access() == before, "property 7"
+        if app := self.files.get("app"):
+            password = password_in(self.bed, f"{app['metadata']['name']}-password")
+            assert self.bed.login("app", password) == 200, "property 7"
+
     IN_GIT = (edit_person, edit_person, delete_files, delete_files, revert, rename_object)
     BY_HAND = (edit_own_profile, change_members, change_password, delete_account, purge_entry)
     OTHERS = (confirm_one, recreate_all, restart_operator, wait_out_delay)
+    ORDINARY = IN_GIT + BY_HAND + OTHERS
+    DISASTERS = (lose_cluster, lose_cluster_and_hash_key, prune_and_revert)
 
     # --- the properties --------------------------------------------------------------------
 
-    def play(self):
+    def play(self, steps):
         for self.number in range(1, STEPS + 1):
-            step = self.random.choice(self.IN_GIT + self.BY_HAND + self.OTHERS)
+            step = self.random.choice(steps)
             before = self.ui.kept()
             step(self)
             before = self.ui.kept() if step in self.BY_HAND else before
@@ -268,4 +320,14 @@ def foreseen(said):
 
 @pytest.mark.parametrize("seed", sorted({*range(FIRST, FIRST + DAYS), *REGRESSIONS}))
 def test_the_properties_hold_all_day(seed):
-    Day(seed).play()
+    Day(seed).play(Day.ORDINARY)
+
+
+@pytest.mark.xfail(strict=True, reason="only the cluster remembers who is out")
+@pytest.mark.parametrize("disaster", Day.DISASTERS)
+@pytest.mark.parametrize("leaving", [Day.delete_account, Day.disable_without_commit])
+def test_a_leaver_stays_out(leaving, disaster):
+    day = Day(1)
+    wait(day.bed)
+    leaving(day)
+    disaster(day)
