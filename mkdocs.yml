@@ -25,6 +25,8 @@ plugins:
   - search
 markdown_extensions:
   - pymdownx.highlight
+  - pymdownx.quotes:
+      callouts: true # `> [!WARNING]`, as on GitHub
   - pymdownx.superfences
   - toc:
       permalink: true
@@ -34,14 +36,10 @@ validation:
     absolute_links: warn
     unrecognized_links: warn
   omitted_files: warn
-# Runbooks are joined into one page. Pages for contributors are linked from the home page.
+# Runbooks are joined into one page.
 not_in_nav: |
   /run/runbooks/Lldap*.md
   /adr/*.md
-  /architecture.md
-  /benchmarks.md
-  /dependencies.md
-  /own-operator.md
 nav:
   - Home: index.md
   - Concepts: concepts.md
@@ -111,3 +109,8 @@ nav:
       - Rules of validate and plan: reference/plan.md
       - What a tenant cannot do: reference/tenant-safety.md
       - Glossary: reference/glossary.md
+  - For contributors:
+      - Architecture: architecture.md
+      - Write your own operator: own-operator.md
+      - Benchmarks: benchmarks.md
+      - Dependencies: dependencies.md
