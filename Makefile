@@ -112,8 +112,8 @@ sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUN
 histories: $(STAMP) ## COUNT= histories of access from SEED=, listing all that fail; SHRINK=1 shortens those
 	$(BIN)/python -m tests.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
-mutants: $(STAMP) ## small errors put into the product, an hour and more; COUNT=, SEED=
-	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED))
+mutants: $(STAMP) ## small errors put into the product, an hour and more; PATHS=, MINUTES=, COUNT=, SEED=
+	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) $(PATHS)
 
 ##@ Generated files
 
