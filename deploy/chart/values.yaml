@@ -2,6 +2,11 @@
 # Your own values win over them. Empty: the defaults for a cluster with several teams.
 setup: ""
 
+# This cluster's name in lldap, by which a rebuilt cluster gets its accounts back. No other running
+# cluster with the same lldap may have it. Empty: the uid of the namespace kube-system. If the
+# operator runs already, use the id that `kubectl lldap doctor` prints.
+clusterId: ""
+
 lldap:
   # Required: the address of lldap's web page, such as http://lldap.lldap.svc:17170.
   url: ""

@@ -1,4 +1,4 @@
-"""The setup for one admin, as a values file and as an overlay."""
+"""The setup for one admin, as Helm, Kustomize and the raw manifest install it."""
 
 import json
 
@@ -6,17 +6,20 @@ import pytest
 import yaml
 
 from controller.commands.rights import Right
+from controller.configuration.values import MAX_CLUSTER
 from tests.deploy.test_chart import comparable
 from tests.deploy.test_folders import settings_of
+from tests.deploy.test_gitops import saved_file
 from tests.deploy.test_rights import asked, config, granted
 from tests.support.docpages import ROOT
 from tests.support.docsetups import ONE_ADMIN, rules_of
-from tests.support.helm import render
+from tests.support.helm import HelmError, render
 from tests.support.kustomize import build, one, overlay
 
 pytestmark = pytest.mark.slow
 
 
+RAW = ROOT / "deploy/install-one-admin.yaml"
 RELEASED = yaml.safe_load((ROOT / "deploy/chart/values-one-admin.yaml").read_text())
 
 
@@ -33,6 +36,46 @@ def test_the_values_and_the_overlay_make_the_same_objects(tmp_path, values, fold
         "components": ["DEPLOY/components/existing-namespace"],
     }
     assert comparable(render(**values)) == comparable(overlay(tmp_path, json.dumps(kustomization)))
+
+
+def test_the_three_installers_of_the_manual_give_the_same_settings_and_permissions(tmp_path):
+    values = saved_file("start.md")
+    values["lldap"]["existingSecret"] = ""
+    kustomization = saved_file("run/install.md")
+    kustomization["resources"].append("../deploy/crds")
+    built = overlay(tmp_path, json.dumps(kustomization).replace("../deploy", "DEPLOY"))
+    edited = RAW.read_text().replace("image: ", "image: registry.example.org/")
+    raw = list(yaml.safe_load_all(edited))
+    assert settings_of(raw).items() > {**ONE_ADMIN, "LLDAP_CLUSTER_ID": "home"}.items()
+    assert comparable(raw) == comparable(built)
+    raw.remove(one(raw, "Namespace"))
+    assert comparable(raw) == comparable(render(**values))
+
+
+def test_the_raw_manifest_has_what_to_edit_once_and_on_one_screen():
+    text = RAW.read_text()
+    screen = "\n".join(text.partition("# EDIT")[2].splitlines()[:20])
+    literals = saved_file("run/install.md")["configMapGenerator"][0]["literals"]
+    for name in ("image", *(each.partition("=")[0] for each in literals)):
+        assert text.count(f" {name}: ") == screen.count(f" {name}: ") == 1
+
+
+def test_no_upgrade_changes_the_id_of_a_cluster():
+    plain = list(yaml.safe_load_all(RAW.with_name("install.yaml").read_text()))
+    for manifests in (plain, build("setups/one-admin"), render(setup="one-admin")):
+        assert "LLDAP_CLUSTER_ID" not in settings_of(manifests)
+    pinned = {"LLDAP_CLUSTER_ID": "attic"}
+    for same in ("", "attic"):
+        assert settings_of(render(settings=pinned, clusterId=same)).items() > pinned.items()
+    with pytest.raises(HelmError, match="differ: keep the one that the operator runs with"):
+        render(settings=pinned, clusterId="home")
+
+
+def test_the_chart_refuses_a_cluster_id_that_the_operator_would_refuse():
+    assert render(clusterId="a" * MAX_CLUSTER)
+    for wrong in ("a" * (MAX_CLUSTER + 1), "my home"):
+        with pytest.raises(HelmError, match="clusterId"):
+            render(clusterId=wrong)
 
 
 def test_the_setup_adds_only_the_guards_to_the_released_values():

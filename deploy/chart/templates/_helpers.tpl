@@ -114,5 +114,11 @@ its namespace. CHANGES are merged into it.
   {{- /* toString would write a million as 1e+06. */ -}}
   {{- $_ := set $data $variable (kindIs "string" $value | ternary $value (toJson $value)) -}}
 {{- end -}}
+{{- with $values.clusterId -}}
+  {{- if ne . ($data.LLDAP_CLUSTER_ID | default .) -}}
+    {{- fail "clusterId and settings.LLDAP_CLUSTER_ID differ: keep the one that the operator runs with, and remove the other" -}}
+  {{- end -}}
+  {{- $_ := set $data "LLDAP_CLUSTER_ID" . -}}
+{{- end -}}
 {{- toYaml $data -}}
 {{- end }}

@@ -15,6 +15,8 @@ spec:
       valuesObject:
         # Your values.yaml of docs/start.md.
         setup: one-admin
+        # If the operator runs already, keep its id: see docs/run/upgrade.md.
+        clusterId: home
         image:
           repository: registry.example.org/lldap-operator
         lldap:

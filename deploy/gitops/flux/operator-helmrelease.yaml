@@ -22,6 +22,8 @@ spec:
   values:
     # Your values.yaml of docs/start.md.
     setup: one-admin
+    # If the operator runs already, keep its id: see docs/run/upgrade.md.
+    clusterId: home
     image:
       repository: registry.example.org/lldap-operator
     lldap:
