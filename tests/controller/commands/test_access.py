@@ -101,7 +101,7 @@ def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
         ("group", "book-club", False),
     ]
     assert found.pop(1)["state"].startswith("owned by cluster ")
-    assert access(bed, "--undeclared")[1][2].split() == ["user", "root", "yes", "lldap_admin"]
+    assert access(bed, "--undeclared")[1][3].split() == ["user", "root", "yes", "lldap_admin"]
     bed.operator.directory.refresh()
     assert count_undeclared_privileged(bed.operator.reconcilers.declarations()) == 1
 
