@@ -6,6 +6,10 @@ from types import FrameType
 
 from controller.commands.table import PLUGIN, PROGRAM
 
+# These end a process too. A command has to remove its key file and its port-forward first.
+_ENDING = ("HUP", "QUIT", "TRAP", "ABRT", "USR1", "USR2", "ALRM", "VTALRM", "PROF", "XCPU", "SYS")
+_ENDING_ON_LINUX = ("POLL", "PWR", "STKFLT")
+
 
 def main(program: str = PROGRAM) -> int:
     """Run the command line and return the exit code.
@@ -14,7 +18,7 @@ def main(program: str = PROGRAM) -> int:
     signal that has no handler. So the handlers come first. `run` later installs its own.
     """
     _require_posix()
-    for number in (signal.SIGTERM, signal.SIGINT):
+    for number in (signal.SIGTERM, signal.SIGINT, *_other_ending_signals()):
         signal.signal(number, _ended)
     from controller.commands.cli import main as command_line  # noqa: PLC0415 - see above
 
@@ -41,8 +45,21 @@ def _require_posix() -> None:
         raise SystemExit(2)
 
 
+def _other_ending_signals() -> list[int]:
+    """Leave out the signals that the caller has chosen to ignore, as nohup does."""
+    if sys.argv[1:2] == ["run"]:
+        return []
+    numbers = [getattr(signal, f"SIG{name}", 0) for name in (*_ENDING, *_ENDING_ON_LINUX)]
+    numbers += range(getattr(signal, "SIGRTMIN", signal.NSIG), signal.NSIG)
+    return [each for each in numbers if each and signal.getsignal(each) is signal.SIG_DFL]
+
+
 def _ended(number: int, _frame: FrameType | None) -> None:
     """Exit as a shell expects it. `run` has not begun any work yet, so it exits with 0."""
+    # A closing terminal sends two signals, and the second one must not interrupt the clean-up.
+    for each in signal.valid_signals():
+        if signal.getsignal(each) is _ended:
+            signal.signal(each, lambda *_: None)
     raise SystemExit(0 if sys.argv[1:2] == ["run"] else 128 + number)
 
 

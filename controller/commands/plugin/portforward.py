@@ -1,7 +1,9 @@
 """Reaches the addresses that exist only in the cluster, through `kubectl port-forward`."""
 
 import errno
+import os
 import re
+import signal
 import subprocess
 import threading
 from collections.abc import Mapping, Sequence
@@ -53,10 +55,11 @@ class PortForward:
         self._reader.start()
         try:
             self._decided.wait(seconds)
-        finally:
-            if not self.port:
-                self.close()
+        except BaseException:
+            self.close()
+            raise
         if not self.port:
+            self.close()
             raise ForwardError(f"kubectl port-forward failed ({self._last_line:.300})")
 
     @property
@@ -65,7 +68,10 @@ class PortForward:
         return self._process.poll() is None
 
     def close(self) -> None:
-        """End kubectl."""
+        """End kubectl, which may be a script that has started the real program."""
+        for pid in _process_tree(self._process.pid) if self.is_running else ():
+            with suppress(ProcessLookupError, PermissionError):
+                os.kill(pid, signal.SIGKILL)
         self._process.kill()
         self._process.wait()
         self._reader.join(1.0)  # A credential plugin of kubectl may hold the pipe open.
@@ -81,6 +87,18 @@ class PortForward:
                 elif line.strip():
                     self._last_line = line.strip()
         self._decided.set()
+
+
+def _process_tree(pid: int) -> list[int]:
+    """List a process and its descendants.
+
+    kubectl gets no process group of its own, where a credential plugin could not use the terminal.
+    """
+    try:
+        found = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, check=False)  # noqa: S603, S607 - pgrep has no fixed path
+    except OSError:
+        return [pid]
+    return [pid, *(each for child in found.stdout.split() for each in _process_tree(int(child)))]
 
 
 class Tunnels:

@@ -1,6 +1,11 @@
 """The commands as `kubectl lldap`, with a kubeconfig and no variable."""
 
 import os
+import select
+import shutil
+import signal
+import subprocess
+import sys
 from contextlib import ExitStack
 from unittest.mock import Mock
 
@@ -199,3 +204,43 @@ def test_credentials_are_loaded_once_for_a_command(laptop, monkeypatch):
     monkeypatch.setattr(servers, "connect", connect := Mock(wraps=servers.connect))
     code = laptop.run("export", "--undeclared", "--invite", "--dry-run")[0]
     assert (code, connect.call_count) == (0, 1)
+
+
+WAITING_COMMAND = """
+import os, sys, time
+from controller.__main__ import plugin
+from controller.commands import servers
+from controller.commands.doctor import command
+from tests.controller.commands.plugin.installs import Cluster, secret, service
+
+def wait(*_):
+    print("waiting", flush=True)
+    time.sleep(100)
+
+servers.Reader, command.run_doctor = Cluster(secret(), service()).reader, wait
+os.environ["PATH"] = sys.argv.pop()
+sys.exit(plugin())
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("pgrep"), reason="needs pgrep")
+@pytest.mark.parametrize("names", ["HUP TERM", "USR1"])
+def test_a_signal_leaves_no_key_and_no_forward_behind_a_wrapper_script(laptop, names):
+    (private := laptop.folder / "private").mkdir()
+    os.mkfifo(fifo := laptop.folder / "held-open-by-the-forward")
+    write_kubectl(laptop.folder, f"({forwarding(1)}) 3> {fifo}; exit")
+    words = [sys.executable, "-c", WAITING_COMMAND, "doctor", "--context=prod", os.environ["PATH"]]
+    numbers = [signal.Signals[f"SIG{each}"] for each in names.split()]
+    environ = {**os.environ, "TMPDIR": str(private), "PATH": os.environ["PATH"].partition(":")[2]}
+    with (
+        os.fdopen(os.open(fifo, os.O_RDONLY | os.O_NONBLOCK)) as forward,
+        subprocess.Popen(words, env=environ, stdout=subprocess.PIPE) as process,
+    ):
+        assert process.stdout.readline() == b"waiting\n"
+        assert list(private.glob("*/*key_file"))
+        for number in numbers:
+            process.send_signal(number)
+        assert process.wait(30) - 128 in numbers
+        assert select.select([forward], [], [], 10)[0], "the forward goes on"
+    assert not list(private.iterdir())
