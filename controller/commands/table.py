@@ -7,7 +7,7 @@ import argparse
 from collections.abc import Callable
 from typing import NamedTuple
 
-from controller.commands.flags import entries, manifests, migrate, people
+from controller.commands.flags import create, entries, manifests, migrate, people
 
 PROGRAM = "lldap-operator"
 PLUGIN = "kubectl lldap"
@@ -48,6 +48,16 @@ COMMANDS = {
         "0 after SIGTERM or Ctrl-C, 1 when the Lease was lost or a thread died, 2 when the "
         "configuration cannot be used",
     ),
+    "adopt": Command(
+        "migrate.commands",
+        "write manifests for what has no object yet",
+        "Writes a manifest for each account and group that has no object yet. Applies nothing.",
+        "0 complete, 1 something was left out, 2 wrong input, 3 lldap or the output failed",
+        ("--output accounts", "walt --output accounts"),
+        migrate.add_adopt,
+        operands="[NAME ...]",
+        settings=_OF_THE_INSTANCE,
+    ),
     "create": Command(
         "create.command",
         "write the manifest of a new user, group or application",
@@ -57,7 +67,7 @@ COMMANDS = {
             "user carol --email carol@example.org --group family",
             "application wiki -n apps --output accounts",
         ),
-        people.add_create,
+        create.add_create,
         operands="KIND NAME",
         settings=_OF_THE_CLUSTER,
         finds_operator=False,

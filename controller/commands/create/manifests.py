@@ -10,7 +10,6 @@ from controller.api import (
     INSTANCE_LABEL,
     LLDAP_GROUP,
     LLDAP_USER,
-    DeletionPolicy,
     Kind,
     PasswordPolicy,
 )
@@ -18,6 +17,7 @@ from controller.api.names import ProfilePolicy
 from controller.api.specs import find_violations
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
+from controller.commands.migrate.policies import DELETE, POLICY, RETAIN_APPLICATION
 from controller.configuration.config import flag_of, mistaken
 from controller.ownership.entries import is_reserved
 from lldap.names import group_key, user_key
@@ -60,7 +60,7 @@ def _group(arguments: argparse.Namespace) -> dict[str, Any]:
             raise mistaken(flag_of(option), "is for users and applications. Leave it out")
     if is_reserved(arguments.name):
         raise mistaken("NAME", "begins with lldap_, as lldap's own groups do. Choose another")
-    return {"displayName": arguments.name}
+    return {"displayName": arguments.name, POLICY: DELETE}
 
 
 def _user(arguments: argparse.Namespace) -> dict[str, Any]:
@@ -75,6 +75,7 @@ def _user(arguments: argparse.Namespace) -> dict[str, Any]:
             raise mistaken("--email", "is missing. lldap needs an address for each user")
         spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
         spec["profilePolicy"] = ProfilePolicy.INITIAL_ONLY.value
+        spec[POLICY] = DELETE
     else:
         if not arguments.namespace:
             raise mistaken("--namespace", "is missing. Name the one in which the application runs")
@@ -82,8 +83,7 @@ def _user(arguments: argparse.Namespace) -> dict[str, Any]:
         spec["username"] = name = f"svc-{arguments.name.removeprefix('svc-')}"
         spec["email"] = arguments.email or f"{name.replace(' ', '-')}@example.org"
         spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
-        # One pruned file is no mass deletion, and would lock everybody out of the application.
-        spec["deletionPolicy"] = DeletionPolicy.RETAIN.value
+        spec[POLICY] = RETAIN_APPLICATION
         spec["secretTemplate"] = {"annotations": {"reloader.stakater.com/match": "true"}}
         groups = groups or ["lldap_strict_readonly"]
     return {field: value for field, value in {**spec, "groups": groups}.items() if value}

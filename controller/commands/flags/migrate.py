@@ -1,8 +1,24 @@
-"""The flags of `export` and `import-bootstrap`."""
+"""The flags of `adopt`, `export` and `import-bootstrap`."""
 
 import argparse
 
 from controller.commands.flags import values
+
+
+def add_adopt(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `adopt`, and the flags of `export` that it implies."""
+    parser.add_argument(
+        "names", nargs="*", metavar="NAME", help="Usernames or groups in lldap. Default: all."
+    )
+    _add_place(parser)
+    _add_invite(parser)
+    parser.add_argument(
+        "--add-policies",
+        action="store_true",
+        help="Only add deletionPolicy to the files in DIR that have none.",
+    )
+    parser.set_defaults(undeclared=True, access_only=True, groups_in_users=False, secrets=False)
+    parser.set_defaults(user=[], group=[], attribute=[], deletion_policy=None, invited=None)
 
 
 def add_export(parser: argparse.ArgumentParser) -> None:
@@ -27,11 +43,7 @@ def add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--secrets", action="store_true", help="Also write an empty Secret per user, to fill in."
     )
-    parser.add_argument(
-        "--invite",
-        action="store_true",
-        help="Let only the exported objects adopt the accounts and groups without an owner.",
-    )
+    _add_invite(parser)
     parser.add_argument(
         "--for",
         dest="invited",
@@ -63,7 +75,15 @@ def add_import_bootstrap(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(invite=False, invited=None)
 
 
-def _add_output(parser: argparse.ArgumentParser) -> None:
+def _add_invite(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--invite",
+        action="store_true",
+        help="Let only the exported objects adopt the accounts and groups without an owner.",
+    )
+
+
+def _add_place(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--output",
         type=values.folder,
@@ -77,8 +97,12 @@ def _add_output(parser: argparse.ArgumentParser) -> None:
         "-n",
         "--namespace",
         metavar="NAME",
-        help="Of the objects. Default: that of the built-in groups.",
+        help="Default: as in DIR, else that of the built-in groups.",
     )
+
+
+def _add_output(parser: argparse.ArgumentParser) -> None:
+    _add_place(parser)
     parser.add_argument(
         "--groups-in-users",
         action="store_true",

@@ -1,38 +1,8 @@
-"""The flags of `create`, and of the commands for one account."""
+"""The flags of the commands for one account."""
 
 import argparse
 
 from controller.commands.flags import values
-
-
-def add_create(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `create`."""
-    parser.add_argument(
-        "kind", choices=("user", "group", "application"), metavar="KIND", help="%(choices)s"
-    )
-    parser.add_argument(
-        "name", metavar="NAME", help="The name in lldap. An application gets svc-NAME."
-    )
-    parser.add_argument("--email", metavar="ADDRESS", help="Required for a user.")
-    parser.add_argument("--display-name", metavar="NAME", help="The name that applications show.")
-    parser.add_argument(
-        "--group",
-        action="append",
-        metavar="NAME",
-        help="Repeatable. An application's default is lldap_strict_readonly. One that sets "
-        "passwords needs lldap_password_manager.",
-    )
-    parser.add_argument(
-        "-n",
-        "--namespace",
-        type=values.namespace,
-        metavar="NAME",
-        help="Required for an application: where it runs. Default: that of the people in DIR, "
-        "else people.",
-    )
-    parser.add_argument(
-        "--output", type=values.folder, metavar="DIR", help="Write DIR/NAMESPACE/KIND/NAME.yaml."
-    )
 
 
 def add_account(parser: argparse.ArgumentParser) -> None:

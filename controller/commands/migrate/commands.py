@@ -1,6 +1,7 @@
-"""The commands `export` and `import-bootstrap`: their streams and exit codes."""
+"""The commands `adopt`, `export` and `import-bootstrap`: their streams and exit codes."""
 
 import argparse
+import io
 import sys
 from collections import Counter
 from contextlib import suppress
@@ -10,13 +11,15 @@ from typing import Final, TextIO
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.commands.connections import whole_directory
-from controller.commands.migrate import bootstrap, export
+from controller.commands.flags.migrate import add_adopt
+from controller.commands.migrate import bootstrap, export, policies
+from controller.commands.migrate.addpolicies import add_policies
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
 from controller.commands.migrate.consequences import note_consequences
 from controller.commands.migrate.declared import Declared
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
-from controller.commands.migrate.manifest import KINDS
+from controller.commands.migrate.manifest import KINDS, Manifest
 from controller.commands.migrate.manifests import Content, Place, manifests
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
@@ -45,8 +48,8 @@ _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run either command on the standard streams."""
-    if arguments.command == "export":
+    """Run one of the commands on the standard streams."""
+    if arguments.command != "import-bootstrap":
         servers.use_operator()
     if arguments.invite:  # Each message of `export` is a comment of YAML.
         complain(f"# {servers.describe()}")
@@ -56,11 +59,13 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, err: TextIO) -> int:
-    """Run either command and return its exit code."""
+    """Run one of the commands and return its exit code."""
     report = Report(err)
     try:
         if arguments.invited:
             _invite_one(arguments, servers, report)
+        elif arguments.command == "adopt" and arguments.add_policies:
+            _add_policies(arguments, servers, report)
         else:
             _run(arguments, servers, out, report)
     except (ConfigError, CredentialsError, FolderError) as error:
@@ -78,13 +83,41 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
     return PARTLY if report.left_out_count else ALL
 
 
+def adopted_user(
+    servers: Servers, username: str, folder: Folder | None, namespace: str | None
+) -> Manifest | None:
+    """Return the LldapUser that `adopt` would write, if any. Raises ConfigError and LldapError."""
+    add_adopt(parser := argparse.ArgumentParser())
+    given = argparse.Namespace(command="adopt", namespace=namespace)
+    arguments, silent = parser.parse_args(["--", username], given), Report(io.StringIO())
+    existing = folder.existing if folder else Existing()
+    place = _place(arguments, servers, existing)
+    content = _read_lldap(arguments, servers, place, existing, silent)
+    made = manifests(content, place, silent, existing=existing)
+    return next((each for each in made if each.kind == LLDAP_USER.kind), None)
+
+
+def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
+    path, config = arguments.output, servers.config
+    if not (path and path.is_dir()) or arguments.names or arguments.invite or arguments.namespace:
+        why = "needs --output with the folder of your files, and takes no NAME, -n or --invite."
+        raise mistaken("--add-policies", why)
+    # Retain throughout would keep the leavers whom these files delete today.
+    if not policies.has_guards(config):
+        why = f"{policies.NO_GUARDS}. Install the setup for one admin first."
+        raise mistaken("--add-policies", why)
+    folder = Folder(path, config.lldap_instance, report, dry_run=arguments.dry_run)
+    add_policies(folder, whole_directory(servers.client, config.lldap_admin_username), report)
+
+
 def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: Report) -> None:
-    place = _place(arguments, servers)
-    folder = None if arguments.output is None else Folder(arguments.output, place.instance, report)
+    path, instance = arguments.output, servers.setting("lldap_instance")
+    folder = Folder(path, instance, report, dry_run=arguments.dry_run) if path else None
+    existing = folder.existing if folder else Existing()
+    place = _place(arguments, servers, existing)
     if folder is not None and not arguments.dry_run:
         folder.check()
-    read = _read_lldap if arguments.command == "export" else _read_folder
-    existing = folder.existing if folder else Existing()
+    read = _read_folder if arguments.command == "import-bootstrap" else _read_lldap
     content = read(arguments, servers, place, existing, report)
     if arguments.deletion_policy:
         content = replace(content, deletion_policy=DeletionPolicy(arguments.deletion_policy))
@@ -102,9 +135,11 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     parts = [counted(counts[kind], thing) for kind, thing in KINDS.items() if counts[kind]]
     report.say(f"manifests: {', '.join(parts) or 'none'}")
     if folder is not None:
-        folder.write(made, content, dry_run=arguments.dry_run)
+        folder.write(made, content)
     elif not arguments.dry_run:
         print_documents(made, out)
+    if made and content.has_guards is not None:
+        report.say(policies.WHAT_DELETING_DOES if content.has_guards else policies.ALL_RETAINED)
     if arguments.invite:
         named = [(each, folder.name_of(each) if folder else each.name) for each in made]
         wanted = invitations_for(content.as_read, [(m, n) for m, n in named if n], place.instance)
@@ -164,11 +199,13 @@ def _read_lldap(
     existing: Existing,
     report: Report,
 ) -> Content:
+    is_adopt = arguments.command == "adopt"
+    names = arguments.names if is_adopt else ()
     selection = export.Selection(
-        arguments.user, arguments.group, arguments.attribute, arguments.access_only
+        arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
     )
     declared = partial(_read_declared, servers, report) if arguments.undeclared else None
-    return export.read_content(
+    content = export.read_content(
         servers.client,
         servers.config.lldap_admin_username,
         selection,
@@ -178,6 +215,7 @@ def _read_lldap(
         read_declared=declared,
         existing=existing,
     )
+    return replace(content, has_guards=policies.has_guards(servers.config) if is_adopt else None)
 
 
 def _read_folder(
@@ -200,7 +238,7 @@ def _read_folder(
     return content
 
 
-def _place(arguments: argparse.Namespace, servers: Servers) -> Place:
+def _place(arguments: argparse.Namespace, servers: Servers, existing: Existing) -> Place:
     """Return the instance and the namespaces of the objects. Raises ConfigError."""
     require_own_namespace(servers.environ, servers.flags)
     found = servers.settings("pod_namespace", *_PLACE)
@@ -211,7 +249,9 @@ def _place(arguments: argparse.Namespace, servers: Servers) -> Place:
             raise mistaken("--namespace", str(error)) from None
     return Place(
         instance=found["lldap_instance"],
-        namespace=arguments.namespace or found["lldap_virtual_group_namespace"],
+        namespace=arguments.namespace
+        or existing.usual_namespace()
+        or found["lldap_virtual_group_namespace"],
         virtual_namespace=found["lldap_virtual_group_namespace"],
         operator_namespace=found["pod_namespace"],
     )

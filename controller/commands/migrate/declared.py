@@ -11,7 +11,8 @@ from controller.harness import Resource
 from controller.kubernetes.cache import pair, targets_of
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
-from controller.ownership.mark import Mark, UnknownMark, mark_of
+from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownerstate import OwnerState, owner_state
 from informers import RestClient
 from lldap import Group, User
 
@@ -42,12 +43,15 @@ class Declared:
         scopes = [None] if rules.namespaces is None else sorted(rules.namespaces)
         return cls(rules, (each for scope in scopes for each in listed(rest, scope)))
 
+    def state(self, entry: Entry) -> OwnerState:
+        """Return whose the entry is."""
+        is_owned = self.owner(entry) is not None
+        is_named = self.claimant(kind_of(entry), name_of(entry)) is not None
+        return owner_state(entry, self._rules, is_owned=is_owned, is_named=is_named)
+
     def has_object(self, entry: Entry) -> bool:
         """Tell whether an object owns or names the entry. An owner that is out of sight counts."""
-        mark = mark_of(entry.attributes)
-        if isinstance(mark, UnknownMark) or (isinstance(mark, Mark) and not self.is_gone(entry)):
-            return True
-        return self.claimant(kind_of(entry), name_of(entry)) is not None
+        return self.state(entry) not in {OwnerState.FREE, OwnerState.ABANDONED}
 
     def has_membership(self, user: User, group: Group) -> bool:
         """Tell whether an LldapMembership names the two."""
@@ -70,11 +74,8 @@ class Declared:
 
     def is_gone(self, entry: Entry) -> bool:
         """Tell whether the entry's owner attribute names an object that is known to be deleted."""
-        rules, mark = self._rules, mark_of(entry.attributes)
-        if rules is None or not isinstance(mark, Mark) or self.owner(entry) is not None:
-            return False
-        is_in_sight = rules.watches(mark.namespace) or mark.cluster != rules.cluster
-        return is_in_sight and rules.answers_for(mark.cluster, mark.instance)
+        is_owned = self.owner(entry) is not None
+        return owner_state(entry, self._rules, is_owned=is_owned) is OwnerState.ABANDONED
 
     def admits(self, group: Group, namespace: str) -> bool:
         """Tell whether the group's object is known to be open to the namespace."""

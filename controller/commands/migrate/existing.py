@@ -1,14 +1,23 @@
 """Finds the manifests that an output folder has already, wherever people have moved them."""
 
 import codecs
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
 from controller.access.specs import has_disabled_address
-from controller.api import API_VERSION, KINDS, LLDAP_ATTRIBUTE_SCHEMA, LLDAP_MEMBERSHIP, Target
+from controller.api import (
+    API_VERSION,
+    KINDS,
+    LLDAP_ATTRIBUTE_SCHEMA,
+    LLDAP_GROUP,
+    LLDAP_MEMBERSHIP,
+    LLDAP_USER,
+    PasswordPolicy,
+    Target,
+)
 from controller.commands.migrate.manifest import KINDS as KIND_WORDS
 from controller.commands.migrate.manifest import SECRET
 from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
@@ -21,10 +30,11 @@ from controller.commands.reading.files import (
 )
 from controller.commands.reading.variables import may_become, variables_in
 from controller.configuration import values
+from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, pair, targets_of
 from controller.kubernetes.resource import instance_of
 from controller.ownership.binned import binned
-from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
 from controller.ownership.mark import Mark, mark_of
 from lldap import Directory
 
@@ -62,6 +72,7 @@ class Written:
     """An object in a file."""
 
     file: File
+    document: Document
     body: Fields
 
     @property
@@ -84,9 +95,9 @@ class Existing:
         self.stale: list[Written] = []
         """The objects for which `match` has found nothing."""
         for file in self.files.values():
-            for body in (each for part in file.documents for each in objects_in(part.value)):
+            for part, body in ((p, each) for p in file.documents for each in objects_in(p.value)):
                 if _is_of_instance(body, instance):
-                    self._objects[_identity(body)].append(Written(file, body))
+                    self._objects[_identity(body)].append(Written(file, part, body))
 
     def match(self, source: Directory) -> None:
         """Find out which objects are stale, and what those with a variable for a name stand for."""
@@ -115,13 +126,40 @@ class Existing:
                 if len(meant) == 1:
                     self._objects[meant[0]].append(written)
 
-    def objects(self) -> set[Written]:
-        """Return all objects of the instance."""
-        return {each for objects in self._objects.values() for each in objects}
+    def objects(self, *kinds: str) -> list[Written]:
+        """Return the instance's objects of some kinds, or of all."""
+        found = dict.fromkeys(each for objects in self._objects.values() for each in objects)
+        return [each for each in found if not kinds or each.body["kind"] in kinds]
+
+    def usual_namespace(self) -> str | None:
+        """Return the namespace of most people and groups."""
+        counts = Counter(
+            each.namespace
+            for each in self.objects(LLDAP_USER.kind, LLDAP_GROUP.kind)
+            if each.namespace
+            and each.body["spec"].get("passwordPolicy") != PasswordPolicy.GENERATE
+            and not is_built_in(_identity(each.body)[-1])
+        )
+        return max(sorted(counts), key=counts.__getitem__, default=None)
+
+    def find_all(self, entry: Entry) -> list[Written]:
+        """Find the objects for an account or group."""
+        return self._objects.get((kind_of(entry).kind, name_of(entry)), [])
 
     def find_entry(self, entry: Entry) -> Written | None:
         """Find an object for an account or group."""
-        return next(iter(self._objects.get((kind_of(entry).kind, name_of(entry)), ())), None)
+        return next(iter(self.find_all(entry)), None)
+
+    def find_object(self, resource: Resource) -> Written | None:
+        """Find an object by its name in lldap, or by its own if a variable hides that name."""
+        by_name = (
+            each
+            for each in self.objects(resource.kind)
+            if each.body["metadata"].get("name") == resource.name
+            and each.namespace in {resource.namespace, ""}
+            and may_become(_identity(each.body)[-1], _identity(resource.raw)[-1])
+        )
+        return next(by_name, None) or self.find(resource.raw, resource.namespace)
 
     def find(self, body: Mapping[str, Any], namespace: str) -> Written | None:
         """Find the written form of a manifest, preferring its namespace and usual folder."""

@@ -1,5 +1,6 @@
 """Reads from a live lldap what `lldap-operator export` writes manifests for."""
 
+import glob
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -55,6 +56,8 @@ class Selection:
     groups: Sequence[str] = ()
     attributes: Sequence[str] = ()
     access_only: bool = False
+    names: Sequence[str] = ()
+    """Exact names of users, who come with their groups, and of groups, which come alone."""
 
 
 def read_content(
@@ -88,7 +91,7 @@ def read_content(
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     names = {str(group.id): group.display_name for group in directory.groups}
     directory = fitting.without_declared_users(_selected(directory, selection, report))
-    keep = bool(selection.users) or not selection.access_only
+    keep = bool(selection.users or selection.names) or not selection.access_only
     directory = fitting.without_leavers(directory, keep=keep)
     if selection.access_only:  # No picture is read then, or reported as too large.
         editable = editable_attributes(directory.schema)
@@ -161,7 +164,13 @@ def _selected(directory: Directory, selection: Selection, report: Report) -> Dir
     by_name = {group_key(group.display_name): group for group in directory.groups}
     users = _matching("user", ids, map(user_key, selection.users), report, whole.users)
     groups = _matching("group", by_name, map(group_key, selection.groups), report, whole.groups)
-    if selection.users and not selection.groups:
+    if selection.names:
+        keys = (user_key(e) if user_key(e) in ids else group_key(e) for e in selection.names)
+        entries: list[Entry] = [*whole.users, *whole.groups]
+        named = _matching("name", {*ids, *by_name}, map(glob.escape, keys), report, entries)
+        users &= named
+        groups = {name for name, group in by_name.items() if name in named or group.members & users}
+    elif selection.users and not selection.groups:
         groups = {name for name, group in by_name.items() if group.members & users}
     elif selection.groups and not selection.users:
         users = {user for name in groups for user in by_name[name].members}
@@ -261,7 +270,7 @@ def _with_attributes(directory: Directory, selection: Selection, report: Report)
         replace(each, attributes=_declarable(each, schema.group, report))
         for each in directory.groups
     ]
-    if (selection.users or selection.groups) and not selection.attributes:
+    if (selection.users or selection.groups or selection.names) and not selection.attributes:
         used = {name for user in users for name in user.attributes}
         used |= {name for group in groups for name in group.attributes}
         schema = _only(schema, lambda attribute: attribute.name in used)

@@ -3,7 +3,7 @@
 import json
 import re
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Any, Final, Self
 
 import orjson
 
@@ -26,6 +26,19 @@ LARGEST_OBJECT: Final = 1_000_000
 # Letters first, so that it is neither a number nor a date; what else YAML 1.1 reads as no text.
 _PLAIN: Final = re.compile(r"[A-Za-z][A-Za-z0-9._/@+-]*", re.ASCII)
 _WORDS: Final = frozenset({"true", "false", "yes", "no", "on", "off", "null", "y", "n"})
+
+
+class Commented(str):
+    """A value that is written with a comment after it."""
+
+    __slots__ = ("comment",)
+    comment: str
+
+    def __new__(cls, value: str, comment: str = "") -> Self:
+        """Return a text that equals `value`."""
+        text = super().__new__(cls, value)
+        text.comment = comment
+        return text
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +96,8 @@ def block_lines(entries: dict[str, Any] | list[Any], indent: str = "") -> list[s
         if _nests(value):
             lines += [f"{indent}{key}:", *block_lines(value, f"{indent}  ")]
         else:
-            lines.append(f"{indent}{key}: {_scalar(value)}")
+            comment = f" # {value.comment}" if isinstance(value, Commented) else ""
+            lines.append(f"{indent}{key}: {_scalar(value)}{comment}")
     return lines
 
 

@@ -22,6 +22,7 @@ from controller.api import (
 )
 from controller.api import Target as ApiTarget
 from controller.api.names import ProfilePolicy
+from controller.commands.migrate import policies
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import SECRET, Manifest, fit
 from controller.commands.migrate.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
@@ -84,6 +85,8 @@ class Content:
     """By kind, the names of the objects that exist, each with the name in lldap that it owns."""
     deletion_policy: DeletionPolicy | None = None
     """The policy that was asked for, of all users and groups."""
+    has_guards: bool | None = None
+    """Whether the operator holds mass deletions. Only `adopt` asks, and states each policy."""
     whole: Directory | None = None
     """All of lldap, whatever was selected. A bootstrap folder has none."""
     access_only: bool = False
@@ -170,6 +173,7 @@ class _Making:
         self._report = report
         self._existing = existing
         self._spared = content.admins if content.access_only else frozenset()
+        self._privileged = policies.privileged_users(content.source)
         self._groups = {group_key(each.display_name): each for each in content.directory.groups}
         self._names = self._object_names(LLDAP_GROUP, "group").give(
             self._groups.keys() - BUILT_IN_GROUPS
@@ -193,6 +197,8 @@ class _Making:
                 self._object_names(LLDAP_ATTRIBUTE_SCHEMA, prefix).give(attributes).items()
             ):
                 spec = _schema_spec(target, attributes[key])
+                if self._content.has_guards is not None:
+                    spec[policies.POLICY] = policies.RETAIN_SCHEMA
                 words = f"attribute {quoted(attributes[key].name)} of {prefix}s"
                 yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, words)
 
@@ -249,6 +255,10 @@ class _Making:
             yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
+        if self._content.has_guards is not None:
+            stated = policies.DELETE if self._content.has_guards else policies.RETAIN_UNGUARDED
+            is_privileged = entry.id in self._privileged
+            return {policies.POLICY: policies.RETAIN_PRIVILEGED if is_privileged else stated}
         policy = self._content.deletion_policy
         if policy and entry.id in self._spared:
             policy = DeletionPolicy.RETAIN

@@ -12,6 +12,7 @@ from controller.api.names import ALL_NAMESPACES, ProfilePolicy
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
 from controller.commands.migrate.placeholders import keep_placeholders
+from controller.commands.migrate.policies import POLICY
 from controller.commands.migrate.profile import (
     NAMES,
     PROFILE_POLICY,
@@ -76,7 +77,7 @@ class Merger:
             self._merge_group(spec, new)
         elif manifest.kind == LLDAP_ATTRIBUTE_SCHEMA.kind:
             differing = [key for key in new if new[key] != (spec.get(key) or False)]
-            spec |= {key: new[key] for key in differing if key != "attributeName"}
+            spec |= {key: new[key] for key in differing if key not in {"attributeName", POLICY}}
         return {**written, "spec": spec}
 
     def _merge_user(self, spec: Spec, new: Spec) -> None:

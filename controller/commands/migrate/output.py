@@ -17,6 +17,7 @@ from controller.commands.migrate.leftovers import note_new_files, note_stale_fil
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.merging import Merger
+from controller.commands.migrate.placeholders import has_placeholder
 from controller.commands.migrate.report import Report
 from controller.commands.reading.files import is_encrypted, objects_in
 from controller.commands.reading.variables import find_variables
@@ -27,6 +28,8 @@ _SUFFIX: Final = ".yaml"
 OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
+_ENCRYPTED: Final = "the file is encrypted: change it with sops"
+_NOT_EDITABLE: Final = "it cannot be edited in place, as with anchors: change it by hand"
 
 _Updates = Sequence[tuple[Written, Manifest]]
 
@@ -49,8 +52,9 @@ def print_documents(manifests: Sequence[Manifest], stream: TextIO) -> None:
 class Folder:
     """Writes `NAMESPACE/KIND/NAME.yaml` below a path, and skips files that would not change."""
 
-    def __init__(self, path: Path, instance: str, report: Report) -> None:
+    def __init__(self, path: Path, instance: str, report: Report, *, dry_run: bool = False) -> None:
         """Reads what is there. Raises OutputError."""
+        self.dry_run = dry_run
         self._path = path
         self._report = report
         try:
@@ -67,7 +71,7 @@ class Folder:
         if not os.access(self._path, os.W_OK | os.X_OK):
             raise OutputError(f"{self._path}: no file can be made there")
 
-    def write(self, manifests: Sequence[Manifest], content: Content, *, dry_run: bool) -> None:
+    def write(self, manifests: Sequence[Manifest], content: Content) -> None:
         """Write what is new or differs, or only say so. Raises OutputError."""
         merger = Merger(content)
         created: dict[Path, Manifest] = {}
@@ -82,20 +86,58 @@ class Folder:
                 created[path] = manifest
         texts = {file: self._updated_text(file, each, merger) for file, each in updates.items()}
         changed = {file: text for file, text in texts.items() if text is not None}
-        if not dry_run:
+        if not self.dry_run:
             for path, manifest in created.items():
                 write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
             for file, text in changed.items():
                 is_secret = any(manifest.kind == SECRET for _, manifest in updates[file])
                 write_file(file.path, file.encode(text), is_secret=is_secret)
         files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
-        verb = "to write" if dry_run else "written"
+        verb = "to write" if self.dry_run else "written"
         self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
         note_new_files(created, self.existing, self._report)
         if changed:
             paths = list_names(sorted(str(file.path) for file in changed))
             self._report.note(f"changed to match lldap, also where you had edited: {paths}")
         note_stale_files(manifests, content, self.existing, self._report)
+
+    def add(self, manifest: Manifest) -> None:
+        """Write one new file, and say what is left to do. Raises OutputError."""
+        path = self._path_of(manifest)
+        if os.path.lexists(path):
+            raise OutputError(f"{path}: it holds something else: rename or delete the file")
+        if not self.dry_run:
+            write_file(path, manifest.text().encode(), is_secret=False)
+        note_new_files({path: manifest}, self.existing, self._report)
+
+    def set_field(self, written: Written, name: str, value: object) -> bool:
+        """Set one field of a spec as `edit` does, or remove it with None."""
+        spec = {**written.body["spec"], name: value}
+        if value is None:
+            del spec[name]
+        return self.edit(written, {**written.body, "spec": spec})
+
+    def edit(self, written: Written, wanted: dict[str, Any]) -> bool:
+        """Change an object in its file, and return whether it differed. Raises OutputError."""
+        file, body = written.file, written.body
+        if wanted == body:
+            return False
+        _require_readable(file)
+        if is_encrypted(body):
+            raise OutputError(f"{file.path}: {_ENCRYPTED}")
+        for name, old in body["spec"].items():
+            if isinstance(old, str) and has_placeholder(old) and wanted["spec"].get(name) != old:
+                raise OutputError(f"{file.path}: spec.{name} is a variable: change its value")
+        document = written.document
+        text = edit_document(document, _with_objects(document.value, {id(body): wanted}))
+        if text is None:
+            raise OutputError(f"{file.path}:{document.line}: {_NOT_EDITABLE}")
+        if not self.dry_run:
+            whole = "".join(text if each is document else each.text for each in file.documents)
+            write_file(file.path, file.encode(whole), is_secret=False)
+        document.text = text
+        body.update(wanted)
+        return True
 
     def name_of(self, manifest: Manifest) -> str | None:
         """Return the name that the object has in this folder, or None if it has no usable one."""
@@ -130,8 +172,7 @@ class Folder:
             is_same = wanted is document.value or wanted == document.value
             text = document.text if is_same else edit_document(document, wanted)
             if text is None:
-                why = "it cannot be edited in place, as with anchors: change it by hand"
-                self._report.left_out(f"changes of {file.path}:{document.line}", why)
+                self._report.left_out(f"changes of {file.path}:{document.line}", _NOT_EDITABLE)
             texts.append(text or document.text)
         return None if texts == [each.text for each in file.documents] else "".join(texts)
 
@@ -145,7 +186,7 @@ class Folder:
             why = f"{path} differs whatever its variable stands for: change the field by hand"
             self._report.left_out(what, why)
         if merged != written.body and is_encrypted(written.body):
-            self._report.left_out(what, "the file is encrypted: change it with sops")
+            self._report.left_out(what, _ENCRYPTED)
             return written.body
         return merged
 

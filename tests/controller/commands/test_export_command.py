@@ -157,7 +157,7 @@ def secret(name="pw"):
 
 def write_secret(path):
     content = Content(directory=Directory([], [], Schema()), passwords={})
-    Folder(path, "default", Report(io.StringIO())).write([secret()], content, dry_run=False)
+    Folder(path, "default", Report(io.StringIO())).write([secret()], content)
 
 
 def test_a_secret_s_file_is_its_owner_s_alone_also_where_one_was_everybody_s(tmp_path):

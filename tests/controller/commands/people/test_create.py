@@ -36,6 +36,7 @@ def test_printing_needs_no_cluster_and_gives_one_object(admin):
         "email": "carol@${DOMAIN}",
         "passwordPolicy": "GenerateOnce",
         "profilePolicy": "InitialOnly",
+        "deletionPolicy": "Delete",
     }
     _, out, err = admin.run("create application wiki -n apps --lldap-instance b", cluster=False)
     assert list(yaml.safe_load(out)["metadata"]["labels"].values()) == ["b"]

@@ -1,0 +1,54 @@
+"""`adopt --add-policies` writes the deletionPolicy into the files that lack one."""
+
+from controller.api import LLDAP_GROUP, LLDAP_USER, PasswordPolicy
+from controller.commands.migrate import policies
+from controller.commands.migrate.existing import Written
+from controller.commands.migrate.output import Folder, OutputError
+from controller.commands.migrate.report import Report
+from controller.commands.reading.variables import variables_in
+from controller.commands.words import counted
+from controller.kubernetes.cache import names_in
+from controller.ownership.entries import is_built_in
+from controller.ownership.mark import Mark, Origin, mark_of
+from lldap import Directory, User
+
+
+def add_policies(folder: Folder, directory: Directory, report: Report) -> None:
+    """Give each user and group the policy that `adopt` or `create` would have written."""
+    existing, added = folder.existing, 0
+    existing.match(directory)
+    accounts = {each: user for user in directory.users for each in existing.find_all(user)}
+    privileged = policies.privileged_users(directory)
+    for written in existing.objects(LLDAP_USER.kind, LLDAP_GROUP.kind):
+        spec, user = written.body["spec"], accounts.get(written)
+        is_user = written.body["kind"] == LLDAP_USER.kind
+        name = spec.get("username" if is_user else "displayName")
+        # An object without that name is a patch. A built-in group can have no policy.
+        if spec.get(policies.POLICY) or not name or (not is_user and is_built_in(str(name))):
+            continue
+        if is_user and user is None and variables_in(name):
+            why = "a variable hides whose account it is: edit it by hand"
+            report.left_out(policies.POLICY, f"{written.file.path}: {why}")
+            continue
+        try:
+            added += folder.set_field(written, policies.POLICY, _choose(written, user, privileged))
+        except OutputError as error:
+            report.left_out(policies.POLICY, str(error))
+    verb = "to add" if folder.dry_run else "added"
+    report.say(f"{policies.POLICY} {verb} to {counted(added, 'object')}")
+    if added:
+        report.say(policies.WHAT_DELETING_DOES)
+
+
+def _choose(written: Written, user: User | None, privileged: set[str]) -> str:
+    spec = written.body["spec"]
+    password = spec.get("passwordPolicy") or PasswordPolicy.MANAGE
+    if password == PasswordPolicy.GENERATE:
+        return policies.RETAIN_APPLICATION
+    mark = mark_of(user.attributes) if user else None
+    is_created = user is None or (isinstance(mark, Mark) and mark.origin is Origin.CREATED)
+    if is_created and password != PasswordPolicy.MANAGE:  # Manage may be an application's.
+        return policies.DELETE
+    # A disabled account has its groups only in the file.
+    is_member = (user and user.id in privileged) or any(map(is_built_in, names_in(spec, "groups")))
+    return policies.RETAIN_PRIVILEGED if is_member else policies.DELETE

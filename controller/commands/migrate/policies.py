@@ -1,0 +1,39 @@
+"""Chooses the deletionPolicy that `adopt` and `create` write, so that a file says what it does."""
+
+from typing import Final
+
+from controller.api import DeletionPolicy
+from controller.commands.migrate.manifest import Commented
+from controller.configuration.config import Config
+from controller.ownership.entries import is_built_in
+from lldap import Directory
+
+POLICY: Final = "deletionPolicy"
+DELETE: Final = DeletionPolicy.DELETE.value
+_RETAIN: Final = DeletionPolicy.RETAIN.value
+# One pruned file is no mass deletion, so the guard would not hold it.
+RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
+RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
+RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
+RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
+
+WHAT_DELETING_DOES: Final = (
+    "Deleting a person or group ends the access after the delay; a mass deletion is held.\n"
+    "Files that say Retain, as those of admins and applications do, leave lldap as it is."
+)
+NO_GUARDS: Final = "the operator is not known to have the recycle bin and to hold mass deletions"
+ALL_RETAINED: Final = (
+    f"All new files say Retain, because {NO_GUARDS}.\n"
+    "Deleting one changes nothing in lldap, so disable a person who leaves."
+)
+
+
+def has_guards(config: Config) -> bool:
+    """Tell whether mass deletions are held. Valid settings then have the bin and the delay too."""
+    return config.lldap_mass_deletion_threshold > 0
+
+
+def privileged_users(directory: Directory) -> set[str]:
+    """Return the members of the built-in groups."""
+    groups = (each for each in directory.groups if is_built_in(each.display_name))
+    return {user for each in groups for user in each.members}

@@ -1,0 +1,120 @@
+"""`adopt` writes files that say what deleting them does."""
+
+import io
+from pathlib import Path
+
+import pytest
+import yaml
+
+from controller.commands.migrate.commands import adopted_user
+from controller.commands.migrate.output import Folder, OutputError
+from controller.commands.migrate.report import Report
+from controller.harness import Resource
+from tests.support.commandline import BedServers, settings_of
+from tests.support.directory import Directory
+from tests.support.manifestfiles import validate
+from tests.support.migration import apply_text
+from tests.support.oneadmin import PAST_THE_DELAY, command, has_own_password, one_admin_bed, wait
+
+BOB = Path("accounts/people/users/bob.yaml")
+ADOPTED = {"alice": "Retain", "gitea": "Retain", "bob": "Delete", "family": "Delete"}
+
+
+@pytest.fixture
+def bed(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    bed = one_admin_bed()
+    lldap = Directory(bed)
+    lldap.make_user("alice", "lldap_admin")
+    lldap.make_user("gitea", "lldap_strict_readonly")
+    lldap.make_user("bob")
+    lldap.make_group("family", "alice", "bob")
+    wait(bed, 100)
+    return bed
+
+
+def run(bed, line, **options):
+    return command(bed, *line.split(), "--output=accounts", **options)
+
+
+def texts():
+    return {each.stem: each.read_text() for each in sorted(Path().rglob("*.yaml"))}
+
+
+def policies():
+    return {name: yaml.safe_load(e)["spec"].get("deletionPolicy") for name, e in texts().items()}
+
+
+def apply(bed):
+    apply_text(bed, "".join(texts().values()))
+    wait(bed)
+
+
+def test_deleting_a_file_does_what_it_says(bed):
+    Directory(bed).make_attribute("room")
+    code, said = run(bed, "adopt")
+    assert (code, said.count("Retain")) == (0, 1)
+    assert policies() == ADOPTED | {"user-room": "Retain"}
+    assert "Retain # an admin or an application" in texts()["gitea"]
+    assert validate(paths=["accounts"])[1][-1] == "5 objects, 0 mistakes, 0 warnings"
+    apply(bed)
+    assert "0 new files and 0 changed files" in run(bed, "adopt")[1]
+    for name in ("bob", "gitea"):
+        bed.delete("LldapUser", name)
+    wait(bed, PAST_THE_DELAY)
+    assert (has_own_password(bed, "bob"), has_own_password(bed, "gitea")) == (False, True)
+    assert Directory(bed).members("lldap_strict_readonly") == {"gitea"}
+
+
+def test_without_the_guards_all_is_retained_and_no_folder_is_converted(bed):
+    assert "All new files say Retain" in run(bed, "adopt", environ=settings_of(bed))[1]
+    assert policies() == dict.fromkeys(ADOPTED, "Retain")
+    assert run(bed, "adopt --add-policies", environ=settings_of(bed))[0] == 2
+
+
+@pytest.mark.parametrize(
+    ("names", "code", "written"),
+    [("BOB", 0, {"bob", "family"}), ("Family gitea", 0, {"family", "gitea"}), ("b*", 1, set())],
+)
+def test_names_are_exact(bed, names, code, written):
+    assert (run(bed, f"adopt {names}")[0], texts().keys()) == (code, written)
+
+
+def test_policies_are_added_only_when_asked_and_nothing_else_changes(bed):
+    run(bed, "export --undeclared --access-only")
+    run(bed, "adopt")
+    assert policies() == dict.fromkeys(ADOPTED)
+    run(bed, "create application wiki -n apps")
+    run(bed, "create user carol --email c@example.org --group lldap_admin")
+    for file in Path().rglob("*.yaml"):
+        file.write_text(without_policy(file.read_text()))
+    apply(bed)
+    Directory(bed).make_user("walt", "family")
+    Directory(bed).make_group("chess", "bob")
+    BOB.write_text(BOB.read_text().replace("by-hand.example", "${DOMAIN} # private"))
+    before = texts()
+    assert (run(bed, "adopt --add-policies --dry-run")[0], texts()) == (0, before)
+    assert run(bed, "adopt --add-policies")[0] == 0
+    created = {"carol": "Delete", "svc-wiki": "Retain", "default--lldap-strict-readonly": None}
+    assert policies() == ADOPTED | created
+    assert {name: without_policy(each) for name, each in texts().items()} == before
+    BOB.write_text(BOB.read_text().replace("Delete", "Retain"))
+    assert "added to 0 objects" in run(bed, "adopt --add-policies")[1]
+
+
+def without_policy(text):
+    return "".join(each for each in text.splitlines(keepends=True) if "deletionPolicy" not in each)
+
+
+def test_objects_of_one_file_are_edited_in_turn_and_a_variable_stays(bed):
+    alice, bob = (adopted_user(BedServers(bed), each, None, None) for each in ("alice", "bob"))
+    text = alice.text() + bob.text().replace("username: bob", "username: ${WHO} # private")
+    Path("all.yaml").write_text(text)
+    folder = Folder(Path(), "default", Report(io.StringIO()))
+    found = [folder.existing.find_object(Resource(each.body)) for each in (alice, bob)]
+    for value, count in ((True, 2), (None, 0)):
+        assert all(folder.set_field(each, "disabled", value) for each in found)
+        assert texts()["all"].count("disabled: true") == count
+    with pytest.raises(OutputError, match="is a variable"):
+        folder.set_field(found[1], "username", "bob")
+    assert texts()["all"] == text
