@@ -2,6 +2,7 @@
 
 from controller.access.specs import has_disabled_address
 from controller.ownership.binned import binned
+from controller.ownership.notes import was_last_admin
 from lldap import Mirror
 from lldap.names import LLDAP_ADMIN
 
@@ -17,8 +18,13 @@ def other_admins(mirror: Mirror, own_user: str) -> set[str]:
 
 
 def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
-    """Tell whether the account is an admin, and every other admin is in the recycle bin."""
+    """Tell whether the account is an admin or was the last, and all others are in the bin.
+
+    An LldapMembership that is deleted together with its user ends first.
+    """
     admins = other_admins(mirror, own_user)
-    return user_id in admins and all(
+    group, user = mirror.group_by_name(LLDAP_ADMIN), mirror.user(user_id)
+    was_last = group is not None and user is not None and was_last_admin(group, user)
+    return (user_id in admins or was_last) and all(
         map(binned, filter(None, map(mirror.user, admins - {user_id})))
     )

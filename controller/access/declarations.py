@@ -125,7 +125,7 @@ class Declarations:
             active_owner=active,
             named=named_groups(active) if active else {},
             disabled=bool(
-                disabled_reason(active, self.now) if active else has_disabled_address(user)
+                disabled_reason(active, self.now, user) if active else has_disabled_address(user)
             ),
             group_ids=self.mirror.groups_of(user.id),
             record=self._record(user, owner),

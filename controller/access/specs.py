@@ -8,11 +8,13 @@ import hashlib
 
 from controller.api import DeletionPolicy
 from controller.api.group import NEVER_FOR_ALL
-from controller.api.names import ALL_NAMESPACES
+from controller.api.names import ALL_NAMESPACES, DISABLED_BY
 from controller.api.reasons import Reason
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import expiry_of, in_dry_run
+from controller.login.record import read_record
+from controller.login.status import as_word
 from controller.ownership.entries import (
     DISABLED_DOMAIN,
     claim_of,
@@ -92,12 +94,36 @@ def has_expired(resource: Resource, now: datetime.datetime) -> bool:
     return expiry is not None and expiry <= now
 
 
-def disabled_reason(user: Resource, now: datetime.datetime) -> Reason | None:
+def disabled_reason(
+    user: Resource, now: datetime.datetime, account: User | None = None
+) -> Reason | None:
     """Return Disabled or Expired, if the account is to have no access."""
     spec = user.spec
-    if spec.get("disabled") is True:
+    if spec.get("disabled") is True or inherited_lock_out(user, account):
         return Reason.DISABLED
     return Reason.EXPIRED if "expiresAt" in spec and has_expired(user, now) else None
+
+
+def inherited_lock_out(user: Resource, account: User | None = None) -> str:
+    """Return the uid of an earlier object whose spec.disabled still holds, or else "".
+
+    The status keeps a copy, because an open session can remove the record from its own account.
+    An admin who has given an account its address back has ended the lock-out of the record.
+    """
+    if user.spec.get("disabled") is not None:
+        return ""
+    record = read_record(account) if account and has_disabled_address(account) else None
+    if record and record.disabled_by not in {"", user.uid}:
+        return record.disabled_by
+    return as_word(user.recorded.get(DISABLED_BY)) or ""
+
+
+def disabled_by(user: Resource, account: User, *, is_guarded: bool) -> str:
+    """Return the uid that the password record has to name. A note outlasts the guard."""
+    if not user.spec.get("disabled"):
+        return inherited_lock_out(user, account)
+    record = read_record(account)
+    return user.uid if is_guarded or (record and record.disabled_by) else ""
 
 
 def disabled_address(seed: str) -> str:

@@ -35,6 +35,7 @@ RESERVED_GROUP_PREFIX: Final = "lldap_"  # of the groups by which lldap gives ri
 READY: Final = "Ready"
 RECONCILING: Final = "Reconciling"
 STALLED: Final = "Stalled"
+DISABLED_BY: Final = "disabledBy"  # This is a field of the status of an LldapUser.
 GROUPS_READY: Final = "GroupsReady"
 PENDING: Final = "Pending"
 # The operator's; others may add theirs.

@@ -210,7 +210,7 @@ _SPEC: Final = Object(
             description=(
                 "If true, the account keeps its uuid and attributes, but loses its groups, its "
                 "password, its e-mail address and its tokens in lldap. SSH keys and passkeys "
-                "are not affected."
+                "are not affected. If false, it also ends a lock-out by an earlier object."
             ),
         ),
         expires_at("When the account is disabled."),
@@ -310,6 +310,16 @@ _STATUS: Final = status(
             "and this object adopted the account without a hand-over or an invitation. Such an "
             "account joins no built-in group."
         ),
+    ),
+    Field(
+        name="disabledBy",
+        type=String(),
+        description="The uid of an earlier object whose spec.disabled still locks the account out.",
+    ),
+    Field(
+        name="passwordReplacedAt",
+        type=String(),
+        description="When Generate replaced the password because its Secret was lost.",
     ),
     Field(
         name="passwordHash",

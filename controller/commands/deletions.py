@@ -4,18 +4,23 @@ import argparse
 from collections.abc import Sequence
 from typing import Final
 
+from controller.access.lockout import seems_locked_out
 from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
-from controller.api.commands import command_line
+from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.formats import table
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
 from controller.commands.words import printable, quoted
 from controller.configuration.config import CredentialsError
+from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe
 from controller.kubernetes.client import Kube
-from controller.ownership.binned import Binned, binned_entries, describe_binned, format_time
+from controller.ownership.binned import Binned, binned, describe_binned, format_time
 from controller.ownership.entries import Entry, admin_group_key, name_of
+from controller.ownership.formerowner import noted_owner
+from controller.ownership.returning import pin_advice
+from controller.reconcilers.recyclebin.massdeletion import deleted_near
 from informers import ApiFailure, PatchType
 from lldap import Directory, LldapError, User
 from lldap.names import LLDAP_ADMIN, group_key
@@ -37,25 +42,58 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         complain(f"the held deletions cannot be read: {cluster.mistake or cluster.check()}")
         return ERROR
     try:
-        directory = servers.client.read_directory()
-        entries = binned_entries([*directory.users, *directory.groups], servers.rules)
-        held = sorted((each for each in entries if each[1].held), key=_full_name)
-        if arguments.confirm:
-            chosen = (_find(held, name) for name in arguments.confirm)
-            _confirm(servers, list({_full_name(each): each for each in chosen}.values()))
-        elif not held:
-            say("no deletion is held")
-        elif arguments.confirm_all:
-            _confirm(servers, held)
-        else:
-            _list(held, directory, servers.rules.instance)
+        return _run(arguments, servers, servers.client.read_directory())
     except NotHeldError as error:
         complain(printable(f"nothing was confirmed: {error}"))
         return NOT_HELD
     except (LldapError, CredentialsError) as error:
         complain(explain_probe(error).message)
         return ERROR
-    return 0
+
+
+def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) -> int:
+    rules = servers.rules
+    entries: list[Entry] = [*directory.users, *directory.groups]
+    found = sorted(((e, s) for e in entries if (s := binned(e)) and s.held), key=_full_name)
+    held = [each for each in found if each[1].is_of(rules)]
+    foreign = [each for each in found if not each[1].is_of(rules)]
+    retained = _retained_with(held, directory, rules)
+    names = [n for n in arguments.confirm or () if n.lower().removeprefix("user/") not in retained]
+    if chosen := {_full_name(each): each for each in (_find(held, name) for name in names)}:
+        _confirm(servers, list(chosen.values()))
+    elif not held:
+        say(f"no deletion is held{' by this operator' if foreign else ''}")
+    elif arguments.confirm_all:
+        _confirm(servers, held)
+    else:
+        _list(held, directory, rules.instance)
+    if retained:
+        disable = folder_command("disable", "NAME", instance=rules.instance)
+        complain(
+            printable(
+                f"Deleted with them, but retained: {', '.join(retained)}. These accounts keep "
+                f"their passwords whether or not you confirm. To lock one out, run {disable}."
+            )
+        )
+    _list_foreign(foreign, rules)
+    return 0 if names == (arguments.confirm or []) else NOT_HELD
+
+
+def _retained_with(held: Sequence[Held], directory: Directory, rules: Rules) -> list[str]:
+    """Name the accounts that stay in use although their objects went in a held deletion."""
+    users = [each for each in directory.users if noted_owner(each) and not seems_locked_out(each)]
+    moments = {state.deleted_at for _, state in held}
+    return sorted({name_of(e) for at in moments for _, e in deleted_near(rules, users, at)})
+
+
+def _list_foreign(foreign: Sequence[Held], rules: Rules) -> None:
+    holders: dict[tuple[str, str], list[Held]] = {}
+    for entry, state in foreign:
+        holders.setdefault((state.mark.cluster, state.mark.instance), []).append((entry, state))
+    for (cluster, instance), held in holders.items():
+        names = ", ".join(map(_full_name, held))
+        advice = f" {pin_advice(held[0][1].mark)}." if instance == rules.instance else ""
+        complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
 
 
 def _full_name(held: Held) -> str:
@@ -105,9 +143,8 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
             servers.client.update_group(entry.id, insert=values)
         say(
             printable(
-                f"{describe_binned(entry, state)} is to be "
-                f"{'disabled' if isinstance(entry, User) else 'emptied'} at "
-                f"{format_time(confirmed.lock_out_at)}, and deleted at "
+                f"{describe_binned(entry, state)} is being "
+                f"{'disabled' if isinstance(entry, User) else 'emptied'} now, and is deleted at "
                 f"{format_time(confirmed.delete_at)}"
             )
         )

@@ -211,7 +211,8 @@ class Config:
     lldap_recreate_deleted_accounts: bool = setting(
         values.boolean,
         "Whether a person's account is created again after somebody deleted it in lldap. An "
-        "account with `Generate` or `Manage` always is, and so are all in a new lldap.",
+        "account with `Generate` or `Manage` always is, and so are all in a new lldap. If false, "
+        "a new object does not enable a disabled account either.",
         default="true",
         refuses_near_names=False,
     )

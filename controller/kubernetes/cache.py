@@ -20,6 +20,7 @@ from controller.api import (
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
     API_VERSION,
+    DISABLED_BY,
     FIELD_MANAGER,
     RECREATE_ANNOTATION,
     RESET_PASSWORD_ANNOTATION,
@@ -125,7 +126,7 @@ class Cache:
         return [each for each in stubs if each.namespace == namespace]
 
     def users_that_end(self) -> list[Resource]:
-        """Return the users with spec.disabled or spec.expiresAt."""
+        """Return the users that are disabled, or have spec.expiresAt."""
         return [Resource(o) for o in self._listers[LLDAP_USER.kind].by_index(ENDS, ENDS)]
 
     def deleting(self, kind: Kind) -> list[Resource]:
@@ -320,7 +321,8 @@ def _previewed(obj: Object) -> Iterable[str]:
 
 
 def _ends(obj: Object) -> Iterable[str]:
-    return (ENDS,) if _spec(obj).get("disabled") or _spec(obj).get("expiresAt") else ()
+    is_disabled = _spec(obj).get("disabled") or DISABLED_BY in (obj.get("status") or ())
+    return (ENDS,) if is_disabled or _spec(obj).get("expiresAt") else ()
 
 
 def _awaited_finalizers(obj: Object) -> Iterable[str]:

@@ -39,7 +39,7 @@ _NOT_SET: Final = Notice(
 def decide_amendment(facts: LoginFacts) -> Amend | None:
     """Apply each rule to the result of the one before, and return the outcome as one write."""
     amended: Amend | None = None
-    for rule in (_follow_dates, _withdraw, _answer_reset, _take_key_from_status):
+    for rule in (_follow_dates, _withdraw, _answer_reset, _take_key_from_status, _note_cause):
         if (found := rule(facts)) is not None:
             facts = facts.with_record(found.record)
             amended = Amend(found.record, (*(amended.warnings if amended else ()), *found.warnings))
@@ -111,3 +111,13 @@ def _take_key_from_status(facts: LoginFacts) -> Amend | None:
     if record is None or record.key or not facts.key or facts.enforces:
         return None
     return Amend(replace(record, key=facts.key, invalid=facts.invalid_date or ""))
+
+
+def _note_cause(facts: LoginFacts) -> Amend | None:
+    """The cause of a lock-out can change while it lasts, and 0.5.0 recorded none."""
+    if not facts.is_disabled:
+        return None
+    record = facts.implied_record
+    if record.stage is not Stage.REVOKED or record.disabled_by == facts.disabled_by:
+        return None
+    return Amend(replace(record, disabled_by=facts.disabled_by))

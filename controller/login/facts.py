@@ -35,6 +35,8 @@ class LoginFacts:
     namespace: str
     policy: PasswordPolicy
     is_disabled: bool = False
+    disabled_by: str = ""
+    """What the record's word of that name has to say."""
     reset_value: str | None = None
     """The value of the annotation reset-password-at."""
     is_new_spec: bool = False
@@ -70,11 +72,13 @@ class LoginFacts:
     @classmethod
     def without_object(cls, user: User) -> "LoginFacts":
         """Return the facts about an account that is to be locked out and has no LldapUser."""
+        record = read_record(user)
         return cls(
             uid="",
             namespace="",
             policy=PasswordPolicy.IGNORE,
             is_disabled=True,
+            disabled_by=record.disabled_by if record else "",
             user=user,
             status=PasswordStatus({}),
             stored=PasswordStatus({}),

@@ -51,7 +51,17 @@ def revoking_record(facts: LoginFacts) -> PasswordRecord:
         was = Stage.DUE
     else:
         was = facts.stage if facts.stage in {Stage.NONE, Stage.DUE} else ""
-    return advance(record, Transition.BEGIN_LOCK_OUT, date=facts.date, was=was)
+    revoking = advance(record, Transition.BEGIN_LOCK_OUT, date=facts.date, was=was)
+    return replace(revoking, disabled_by=facts.disabled_by)
+
+
+def what_was_set(facts: LoginFacts) -> str:
+    """Name what somebody has set on a locked-out account. An older database has set nothing."""
+    revoked = facts.stored.revoked_date or ""
+    if facts.has_dates and not facts.has_date(revoked):
+        # The dates of an upgrade of lldap are newer too. ISO dates in UTC sort as texts.
+        return "password" if facts.date > revoked and not facts.have_dates_appeared else ""
+    return "email" if may_be_locked_out(facts.user) and not facts.has_disabled_address else ""
 
 
 def after_enabling(facts: LoginFacts, action: Enable) -> LoginFacts:

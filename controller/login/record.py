@@ -92,6 +92,8 @@ class PasswordRecord:
     """When a first password became due, in Unix time by the operator's clock."""
     sessions: str = ""
     """Why a lock-out could not end the sessions: `mfa` or `replicas`."""
+    disabled_by: str = ""
+    """The uid of the object whose spec.disabled caused the lock-out."""
     is_undated: bool = False
     """Whether lldap had no dates of passwords when the record was written."""
 
@@ -107,6 +109,7 @@ class PasswordRecord:
             "secret": self.secret,
             "since": self.since,
             "sessions": self.sessions,
+            "disabled": self.disabled_by,
             "dates": "no" if self.is_undated else "",
         }
         return " ".join([self.stage, *(f"{name}={text}" for name, text in values.items() if text)])
@@ -145,6 +148,7 @@ def _parse(text: str) -> PasswordRecord | None:
         secret=values.get("secret", ""),
         since=int(since) if re.fullmatch("[0-9]{1,12}", since) else 0,
         sessions=values.get("sessions", ""),
+        disabled_by=values.get("disabled", ""),
         is_undated=values.get("dates") == "no",
     )
 

@@ -52,6 +52,8 @@ class PasswordStatus:
     """The value of the annotation reset-password-at. None: that reset is not done."""
     resets = _Field[Object]("passwordResets")
     """Digests of that annotation's values, for the case that lldap loses the record."""
+    replaced_at = _Field[str]("passwordReplacedAt")
+    """When Generate made a new password because the Secret of an earlier object was lost."""
     binding = _Field[Object]("binding")
     """The name of the generated Secret. None: the operator keeps no Secret."""
 

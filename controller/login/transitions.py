@@ -81,7 +81,6 @@ def advance(
         raise ValueError(f"{transition.name} cannot follow the stage {source}")
     record = record or PasswordRecord(stage)
     secret = record.secret if was == Stage.FIRST else ""
-    sessions = record.sessions if stage in _LOCKED else ""
-    return replace(
-        record, stage=stage, date=date, was=was, secret=secret, since=0, sessions=sessions
-    )
+    if stage not in _LOCKED:
+        record = replace(record, sessions="", disabled_by="")
+    return replace(record, stage=stage, date=date, was=was, secret=secret, since=0)

@@ -25,7 +25,13 @@ from controller.ownership.entries import (
 from controller.ownership.formerowner import former_owner, noted_owner, was_of_namespace
 from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
 from controller.ownership.ownership import Ownership, moved_command
-from controller.ownership.returning import in_bin_error, is_other_person, other_person_error
+from controller.ownership.returning import (
+    in_bin_error,
+    is_other_person,
+    namesake_error,
+    other_person_error,
+    pin_advice,
+)
 from controller.ownership.transfer import Transfers, how_to_move
 
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
@@ -75,6 +81,8 @@ class AdoptionRules:
             return Standing.OURS
         if self._ownership.is_ours(resource, entry):
             return Standing.UNMARKED
+        if self._ownership.is_namesake(resource, entry):
+            raise namesake_error(resource, entry)
         if (state := binned(entry)) is not None:
             if not self._may_adopt(resource, entry):
                 raise in_bin_error(self._rules, resource, entry, state)
@@ -120,6 +128,8 @@ class AdoptionRules:
     def _may_adopt(self, resource: Resource, entry: Entry) -> bool:
         if (state := binned(entry)) is not None:
             return self._ownership.may_restore(resource, entry, state)
+        if self._ownership.is_namesake(resource, entry):
+            return False
         if _is_named(resource, entry) or self._may_take_back(resource, entry):
             return True
         privileged = bool(self._privilege(resource.namespace, entry))
@@ -168,8 +178,10 @@ class AdoptionRules:
                 f"it, with LLDAP_URL set: {moved_command(mark.instance, resource)}",
             )
         advice = "Delete one of the two objects"
-        if foreign:
-            advice += "; if that cluster is gone, name it in LLDAP_DEAD_CLUSTERS"
+        if foreign and mark.instance == self._rules.instance:
+            advice = (
+                f"{pin_advice(mark)}. If that cluster still runs, delete one of the two objects"
+            )
         owner = self._ownership.owner(entry)
         if owner is not None and owner.deleting:
             advice = _WAIT_FOR_DELETION
@@ -192,8 +204,15 @@ class AdoptionRules:
         why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
         refusal = (
             f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={rules.adoption} "
-            "does not allow adopting it. To allow it for this object, "
+            "does not allow adopting it. "
         )
+        if self._ownership.namesake_in_bin(resource, entry):
+            refusal += (
+                "The recycle bin has the former group of that name: to restore it with its "
+                "members, delete the new group in lldap's web UI. To adopt the new group instead, "
+            )
+        else:
+            refusal += "To allow it for this object, "
         return fail(Reason.NOT_ADOPTED, with_invitation(refusal, rules, resource))
 
 

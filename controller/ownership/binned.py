@@ -145,9 +145,9 @@ class Binned:
         return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
 
     def confirm(self, now: datetime.datetime) -> "Binned":
-        """Return the state in which a held deletion goes on, with its whole period in the bin."""
+        """Return the state in which a held deletion acts now, with its whole period in the bin."""
         assert self.held is not None
-        lock_out_at = max(self.held.lock_out_at, now.replace(microsecond=0))
+        lock_out_at = now.replace(microsecond=0)
         delete_at = lock_out_at + (self.held.delete_at - self.held.lock_out_at)
         return replace(
             self, held=None, is_confirmed=True, lock_out_at=lock_out_at, delete_at=delete_at

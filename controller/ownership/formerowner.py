@@ -2,16 +2,19 @@
 
 A retained entry has its last owner attribute there, so that the namespace can take it back, and a
 retained account also `email <address>`. An account that another namespace adopted uninvited has
-`taken-from <namespace>`, because its former holder may still have a refresh token. Older releases
-ignore the values that they do not know.
+`taken-from <namespace>`, because its former holder may still have a refresh token. If only the
+cluster differed, `from-cluster <id>` names it. The guard against mass deletion notes
+`deleted-at <time>` on a retained entry. Older releases ignore the values that they do not know.
 """
 
+import datetime
 from typing import Final
 
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
+from controller.api.shared import parse_expiry
 from controller.configuration.rules import Rules
 from controller.harness import Resource
-from controller.ownership.binned import binned
+from controller.ownership.binned import binned, format_time
 from controller.ownership.entries import Entry
 from controller.ownership.mark import Invitation, Mark, mark_of, parse
 from lldap import AttributeSchema, AttributeType, User
@@ -22,6 +25,8 @@ FORMER_OWNER_SHAPE: Final = AttributeSchema(
 TAKEN_FROM: Final = "takenFrom"  # The status has a copy, because people can remove the attribute.
 _TAKEN_FROM_PREFIX: Final = "taken-from "
 _EMAIL_PREFIX: Final = "email "
+_CLUSTER_PREFIX: Final = "from-cluster "
+_DELETED_AT_PREFIX: Final = "deleted-at "
 
 
 def former_owner_values(
@@ -32,10 +37,29 @@ def former_owner_values(
     return tuple(str(each) for each in values if each)
 
 
+def former_cluster_values(owner: Resource, entry: Entry) -> tuple[str, ...]:
+    """Return the value by which `taken-from` ends if that cluster proves to be the predecessor."""
+    former = former_owner(owner, entry)
+    if former is None or former.namespace != owner.namespace or _find(entry, _TAKEN_FROM_PREFIX):
+        return ()
+    return (_CLUSTER_PREFIX + former.cluster,)
+
+
+def deletion_values(moment: datetime.datetime | None) -> tuple[str, ...]:
+    """Return the value that says when the entry's object was deleted."""
+    return (_DELETED_AT_PREFIX + format_time(moment),) if moment else ()
+
+
+def retained_at(rules: Rules, entry: Entry) -> datetime.datetime | None:
+    """Return when an object of this operator left the entry behind, if the guard noted that."""
+    owner = noted_owner(entry)
+    is_ours = owner is not None and rules.answers_for(owner.cluster, owner.instance)
+    return parse_expiry(_find(entry, _DELETED_AT_PREFIX)) if is_ours else None
+
+
 def former_emails(entry: Entry) -> set[str]:
     """Return the address in the last spec of a retained account, if it was noted."""
-    values = entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ())
-    return {each.removeprefix(_EMAIL_PREFIX) for each in values if each.startswith(_EMAIL_PREFIX)}
+    return {_find(entry, _EMAIL_PREFIX)} - {""}
 
 
 def is_retained(entry: Entry) -> bool:
@@ -80,7 +104,12 @@ def taken_from(rules: Rules, owner: Resource, entry: Entry) -> str | None:
         is_here = former.cluster == rules.cluster or former.cluster in rules.dead_clusters
         if not is_here or former.namespace != owner.namespace:
             return former.namespace
-    for value in entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()):
-        if value.startswith(_TAKEN_FROM_PREFIX):
-            return value.removeprefix(_TAKEN_FROM_PREFIX)
+    if namespace := _find(entry, _TAKEN_FROM_PREFIX):
+        is_own = rules.answers_for(_find(entry, _CLUSTER_PREFIX), rules.instance)
+        return None if is_own else namespace
     return owner.status.get(TAKEN_FROM) if owner.status.get("uuid") == entry.uuid else None
+
+
+def _find(entry: Entry, prefix: str) -> str:
+    values = entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ())
+    return next((each.removeprefix(prefix) for each in values if each.startswith(prefix)), "")

@@ -12,6 +12,7 @@ from controller.kubernetes.resource import instance_of, service
 from controller.ownership.binned import Binned, binned, binned_groups
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM, former_owner, taken_from
+from controller.ownership.leavers import is_namesake
 from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
 from controller.ownership.signature import Signer
 from informers import StatusError, StatusKind
@@ -75,7 +76,13 @@ class Ownership:
         A signed status counts too, because an older database may show an owned entry in the bin.
         """
         is_meant = state.is_for(resource) or self.has_signed_status(resource, entry.uuid)
+        is_meant = is_meant and not self.is_namesake(resource, entry)
         return is_meant and state.is_of(self._rules) and not self.owns_group(resource)
+
+    def is_namesake(self, resource: Resource, entry: Entry) -> bool:
+        """Tell whether the object's person was deleted in lldap, and this account is another's."""
+        is_other = is_namesake(self._rules, self._mirror, resource, entry)
+        return is_other and not self.marked_ours(resource, entry)
 
     def owns_group(self, resource: Resource) -> bool:
         """Tell whether it is an LldapGroup that has a group, and so takes over no other one."""
@@ -96,9 +103,15 @@ class Ownership:
         states = ((group, binned(group)) for group in found)
         return next((g for g, s in states if s and self.may_restore(resource, g, s)), None)
 
+    def namesake_in_bin(self, resource: Resource, entry: Entry) -> tuple[Group, Binned] | None:
+        """Return the group that the object would restore if no new group had taken its name."""
+        found = binned_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
+        return next(((g, s) for g in found if (s := binned(g)) and s.is_for(resource)), None)
+
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
         """Return the namespace that the account came from without a hand-over or an invitation."""
-        is_others = mark_of(entry.attributes) and not self.marked_ours(owner, entry)
+        mark = mark_of(entry.attributes)
+        is_others = isinstance(mark, Mark) and mark.uid != owner.uid
         if is_others and self.is_ours(owner, entry):  # The mark is from an older database.
             return owner.status.get(TAKEN_FROM)
         return taken_from(self._rules, owner, entry)

@@ -22,6 +22,7 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
 from controller.ownership.formerowner import former_emails, former_owner, is_retained
+from controller.ownership.mark import Mark
 from lldap import Mirror, User
 from lldap.names import email_key
 
@@ -75,6 +76,24 @@ def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
     )
 
 
+def namesake_error(resource: Resource, user: Entry) -> ReasonedError:
+    """Say why the object of a person who was deleted in lldap leaves a new account alone."""
+    return fail(
+        Reason.CONFLICT,
+        f"the person of {resource.key} was deleted in lldap, and the new user {user.id} has "
+        "another e-mail address: this object changes nothing. For a new person, delete this object "
+        "and its file. For the same person, give the account the address of spec.email in lldap",
+    )
+
+
+def pin_advice(mark: Mark) -> str:
+    """Say how a rebuilt cluster gets what its predecessor owned."""
+    return (
+        f"If this cluster replaces that one, set LLDAP_CLUSTER_ID={mark.cluster} (in Helm: "
+        "clusterId), and keep that setting"
+    )
+
+
 def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
     """Say how to get an entry that is in the recycle bin for others. What keeps it comes first."""
     mark, old = state.mark, f"{kind_of(entry).kind} {state.mark.key}"
@@ -90,7 +109,7 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
             "that object once it is Ready"
         )
         if mark.instance == rules.instance:
-            keep += "; if that cluster is gone, add it to LLDAP_DEAD_CLUSTERS"
+            keep = f"{pin_advice(mark)}. {keep}"
         there = " there"
     where, after = describe_stay(entry, state), None
     other = f"For a new person, choose another username, or delete it for good{there}: "

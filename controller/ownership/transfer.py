@@ -78,6 +78,7 @@ class Transfers:
             for each in self._cache.rivals(kind_of(entry), name_of(entry))
             if each.uid != owner.uid and self.may_inherit(owner, each)
             if reserves_name(each, is_named=is_named) and not self._ownership.owns_group(each)
+            if not self._ownership.is_namesake(each, entry)
         )
 
     def successor(self, owner: Resource, entry: Entry) -> Resource | None:

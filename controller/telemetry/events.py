@@ -35,7 +35,17 @@ class EventReason(enum.StrEnum):
     )
     CHANGE_UNDONE = (
         "ChangeUndone",
-        "The operator gave a group back, or set an e-mail address back, after a change in lldap.",
+        "The operator gave a group back, set an e-mail address back, or locked an account again.",
+        "Warning",
+    )
+    CLUSTER_ID_SHARED = (
+        "ClusterIdShared",
+        "A second operator with this cluster's id keeps taking the user or group over.",
+        "Warning",
+    )
+    PASSWORD_REPLACED = (
+        "PasswordReplaced",
+        "An application got a new password, because its generated Secret was lost.",
         "Warning",
     )
     DELETED = "Deleted", "A user, a group or an attribute was deleted in lldap."

@@ -172,8 +172,9 @@ class Day:
         wait(self.bed, PAST_THE_DELAY)
 
     def disable_without_commit(self):
-        if (name := self.account()) in self.files and "disabled" not in self.files[name]["spec"]:
-            self.bed.merge(USER, name, {"spec": {"disabled": True}})
+        declared = [each for each in PEOPLE if each in self.files]
+        if names := [each for each in declared if self.bed.ready(USER, each)[1] == "Verified"]:
+            self.bed.merge(USER, self.random.choice(names), {"spec": {"disabled": True}})
 
     # --- disasters -------------------------------------------------------------------------
 
@@ -275,9 +276,7 @@ class Day:
                 )
             password = password_in(self.bed, f"{name}-password")
             if password and name in self.files and self.bed.login(name, password) == 200:
-                person = uuid, self.bed.get(USER, name)["metadata"]["uid"]
-                assert set(self.passwords.get(password, person)) & set(person), "property 5"
-                self.passwords[password] = person
+                assert self.passwords.setdefault(password, uuid) == uuid, "property 5"
 
     def observe(self):
         binned = {entry.uuid for entry, _ in in_bin(self.bed).values()}
@@ -323,7 +322,11 @@ def test_the_properties_hold_all_day(seed):
     Day(seed).play(Day.ORDINARY)
 
 
-@pytest.mark.xfail(strict=True, reason="only the cluster remembers who is out")
+@pytest.mark.parametrize("seed", range(FIRST, FIRST + DAYS // 2))
+def test_they_hold_on_a_day_with_disasters(seed):
+    Day(seed).play((*Day.ORDINARY, Day.disable_without_commit, *Day.DISASTERS))
+
+
 @pytest.mark.parametrize("disaster", Day.DISASTERS)
 @pytest.mark.parametrize("leaving", [Day.delete_account, Day.disable_without_commit])
 def test_a_leaver_stays_out(leaving, disaster):

@@ -10,10 +10,13 @@ from controller.api import LLDAP_USER
 from controller.dispatch.gate import Gate
 from controller.harness import Resource
 from controller.ownership.entries import Entry, claim_of, kind_of
+from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import OperatorAttribute
+from controller.ownership.notes import Notes, notes_of
 from controller.reconcilers.common.changes import Update
-from controller.reconcilers.common.locks import Key, KeyedLocks
+from controller.reconcilers.common.locks import Key, KeyedLocks, group_lock
 from lldap import AttributeSchema, Client, Group, Mirror, NotFound, Target, UnknownAttribute, User
+from lldap.names import LLDAP_ADMIN
 from lldap.serverkey import ServerKey
 
 E = TypeVar("E", bound=Entry)
@@ -134,6 +137,18 @@ class LiveDirectory:
         if cached is not None and cached.uuid == entry.uuid:
             self.mirror.put_user(_updated(cached, update))
         return _updated(entry, update)
+
+    def edit_notes(self, edit: Callable[[Group], Notes]) -> None:
+        """Change the notes of lldap_admin. The caller holds no lock of a group."""
+        if (admins := self.mirror.group_by_name(LLDAP_ADMIN)) is None:
+            return
+        with self.locks.hold([group_lock(admins.id)]):
+            live = self.read_group(admins.id)
+            if live is not None and (notes := edit(live)) != notes_of(live):
+                name = FORMER_OWNER_SHAPE.name
+                update = Update(insert={name: notes}) if notes else Update(remove=(name,))
+                self.write_own(live, FORMER_OWNER_SHAPE, update)
+                self.reread(live)
 
     def ensure_own(self, target: Target, shape: AttributeSchema) -> None:
         """Add an attribute of the operator's to lldap's schema unless it is there."""

@@ -3,7 +3,7 @@
 import threading
 from dataclasses import dataclass, field
 
-from controller.api import LLDAP_USER
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.names import UndoneType
 from controller.api.reasons import Reason
 from controller.api.shared import MAX_UNDONE, UNDONE_CHANGES
@@ -14,6 +14,12 @@ from controller.process.clock import Clock
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
 from controller.watching.queues import PRIORITY_CHANGED, Queues
+
+SHARED_ID_COUNT = 3  # A restore of an older database brings a former owner back once.
+SESSION_ADVICE = (
+    "If no admin did that, the person still has a session: to end it, delete the account in "
+    "lldap's web UI"
+)
 
 
 def was_as_declared(resource: Resource) -> bool:
@@ -82,11 +88,12 @@ class UndoneChanges:
         with self._lock:
             items = self._lists.get(resource.uid) or resource.recorded.get(UNDONE_CHANGES.name, [])
             same = [each for each in items if (each["type"], each.get("name", "")) == (what, name)]
+            count = sum(each["count"] for each in same) + 1
             item = {
                 "type": what.value,
                 **({"name": name} if name else {}),
                 "lastTime": format_time(self.clock.now()),
-                "count": sum(each["count"] for each in same) + 1,
+                "count": count,
                 "observedGeneration": resource.generation,
             }
             self._lists[resource.uid] = [item, *(e for e in items if e not in same)][:MAX_UNDONE]
@@ -97,6 +104,18 @@ class UndoneChanges:
                 f"the change stay, {edit}"
             )
             self.events.warning(resource, EventReason.CHANGE_UNDONE, note)
+        elif what is UndoneType.ENABLED and name:
+            note = (
+                f"{resource.key}: somebody set the {name} of the disabled account in lldap, and "
+                f"the operator has undone that. {SESSION_ADVICE}"
+            )
+            self.events.warning(resource, EventReason.CHANGE_UNDONE, note)
+        elif name == MARK_ATTRIBUTE and count >= SHARED_ID_COUNT:
+            note = (
+                f"{resource.key}: a second operator with the same LLDAP_CLUSTER_ID keeps taking "
+                "it over in lldap. Stop the operator of the old cluster"
+            )
+            self.events.warning(resource, EventReason.CLUSTER_ID_SHARED, note)
 
     def add_for_other(self, resource: Resource, what: UndoneType, name: str) -> None:
         """Do the same from the reconcile of any object, and have the status written."""

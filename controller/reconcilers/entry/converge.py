@@ -13,7 +13,7 @@ from controller.ownership.adoption import AdoptionRules, Standing
 from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
-from controller.ownership.mark import Origin
+from controller.ownership.mark import Mark, Origin, mark_of
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.transfer import Transfers
@@ -233,7 +233,15 @@ class Entries:
             elif state := binned(task.entry):
                 self._restore(task, state)
             else:
-                task.observe(self.owners.adopt(task.resource, task.entry, change.standing))
+                self._adopt(task, change.standing)
+
+    def _adopt(self, task: Task, standing: Standing) -> None:
+        """Count how often an object of this cluster's id has taken the entry from this one."""
+        resource, mark = task.resource, mark_of(task.entry.attributes)
+        task.observe(self.owners.adopt(resource, task.entry, standing))
+        is_same_id = isinstance(mark, Mark) and mark.cluster == task.declarations.rules.cluster
+        if is_same_id and resource.recorded.get("uuid") == task.entry.uuid:
+            self.publisher.undone.add(resource, UndoneType.EDITED, MARK_ATTRIBUTE)
 
     def _restore(self, task: Task, state: Binned) -> None:
         resource, dropped = task.resource, task.dropped(state.managed)

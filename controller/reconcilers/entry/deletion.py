@@ -59,7 +59,9 @@ class EntryDeletion:
         return self.ownership.deletion_policy(resource, owned) is DeletionPolicy.RETAIN
 
     def needs_lldap(self, resource: Resource) -> bool:
-        """Tell whether the entry is to be deleted, or to be kept for a named successor."""
+        """Tell whether the entry is deleted, kept for a successor, or counted by the guard."""
+        if self.rules.mass_deletion_threshold and "uuid" in resource.recorded:
+            return True
         return not self.retains(resource) or self.transfers.invitation(resource) is not None
 
     def entry_of(self, resource: Resource) -> Entry | None:
@@ -67,11 +69,6 @@ class EntryDeletion:
         named = self.directory.named_by(resource)
         restored = named if named and self.ownership.is_restored(resource, named) else None
         return next(iter(self.ownership.entries(resource)), restored)
-
-    def count_deletion(self, resource: Resource) -> None:
-        """Tell the guard against mass deletion, before a call to lldap can fail."""
-        if entry := self.entry_of(resource):
-            self.bin.note_deletion(resource, entry)
 
     def reread_for_dry_run(self, resource: Resource) -> None:
         """Read the entry from lldap as the deletion would, unless a dry run has done so."""
@@ -238,7 +235,7 @@ class EntryDeletion:
         mark = self.ownership.new_mark(resource, origin)
         successor = self.live_successors.named_key(resource)
         self.bin.put(resource, entry, mark, successor, self._managed(resource, entry))
-        self.bin.note_deletion(resource, entry)  # Another admin in the bin may be the last now.
+        self.bin.enqueue_deleted_with(resource)
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
         """Return the fields and attributes that the object has set in this very entry."""
@@ -248,8 +245,11 @@ class EntryDeletion:
         return frozenset(recorded or made)
 
     def _retain(self, resource: Resource, entry: Entry) -> None:
-        self.owners.disown(resource, entry, self.transfers.invitation(resource))
+        self.owners.disown(
+            resource, entry, self.transfers.invitation(resource), self.bin.counted_at(resource)
+        )
         self.directory.reread(entry)
+        self.bin.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"
         self.publisher.events.normal(resource, EventReason.RETAINED, note)
 

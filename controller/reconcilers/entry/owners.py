@@ -1,16 +1,19 @@
 """Changes who owns a user or group in lldap: adoption, hand-over and retention."""
 
+import datetime
 from dataclasses import dataclass
 
 from controller.api import MARK_ATTRIBUTE
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.harness import Resource
 from controller.ownership.adoption import Standing
-from controller.ownership.binned import binned, binned_groups, describe_stay
+from controller.ownership.binned import binned, describe_stay
 from controller.ownership.entries import Entry, describe_entry
 from controller.ownership.formerowner import (
     FORMER_OWNER_SHAPE,
     TAKEN_FROM,
+    deletion_values,
+    former_cluster_values,
     former_owner,
     former_owner_values,
 )
@@ -47,7 +50,8 @@ class Owners:
         taken_from = self.ownership.taken_from(resource, entry)
         mark = self.ownership.new_mark(resource, origin or Origin.ADOPTED)
         if state is None:
-            self._write(entry, str(mark), former_owner_values(None, taken_from))
+            cluster = former_cluster_values(resource, entry) if taken_from else ()
+            self._write(entry, str(mark), (*former_owner_values(None, taken_from), *cluster))
             self._report_adoption(resource, entry, standing, taken_from)
             if standing is Standing.ADOPT and isinstance(entry, Group):
                 self._warn_of_namesake_in_bin(resource, entry)
@@ -68,13 +72,19 @@ class Owners:
         note = former_owner_values(None, self.ownership.taken_from(resource, entry))
         self._write(entry, str(self.ownership.new_mark(successor, origin)), note)
 
-    def disown(self, resource: Resource, entry: Entry, invitation: Invitation | None) -> None:
+    def disown(
+        self,
+        resource: Resource,
+        entry: Entry,
+        invitation: Invitation | None,
+        deleted_at: datetime.datetime | None,
+    ) -> None:
         """Replace the owner by a note of it, and by an invitation for a named successor."""
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         mark = self.ownership.new_mark(resource, origin)
         email = min(real_addresses(resource.spec.get("email")), default="")
         note = former_owner_values(mark, self.ownership.taken_from(resource, entry), email)
-        self._write(entry, str(invitation or ""), note)
+        self._write(entry, str(invitation or ""), (*note, *deletion_values(deleted_at)))
 
     def _write(
         self,
@@ -101,16 +111,14 @@ class Owners:
 
     def _warn_of_namesake_in_bin(self, resource: Resource, group: Group) -> None:
         """A group that somebody made as first aid keeps a revert from restoring the original."""
-        for original in binned_groups(self.directory.mirror, group.display_name):
-            if (state := binned(original)) and state.is_for(resource):
-                self.events.warning(
-                    resource,
-                    EventReason.NOT_RESTORED,
-                    f"{resource.key} has adopted a new {describe_entry(group)}. The former "
-                    f"{describe_stay(original, state)}. To restore the former group with its "
-                    "members, delete the new group in lldap's web UI",
-                )
-                return
+        if original := self.ownership.namesake_in_bin(resource, group):
+            self.events.warning(
+                resource,
+                EventReason.NOT_RESTORED,
+                f"{resource.key} has adopted a new {describe_entry(group)}. The former "
+                f"{describe_stay(*original)}. To restore the former group with its members, "
+                "delete the new group in lldap's web UI",
+            )
 
     def _report_adoption(
         self, resource: Resource, entry: Entry, standing: Standing, taken_from: str | None

@@ -210,7 +210,8 @@ class UserPass(EntryPass[UserSpec]):
     @property
     def disabled(self) -> Reason | None:
         """Disabled or Expired, if the account is to have no access."""
-        return disabled_reason(self.resource, self.declarations.now)
+        account = self.live if isinstance(self.live, User) else None
+        return disabled_reason(self.resource, self.declarations.now, account)
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         """The address of a disabled account is not that of the spec."""

@@ -13,7 +13,6 @@ from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.entry.fields import Fields
 from controller.reconcilers.entry.owners import Owners
 from controller.reconcilers.membership.wiring import AccessParts
-from controller.reconcilers.recyclebin.massdeletion import RecentDeletions
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.reconcilers.recyclebin.restoring import Restoring
 
@@ -51,7 +50,6 @@ def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
         rate_limiter=parts.rate_limiter,
         queues=parts.queues,
         events=events,
-        recent=RecentDeletions(rules, parts.cache),
     )
     restoring = Restoring(
         declarations=declarations,

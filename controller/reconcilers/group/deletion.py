@@ -47,7 +47,6 @@ class GroupDeletion:
         """Revoke first, because the group may stay or may have to wait for its turn."""
         if (group := self._group_of(resource)) and self._revocations(resource):
             self.members.apply(resource, group)
-        self.entries.count_deletion(resource)
         retain = self.entries.retains(resource)
         with self.entries.observing(resource) as found:
             for entry in found:

@@ -34,7 +34,10 @@ PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the objec
 TYPE = "servicebinding.io/ldap"
 COMPONENT = "deploy/components/generated-passwords"
 
-_ADD_RIGHT = f"add the Kustomize component {COMPONENT}, or set generatedPasswords.enabled in Helm"
+_ADD_RIGHT = (
+    f"add the Kustomize component {COMPONENT}, set generatedPasswords.enabled in Helm, or use the "
+    "raw manifest install-one-admin.yaml"
+)
 _RELEASED = {ACCOUNT_ANNOTATION: None, SECRET_NAME_ANNOTATION: None}
 _VOID = {**_RELEASED, PASSWORD_REVOKED_ANNOTATION: "true"}
 

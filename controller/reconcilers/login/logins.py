@@ -24,7 +24,7 @@ from controller.login.decision import (
     plan_password,
 )
 from controller.login.facts import LoginFacts
-from controller.login.lock import Enable, LockOut, after_enabling, decide_lock
+from controller.login.lock import Enable, LockOut, after_enabling, decide_lock, what_was_set
 from controller.login.record import PasswordRecord, may_be_locked_out
 from controller.login.status import PasswordStatus
 from controller.login.verdict import derive_status, why_not_set
@@ -111,7 +111,7 @@ class Logins:
                 is_open = not (facts.is_revoked and facts.has_disabled_address)
                 if is_open and facts.stored.revoked_date and not task.created:
                     task.drift.differs()
-                    task.drift.undid(UndoneType.ENABLED)
+                    task.drift.undid(UndoneType.ENABLED, what_was_set(facts))
                 return self.lock_outs.disable(task, facts)
             case Enable():
                 self.lock_outs.enable(task, facts, action)

@@ -9,10 +9,13 @@ from controller.harness import Outcome
 from controller.kubernetes.cache import Cache
 from controller.login.facts import LoginFacts
 from controller.login.record import Stage, awaits_new_password, read_record
+from controller.login.status import PasswordStatus
 from controller.login.transitions import Transition, advance
+from controller.ownership.binned import format_time
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
+from controller.telemetry.events import EventReason
 from controller.watching.handlers import queue_waiting_groups
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 
@@ -44,6 +47,12 @@ class ManagedPasswords:
                 refuse_protected(task.declarations, resource.namespace, task.user)
                 self.secret.write_record(task, advance(facts.record, Transition.MANAGE))
             self.secret.register(task, secret)
+            if (
+                was_waiting
+                and facts.policy is PasswordPolicy.GENERATE
+                and facts.stage is Stage.MANAGED
+            ):
+                self._report_lost_secret(task)
             # After a change of lldap's key the password fails although nobody has set one.
             if is_drift and not (facts.has_dates and facts.has_date(facts.stored.date)):
                 task.drift.undid(UndoneType.PASSWORD_SET)
@@ -55,6 +64,17 @@ class ManagedPasswords:
         if was_waiting:
             self._wake_waiting(task)
         return self.secret.note_proof(task, secret, registered=not is_proved)
+
+    def _report_lost_secret(self, task: LoginPass) -> None:
+        resource = task.resource
+        PasswordStatus(resource.status).replaced_at = format_time(task.declarations.now)
+        self.secret.publisher.events.warning(
+            resource,
+            EventReason.PASSWORD_REPLACED,
+            f"{task.words} has a new password, because the Secret with the former one was lost. "
+            "If the application keeps the password in its own settings, enter the new one from "
+            f"Secret {resource.namespace}/{task.secret.name} there",
+        )
 
     def _wake_waiting(self, task: LoginPass) -> None:
         """Queue the objects that may have waited for the new password to add the account."""

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from controller.access.specs import has_disabled_address
+from controller.access.specs import disabled_by, has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.api.reasons import Reason
@@ -61,11 +61,13 @@ class LoginObserver:
             version = self.cache.secret_version(resource.namespace, task.secret.name)
         generates, status = policy in GENERATING, PasswordStatus(resource.status)
         proved_at = self._proved_at.get(resource.uid) or _assumed_proof(resource)
+        is_guarded = not task.declarations.rules.recreate_deleted_accounts
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
             policy=policy,
             is_disabled=bool(task.disabled),
+            disabled_by=disabled_by(resource, user, is_guarded=is_guarded),
             reset_value=resource.annotations.get(RESET_PASSWORD_ANNOTATION),
             is_new_spec=is_new_spec(resource),
             now=int(task.declarations.now.timestamp()),

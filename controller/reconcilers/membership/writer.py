@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
+from controller.access.admins import is_last_admin
 from controller.access.declarations import Account, Declarations
 from controller.access.edge import Edge
 from controller.access.exactloss import leaves_after_deletion
@@ -31,6 +32,7 @@ from controller.api.names import GRANTS_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, StaleObject, fail
 from controller.kubernetes.resource import in_dry_run, is_suspended
+from controller.ownership.notes import with_last_admin
 from controller.reconcilers.common.changes import Change, Join, Leave, RecordGrants, Update
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -43,6 +45,7 @@ from controller.telemetry.events import EventReason
 from controller.watching.handlers import queue_recount
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, LldapError, NotFound, Rejected, User
+from lldap.names import LLDAP_ADMIN
 
 MARIADB_ATTRIBUTE_BYTES = 65_535
 _BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
@@ -210,6 +213,8 @@ class Members:
 
     def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
         user, group = account.user.id, decision.group
+        if group.display_name == LLDAP_ADMIN and not account.disabled:
+            self._note_last_admin(declared, account.user)
         self._remove_member(declared, account.user, group.id)
         self._enqueue_others(declared, account, decision)
         source, events = decision.source or _subject(declared), self.publisher.events
@@ -223,6 +228,14 @@ class Members:
         else:
             note = f"{user} in {group.display_name}: removed by the operator"
             events.normal(source, EventReason.REMOVED, f"{note}, since {decision.cause}")
+
+    def _note_last_admin(self, declared: Declarations, user: User) -> None:
+        rules = declared.rules
+        if rules.mass_deletion_threshold and is_last_admin(
+            declared.mirror, rules.own_user, user.id
+        ):
+            with suppress(LldapError):  # The note holds up no revocation.
+                self.directory.edit_notes(lambda admins: with_last_admin(admins, user))
 
     def _remove_member(self, declared: Declarations, user: User, group_id: int) -> None:
         with self.directory.locks.hold([group_lock(group_id)]):

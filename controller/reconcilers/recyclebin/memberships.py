@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from controller.access.declarations import Declarations
+from controller.access.grants import Source
 from controller.access.plan import decide_one
 from controller.access.specs import allows, is_exact, says_retain
 from controller.access.verdict import Cause
@@ -53,6 +54,9 @@ def plan_return(declared: Declarations, entry: Entry, state: Binned) -> Returnin
         reasons = account.record.reasons_for(group)
         if is_retained and not any(not owner or allows(owner, r.namespace) for r in reasons):
             continue  # It has ended meanwhile, as it would have without the deletion.
+        is_paused = account.owner is not None and account.active_owner is None
+        if is_retained and is_paused and all(each.source is Source.GROUPS for each in reasons):
+            continue  # Its spec.groups decides when the pause ends.
         gives_rights = isinstance(entry, User) and is_reserved(group.display_name)
         is_lost = account.disabled or gives_rights or (owner is not None and is_exact(owner))
         (found.lost if is_lost else found.back).append((user, group))

@@ -7,6 +7,7 @@ come, `lockout` ends its access, and `restoring` takes it out.
 import datetime
 import math
 from dataclasses import dataclass, field, replace
+from itertools import islice
 from typing import NamedTuple
 
 from controller.access.admins import is_last_admin
@@ -26,7 +27,6 @@ from controller.ownership.binned import (
     bin_key,
     binned,
     binned_entries,
-    claim_in_bin,
     deleted_object,
     deletions_command,
     describe_binned,
@@ -34,7 +34,7 @@ from controller.ownership.binned import (
     format_time,
     purge_command,
 )
-from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import is_retained
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
@@ -42,7 +42,7 @@ from controller.ownership.returning import real_addresses
 from controller.process.clock import Clock
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import E, LiveDirectory
-from controller.reconcilers.recyclebin.massdeletion import RecentDeletions
+from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_among_many
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import User
@@ -65,7 +65,6 @@ class RecycleBin:
     rate_limiter: DeletionRateLimiter
     queues: Queues
     events: EventRecorder
-    recent: RecentDeletions
     # People can remove attributes from their own account, and an older database lacks them. So the
     # state of each entry is kept here too, by kind and id.
     _seen: dict[tuple[str, str], _Seen] = field(default_factory=dict)
@@ -79,7 +78,7 @@ class RecycleBin:
         state = Binned(
             mark=mark,
             name=entry.id if isinstance(entry, User) else entry.display_name,
-            deleted_at=now,
+            deleted_at=self.counted_at(resource) or now,
             lock_out_at=min(lock_out_at, expiry or lock_out_at),
             delete_at=max(lock_out_at, _after(now, rules.recycle_bin_seconds)),
             expires_at=expiry if expiry and expiry.year < datetime.MAXYEAR else None,
@@ -106,10 +105,7 @@ class RecycleBin:
         schema = mirror.schema()
         users = mirror.users() if RECYCLE_BIN_ATTRIBUTE in schema.user else ()
         groups = mirror.groups() if RECYCLE_BIN_ATTRIBUTE in schema.group else ()
-        found = []
-        for each, state in binned_entries([*users, *groups], self.rules):
-            self._count(each, state)
-            found.append(each)
+        found = [each for each, _ in binned_entries([*users, *groups], self.rules)]
         for kind, key in list(self._seen):
             entry = mirror.user(key) if kind == LLDAP_USER.kind else mirror.group(int(key))
             if entry is None:
@@ -146,7 +142,6 @@ class RecycleBin:
         if seen is not None and (seen.uuid, seen.state.delete_at) == (entry.uuid, state.delete_at):
             is_overdue = seen.was_overdue
         self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
-        self._count(entry, state)
 
     def holds(self, entry: Entry) -> bool:
         """Tell whether the entry was seen in the bin, and no restore has begun since."""
@@ -183,22 +178,20 @@ class RecycleBin:
 
     # --- the guard against mass deletion -------------------------------------------------------
 
-    def note_deletion(self, resource: Resource, entry: Entry) -> None:
-        """Count a deleted object, whatever becomes of its entry."""
-        if not self.rules.mass_deletion_threshold:
-            return
-        mirror, moment = self.directory.mirror, resource.metadata.get("deletionTimestamp")
-        deleted_at = parse_expiry(moment) or self.clock.now()
-        for kind, name in self.recent.add(kind_of(entry), name_of(entry), deleted_at):
-            other = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
-            if other and (state := binned(other)) and not state.held:
-                self.enqueue(other)
+    def counted_at(self, resource: Resource) -> datetime.datetime | None:
+        """Return when the object was deleted, if the guard is on. An outage does not move that."""
+        moment = resource.metadata.get("deletionTimestamp")
+        return parse_expiry(moment) if self.rules.mass_deletion_threshold else None
 
-    def _count(self, entry: Entry, state: Binned) -> None:
-        if state.is_confirmed and not state.is_locked_out:
-            self.recent.discard(kind_of(entry), claim_in_bin(entry, state))
-        elif self.rules.mass_deletion_threshold and not state.is_locked_out:
-            self.recent.recall(kind_of(entry), claim_in_bin(entry, state), state.deleted_at)
+    def enqueue_deleted_with(self, resource: Resource) -> None:
+        """Queue the entries that this deletion may have made one of many, or the last admin."""
+        if (moment := self.counted_at(resource)) is None:
+            return
+        for entries in self._by_kind():
+            near = deleted_near(self.rules, entries, moment)
+            for _, other in islice(near, 2 * self.rules.mass_deletion_threshold):
+                if (state := binned(other)) and not state.held:
+                    self.enqueue(other)
 
     def needs_confirmation(self, entry: Entry, state: Binned) -> bool:
         """Tell whether the entry has something to lose, and is one of many or the last admin."""
@@ -210,7 +203,10 @@ class RecycleBin:
                 return False
             if is_last_admin(self.directory.mirror, self.rules.own_user, entry.id):
                 return True
-        return self.recent.is_among_many(kind_of(entry), claim_in_bin(entry, state))
+        return any(is_among_many(self.rules, each, state.deleted_at) for each in self._by_kind())
+
+    def _by_kind(self) -> tuple[tuple[Entry, ...], ...]:
+        return self.directory.mirror.users(), self.directory.mirror.groups()
 
     def warn_of_hold(self, entry: Entry, state: Binned) -> None:
         """Say that the entry still gives access. Each resync says so again."""

@@ -7,9 +7,9 @@ from functools import cached_property
 from controller.access.declarations import Declarations
 from controller.access.plan import AccessPlan, open_sessions
 from controller.access.privileges import refuse_own_account, refuse_protected
-from controller.access.specs import disabled_address
+from controller.access.specs import disabled_address, inherited_lock_out
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
-from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
+from controller.api.names import DISABLED_BY, GROUPS_READY, PASSWORD_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
@@ -17,6 +17,7 @@ from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_passw
 from controller.login.status import PasswordStatus
 from controller.ownership.binned import describe_delay
 from controller.ownership.entries import claim_of
+from controller.ownership.leavers import former_uuid
 from controller.ownership.ownership import Ownership
 from controller.reconcilers.common.changes import (
     Change,
@@ -56,7 +57,11 @@ from controller.reconcilers.user.status import (
     warn_of_ignored_fields,
     warn_of_kept_profile,
 )
-from controller.reconcilers.user.vanished import deleted_in_lldap_error
+from controller.reconcilers.user.vanished import (
+    DeletionNotes,
+    deleted_in_lldap_error,
+    report_return,
+)
 from controller.telemetry.events import EventRecorder
 from controller.watching.queues import Queues
 from informers import ApiFailure
@@ -103,6 +108,7 @@ class UserReconciler:
     memberships: GeneratedMemberships
     logins: Logins
     lost_groups: LostGroups
+    notes: DeletionNotes
     fields: Fields
     deletion: UserDeletion
     queues: Queues
@@ -123,6 +129,7 @@ class UserReconciler:
             Step(_plan_missing_memberships, self._create_memberships, independent=True),
             Step(self._plan_grants, self._grant, independent=True),
             Step(_plan_existing_memberships, self._update_memberships, independent=True),
+            Step(self.notes.plan_removal, self.notes.remove, independent=True),
         ]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
@@ -139,6 +146,9 @@ class UserReconciler:
         warn_of_ignored_fields(resource, self.events)
         try:
             waiting = self.entries.converge(task, self)
+        except ReasonedError:
+            self.notes.write_if_deleted(task)
+            raise
         finally:
             differences = self._compare(task)
             set_groups_ready(task, differences)
@@ -264,6 +274,8 @@ class UserReconciler:
         plan_for = task.plans.after_creation if task.created else task.plans.current
         plan = plan_for(declared, self.directory.latest(task.user))
         task.live = plan.account.user
+        task.resource.status[DISABLED_BY] = inherited_lock_out(task.resource, task.user) or None
+        report_return(task)
         self.members.set_timer(declared, plan)
         declared.records.follow(declared.mirror, plan.account.user.id)
         declared.records.copy_to_status(plan.account.user, task.resource)
@@ -285,6 +297,8 @@ class UserReconciler:
         if deleted_in_lldap_error(task) and self.directory.read_named_by(task.resource):
             raise StaleObject  # The account is back, as after a restore of lldap's database.
         wanted = self.as_created(task)
+        if former_uuid(task.declarations.rules, self.directory.mirror, task.resource):
+            self.logins.generated.revoke_password(task.resource)  # The leaver may know it.
         record = self.logins.initial_record(task)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(

@@ -3,8 +3,9 @@
 from collections.abc import Collection, Sequence
 
 from controller.access.privileges import protecting_groups, refuse_protected
-from controller.access.specs import named_groups
+from controller.access.specs import inherited_lock_out, named_groups
 from controller.access.verdict import Cause
+from controller.api.commands import account_command
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
@@ -47,13 +48,7 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
     """Return the Ready condition of a user whose reconcile met no error."""
     refuse_protected_differences(task, differences)
     if task.disabled:
-        expired = task.disabled is Reason.EXPIRED
-        state = f"expired at {task.resource.spec['expiresAt']}" if expired else "is disabled"
-        undo = "Set a later spec.expiresAt" if expired else "Remove spec.disabled"
-        first = (
-            f"{task.words} {state}: it is in no group, and its password no longer works. SSH keys, "
-            f"passkeys and open LDAP connections are not affected. {undo} to enable the account"
-        )
+        first = _describe_lock_out(task)
     elif differences.missing_groups:
         missing = _describe_missing(task, differences.missing_groups)
         first = f"{task.words} is in lldap, but {missing}: the condition GroupsReady says why"
@@ -66,6 +61,20 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
     if differences.password_command and len(longer.encode()) <= MAX_CONDITION_MESSAGE_BYTES:
         message = longer
     return conclude(task, differences.not_ready, task.disabled or Reason.VERIFIED, message)
+
+
+def _describe_lock_out(task: UserPass) -> str:
+    enable = account_command("enable", task.claim, instance=task.declarations.rules.instance)
+    state, undo = "is disabled", f"run {enable}"
+    if task.disabled is Reason.EXPIRED:
+        state, undo = f"expired at {task.resource.spec['expiresAt']}", "set a later spec.expiresAt"
+    elif inherited_lock_out(task.resource, task.user):
+        state = "stays disabled, because an earlier object disabled it"
+        undo += ", or set spec.disabled to false"
+    return (
+        f"{task.words} {state}: it is in no group, and its password no longer works. SSH keys, "
+        f"passkeys and open LDAP connections are not affected. To enable the account, {undo}"
+    )
 
 
 def _describe_missing(task: UserPass, missing: Collection[str]) -> str:

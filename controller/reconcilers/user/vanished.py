@@ -1,32 +1,72 @@
-"""Decides whether an account that somebody has deleted in lldap is created again."""
+"""Keeps a person who was deleted in lldap out, whichever object asks for the account."""
 
-from controller.api.commands import command_line
-from controller.api.names import RECREATE_ANNOTATION
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from controller.api.commands import account_command
+from controller.api.names import UndoneType
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, fail
-from controller.login.record import ENFORCING
+from controller.harness.conditions import ready_of
+from controller.login.status import as_word
+from controller.ownership.leavers import former_uuid, noted_uuid, stays_deleted
+from controller.ownership.notes import with_deleted, without_account
+from controller.reconcilers.common.changes import Change
+from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.entry.passes import UserPass
 
 
 def deleted_in_lldap_error(task: UserPass) -> ReasonedError | None:
-    """Return why an object without an account does not get a new one, if it does not.
-
-    The status needs no valid signature, because a forged one only holds its own object back.
-    """
+    """Return why an object without an account does not get a new one, if it does not."""
     rules, resource = task.declarations.rules, task.resource
-    if rules.recreate_deleted_accounts or task.spec.password_policy in ENFORCING:
+    if not stays_deleted(rules, task.declarations.mirror, resource):
         return None
-    uuid, server = resource.recorded.get("uuid"), resource.recorded.get("server")
-    if not uuid or server != task.declarations.mirror.server_uuid:
-        return None
-    # The annotation names the lost account, so one that stays behind brings no later one back.
-    if resource.annotations.get(RECREATE_ANNOTATION) == uuid:
-        return None
-    operand = ("--", task.claim) if task.claim.startswith("-") else (task.claim,)
+    recreate = account_command("recreate", task.claim, instance=rules.instance)
     return fail(
         Reason.DELETED_IN_LLDAP,
         f"{task.words} was deleted in lldap, and is not created again. If the person has left, "
         f"delete LldapUser {resource.key} and its file. To create the account with its declared "
-        f"groups, run {command_line('recreate', *operand, instance=rules.instance)}; after a "
-        "restore of an older database, give --all instead of the name",
+        f"groups, run {recreate}; after a restore of an older database, give --all instead of the "
+        "name",
     )
+
+
+def report_return(task: UserPass) -> None:
+    """Leave a trace for `doctor` if an older database has brought the deleted account back."""
+    status = task.resource.recorded
+    if (
+        ready_of(status).get("reason") == Reason.DELETED_IN_LLDAP
+        and status.get("uuid") == task.user.uuid
+    ):
+        task.drift.undone.add(task.resource, UndoneType.DELETED, "restored")
+
+
+@dataclass(frozen=True)
+class DeletionNotes:
+    """Writes the note of a deleted account into lldap, and removes it when the person is back."""
+
+    directory: LiveDirectory
+
+    def write_if_deleted(self, task: UserPass) -> None:
+        """Note a person whose account is gone. Each reconcile does so, in case the note is lost."""
+        declared, resource, mirror = task.declarations, task.resource, self.directory.mirror
+        uuid, user = as_word(former_uuid(declared.rules, mirror, resource)), mirror.user(task.claim)
+        if not uuid or (user and not declared.ownership.is_namesake(resource, user)):
+            return
+        # `recreate` reads the uuid there, and 0.5.0 needs both to keep the person out.
+        resource.status.update(uuid=uuid, server=mirror.server_uuid)
+        if noted_uuid(declared.rules, mirror, resource) != uuid:
+            person = declared.rules.instance, task.claim, task.spec.email
+            with self.directory.writing(resource, ()):
+                self.directory.edit_notes(lambda admins: with_deleted(admins, *person, uuid))
+
+    def plan_removal(self, task: UserPass) -> list[Change]:
+        """Return a change without words if a person who has an account still has a note."""
+        return [Change("")] if self._noted(task) else []
+
+    def remove(self, task: UserPass, _changes: Sequence[Change]) -> None:
+        """Remove the person's note."""
+        self.directory.edit_notes(lambda admins: without_account(admins, self._noted(task)))
+
+    def _noted(self, task: UserPass) -> str:
+        return noted_uuid(task.declarations.rules, self.directory.mirror, task.resource)

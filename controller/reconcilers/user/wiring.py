@@ -9,6 +9,7 @@ from controller.reconcilers.membership.wiring import AccessParts
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.lostgroups import LostGroups
 from controller.reconcilers.user.reconciler import UserReconciler, begin_user_pass
+from controller.reconcilers.user.vanished import DeletionNotes
 
 
 def build_user_reconciler(
@@ -37,6 +38,7 @@ def build_user_reconciler(
         memberships=access.generated,
         logins=logins,
         lost_groups=LostGroups(parts.status),
+        notes=DeletionNotes(parts.directory),
         fields=entry.fields,
         deletion=deletion,
         queues=parts.queues,

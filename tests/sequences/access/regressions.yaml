@@ -2280,7 +2280,6 @@ an account that waits for its password keeps a group that now includes it two le
     - [edit, green, {includeGroups: [red]}]
     - [settle]
 a paused user that is being deleted with Retain does not rejoin a restored group:
-  fails: bob rejoins during the pause; he was a member before, and his last spec names the group
   settings: {recycle_bin: true}
   steps:
     - [create, green, {}]

@@ -7,11 +7,16 @@ import pytest
 from controller.ownership.binned import format_time
 from sandbox.lldap.faults import refuse
 from tests.behaviour.access import groups_of, warnings
+from tests.support import docsetups
+from tests.support.backups import rebuild_cluster
+from tests.support.bed import CLUSTER
+from tests.support.commandline import settings_of
 from tests.support.directory import Directory
 from tests.support.oneadmin import (
     GROUP,
     PAST_THE_DELAY,
     USER,
+    command,
     confirm,
     has_own_password,
     held,
@@ -110,6 +115,7 @@ def test_one_account_among_retained_ones_is_held(bed, is_down):
     bed.lldap.hooks.extend([refuse] * is_down)
     delete(bed, *PEOPLE)
     wait(bed, 2 * PAST_THE_DELAY)
+    restart(bed)
     bed.lldap.hooks.clear()
     wait(bed, 2 * PAST_THE_DELAY)
     assert (held(bed), can_log_in(bed)) == ({"ann"}, set(PEOPLE))
@@ -152,3 +158,86 @@ def test_a_namesake_does_not_get_a_held_account(bed):
     assert bed.ready(USER, "ann") == ("False", "Conflict")
     assert "until its held deletion is confirmed" in bed.message(USER, "ann")
     assert groups_of(bed, "ann") == {"staff"}
+
+
+def test_namesakes_in_a_wrong_namespace_are_no_renames(bed):
+    for name in PEOPLE:
+        declare(bed, name, namespace="apps")
+    bed.settle()
+    assert bed.ready(USER, "ann", "apps") == ("False", "Conflict")
+    delete(bed, *PEOPLE)
+    wait(bed, PAST_THE_DELAY)
+    assert held(bed) == can_log_in(bed) == set(PEOPLE)
+
+
+def test_retained_accounts_count_after_a_restart_and_deletions_names_them(bed):
+    for name in ("ben", "cem"):
+        declare(bed, name, deletionPolicy="Retain")
+    delete(bed, "ben", "cem")
+    restart(bed)
+    delete(bed, "ann")
+    assert held(bed) == {"ann"}
+    assert "retained: ben, cem." in command(bed, "deletions")[1]
+    code, said = command(bed, "deletions", "--confirm", "ann", "ben", "cem")
+    bed.settle()
+    assert (code, can_log_in(bed)) == (1, {"ben", "cem", "dan"})
+    assert "retained: ben, cem." in said
+
+
+def test_an_application_counts_although_its_built_in_groups_object_went_first(bed):
+    readers = "default--lldap-strict-readonly"
+    bed.merge(GROUP, readers, {"spec": {"allowedNamespaces": ["auth"]}})
+    declare(bed, "app", namespace="auth", groups=["lldap_strict_readonly"], deletionPolicy="Retain")
+    wait(bed)
+    bed.delete(GROUP, readers)
+    bed.settle()
+    bed.delete(USER, "app", "auth")
+    delete(bed, "ann", "ben")
+    assert held(bed) == {"ann", "ben"}
+
+
+def test_retained_groups_count(bed):
+    for name in ("club", "choir"):
+        Directory(bed).make_group(name)
+        bed.group(name)
+    wait(bed)
+    for name in ("staff", "club", "choir"):
+        bed.delete(GROUP, name)
+        bed.settle()
+    assert held(bed) == {"staff"}
+
+
+@pytest.mark.parametrize("first", [0, 1], ids=["user first", "membership first"])
+def test_the_last_admin_is_held_if_her_membership_goes_with_her_but_a_leaver_is_not(bed, first):
+    bed.membership("ann", "lldap_admin")
+    wait(bed)
+    objects = [(USER, "ann"), ("LldapMembership", "ann-lldap-admin")]
+    for each in (objects[first], objects[1 - first], (USER, "ben")):
+        bed.delete(*each)
+        bed.settle()
+        restart(bed)
+    wait(bed, PAST_THE_DELAY)
+    assert (held(bed), can_log_in(bed)) == ({"ann"}, {"ann", "cem", "dan"})
+
+
+def test_deletions_names_what_another_cluster_holds(bed):
+    delete(bed, "ann", "ben", "cem")
+    rebuild_cluster(bed, cluster="new")
+    environ = docsetups.ONE_ADMIN | settings_of(bed) | {"LLDAP_CLUSTER_ID": "new"}
+    said = command(bed, "deletions", "--confirm-all", environ=environ)[1]
+    assert "holds user/ann, user/ben, user/cem." in said
+    assert f"LLDAP_CLUSTER_ID={CLUSTER}" in said
+    assert held(bed) == set()
+    assert can_log_in(bed) == set(PEOPLE)
+
+
+def test_only_built_in_groups_keep_members_when_their_object_comes_back_without_a_list(bed):
+    bed.group("wiki", allowedNamespaces=["auth"])
+    declare(bed, "app", namespace="auth", groups=["wiki"])
+    wait(bed)
+    bed.delete(GROUP, "wiki")
+    wait(bed)
+    assert groups_of(bed, "app") == {"wiki"}
+    bed.group("wiki")
+    wait(bed, 160)
+    assert groups_of(bed, "app") == set()
