@@ -160,12 +160,12 @@ class ApiServer:
             case "deletecollection":
                 page, metadata = read_page(self.store, selection, request)
                 for obj in page:
-                    each = replace(call_of(resource, obj), user=user)
+                    each = replace(call_of(resource, obj), user=user, warnings=call.warnings)
                     self._deletion.delete(each, DeleteOptions.parse(request))
-                return answer(200, view.many(page, metadata))
+                return answer(200, view.many(page, metadata), call.warnings)
             case "delete":
                 obj, gone = self._deletion.delete(call, DeleteOptions.parse(request))
-                return answer(200, _deleted(resource, obj) if gone else obj)
+                return answer(200, _deleted(resource, obj) if gone else obj, call.warnings)
         return self._write(request, call, wanted.verb, view)
 
     def _watch(self, request: Request, selection: Selection, view: View) -> Response:

@@ -16,10 +16,11 @@ from controller.api import (
     UNTOUCHED,
 )
 from tests.controller.crd_samples import SPECS, case_id
-from tests.support.envtest import APPLY, JSON_PATCH, manifest
+from tests.support.envtest import APPLY, JSON_PATCH, Key, manifest
 from tests.support.policies import (
     FOLDER,
     MARKED,
+    SPEC,
     assert_denied,
     documents,
 )
@@ -40,13 +41,13 @@ def test_each_policy_denies_through_a_binding_of_its_name():
     found = documents()
     policies = {d["metadata"]["name"] for d in found if d["kind"] == "ValidatingAdmissionPolicy"}
     bindings = [d for d in found if d["kind"] == "ValidatingAdmissionPolicyBinding"]
-    assert len(policies) == 6
+    assert len(policies) == 7
     assert {b["spec"]["policyName"] for b in bindings} == policies
     assert all(b["metadata"]["name"] == b["spec"]["policyName"] for b in bindings)
     lenient = [
         b["metadata"]["name"] for b in bindings if b["spec"]["validationActions"] != ["Deny"]
     ]
-    assert lenient == ["lldap-operator-built-in-namespaces"]
+    assert lenient == ["lldap-operator-built-in-namespaces", "lldap-operator-remaining-login"]
 
 
 def test_each_policy_covers_the_kinds_that_it_is_for():
@@ -63,6 +64,7 @@ def test_each_policy_covers_the_kinds_that_it_is_for():
         "lldap-operator-built-in": plain,
         "lldap-operator-built-in-namespaces": {LLDAP_GROUP.plural},
         "lldap-operator-group-members": {LLDAP_GROUP.plural},
+        "lldap-operator-remaining-login": {LLDAP_USER.plural},
         "lldap-operator-user-groups": {LLDAP_USER.plural},
         "lldap-operator-status": {f"{plural}/status" for plural in plain},
     }
@@ -407,3 +409,44 @@ def test_a_status_in_a_write_of_the_object_itself_does_not_count(tenant, served,
     patch = {"spec": {"firstName": "Al"}, "status": {"uuid": "forged"}}
     assert tenant.patch(LLDAP_USER, served, patch).status == 200
     assert tenant.get(LLDAP_USER, *key).body["status"] == STATUS
+
+
+RETAIN, ADOPTED = {"deletionPolicy": "Retain"}, {"origin": "Adopted"}
+
+
+@pytest.mark.parametrize(
+    "case",
+    [
+        (RETAIN, {}, "Verified", "Retain. To end that, run `kubectl lldap disable alice --output"),
+        ({}, ADOPTED, "Verified", "alice will still be able to log in, because the account was"),
+        (RETAIN, {"instance": "team"}, "Verified", "accounts --lldap-instance team`"),
+        (RETAIN | {"username": "a;b"}, {}, "Verified", "disable NAME --output accounts`"),
+        (
+            {},
+            {},
+            "Paused",
+            "until you remove the annotation lldap-operator.lukidoescode.com/paused",
+        ),
+        ({"disabled": True}, {}, "DryRun", "alice can still log in, and the deletion waits"),
+        ({}, {"origin": "Created"}, "Verified", ""),
+        ({"deletionPolicy": "Delete"}, ADOPTED, "Verified", ""),
+        (RETAIN | {"passwordPolicy": "Generate"}, {}, "Verified", ""),
+        (RETAIN | {"disabled": True}, {}, "Verified", ""),
+        (RETAIN, {}, "Expired", ""),
+        (RETAIN, {}, "DeletedInLldap", ""),
+        (RETAIN, {"uuid": None}, "NotAdopted", ""),
+        (RETAIN, {"passwordState": "Revoked"}, "Paused", ""),
+    ],
+)
+def test_a_deletion_warns_if_the_person_can_still_log_in(policy_namespace, operator, tenant, case):
+    spec, status, reason, warning = case
+    key = Key(policy_namespace.namespace, "leaver")
+    user = manifest(LLDAP_USER, key, SPEC | spec)
+    assert tenant.create(LLDAP_USER, user).ok
+    ready = {"type": "Ready", "status": "True", "reason": reason, "message": ""}
+    ready["lastTransitionTime"] = "2030-01-01T00:00:00Z"
+    status = {"uuid": "1", "conditions": [ready], **status}
+    assert operator.patch(LLDAP_USER, user, {"status": status}, subresource="/status").ok
+    answer = tenant.delete(LLDAP_USER, key.namespace, key.name)
+    assert answer.ok
+    assert warning in answer.warning if warning else not answer.warning
