@@ -129,7 +129,14 @@ class Runtime:
         return read_secret(self.rest, namespace, name, key)
 
     def check_lease(self, timeout: float = TIMES.call) -> None:
-        """Raise NotLeader unless this replica leads for at least `timeout` more seconds."""
+        """Raise NotLeader unless this replica leads for at least `timeout` more seconds.
+
+        Raises ValueError for a timeout that not even a new Lease covers.
+        """
+        if timeout >= TIMES.usable:
+            raise ValueError(
+                f"a timeout of {timeout:g} s outlasts the Lease: give at most {TIMES.call:g}"
+            )
         self._elector.check_lease(timeout)
 
     def run(self) -> int:

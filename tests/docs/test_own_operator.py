@@ -12,7 +12,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 import requests
 
-from controller.harness import HarnessConfig, ready_of
+from controller.harness import HarnessConfig, NotLeader, ready_of
+from controller.runtime import Runtime
 from controller.runtime.runtime import VARIABLES
 from sandbox.controlplane import free_ports
 from tests.support.docpages import DOCS, ROOT, blocks
@@ -20,7 +21,11 @@ from tests.support.envtest import APPLY, MERGE, admin_of, real_plane_of_its_own,
 
 PAGE = DOCS / "own-operator.md"
 SCRIPT = DOCS / "examples" / "hook-operator" / "hook_operator.py"
-WITHOUT_LLDAP = f"import runpy, sys; sys.modules['lldap'] = None; runpy.run_path({str(SCRIPT)!r})"
+EXAMPLE, WATCH = (block.text for block in blocks(PAGE) if block.language == "python")
+WITH_WATCH = EXAMPLE.replace("runtime.add_c", "controller = runtime.add_c").replace(
+    "sys.exit", f"{WATCH}sys.exit"
+)
+WITHOUT_LLDAP = f"import sys; sys.modules['lldap'] = None\n{WITH_WATCH}"
 HOOKS = "/apis/example.org/v1/namespaces/default/hooks"
 SECRETS = "/api/v1/namespaces/default/secrets"
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/default/leases/hook-operator"
@@ -106,6 +111,7 @@ class HookBed:
 
     def permit(self, but=""):
         rows = [re.findall("`(.*?)`", row) for row in table_rows("API group")]
+        rows.append(["", "configmaps", "list", "watch"])
         rules = [
             {"apiGroups": [group.strip('"')], "resources": [resource], "verbs": verbs}
             for group, resource, *verbs in rows
@@ -163,6 +169,9 @@ def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_pat
     bed.secret(stringData={"token": "hunter2\n"})
     bed.shows("Registered")
     assert bed.service.hooks == {"default/a": {"target": "first"}}
+    bed.service.hooks.clear()
+    bed.apply("/api/v1/namespaces/default/configmaps/any", "v1", "ConfigMap")
+    wait_until(lambda: bed.service.hooks, "the watch of ConfigMaps causes a reconcile")
     standby, leader = sorted(bed.replicas, key=lambda each: LEADS in each.get("/metrics"))
     assert bed.service.callers == {leader.name}
     for name in ("controller_runtime_reconcile_total", "workqueue_adds_total"):
@@ -191,12 +200,25 @@ def test_two_replicas_wait_for_caches_follow_a_secret_and_hand_over(bed, tmp_pat
 
 
 def test_the_page_has_the_whole_example_which_is_short():
-    (example,) = (block.text for block in blocks(PAGE) if block.language == "python")
-    assert example == SCRIPT.read_text()
-    assert sum(map(bool, example.splitlines())) <= 50
+    assert SCRIPT.read_text() == EXAMPLE
+    assert sum(map(bool, EXAMPLE.splitlines())) <= 50
 
 
 def test_the_page_lists_every_setting_and_variable():
     listed = re.findall(r"`(\w+)`", "".join(row.split("|")[1] for row in table_rows("setting")))
     assert sorted(listed) == sorted(each.name for each in fields(HarnessConfig))
     assert all(f"`{name.upper()}`" in PAGE.read_text() for name in VARIABLES)
+
+
+@pytest.mark.parametrize(("timeout", "error"), [(8, NotLeader), (12, NotLeader), (15, ValueError)])
+def test_a_timeout_that_can_never_fit_is_an_error(timeout, error, tmp_path, monkeypatch):
+    kubeconfig = {
+        "current-context": "a",
+        "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1:1"}}],
+        "users": [{"name": "a", "user": {"token": "unused"}}],
+    }
+    (tmp_path / "config").write_text(json.dumps(kubeconfig))
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
+    with pytest.raises(error, match="Lease"):
+        Runtime("hook-operator", "example.org/v1", {"Hook": "hooks"}).check_lease(timeout)
