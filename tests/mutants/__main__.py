@@ -2,6 +2,7 @@
 
 import argparse
 import concurrent.futures
+import math
 import random
 import sys
 import time
@@ -16,44 +17,44 @@ from tests.mutants.trial import Copy
 ROOT = Path(__file__).parents[2]
 BUILD = ROOT / "build" / "mutants"
 WANTED = 0.95
-MOST_SECONDS = 300.0  # of tests for one mutant
+SECOND_TRY = 15  # A survivor gets so many times the budget.
 
 
 def main():
     """Draw mutants, try them, list what survived; 1 if too many did."""
     given = _arguments()
     seed = given.seed if given.seed is not None else random.SystemRandom().randrange(10**6)
+    files(ROOT, given.paths)  # A mistyped path fails before the long run for coverage.
     if given.learn or not (BUILD / "coverage").exists():
         learn(ROOT, BUILD, given.tests, given.marks)
-    drawn = _drawn(seed, given.count, given.files)
+    drawn = _drawn(seed, given.count, [*given.paths, *given.files])
     print(f"seed {seed}: {len(drawn)} mutants", flush=True)
     begun = time.monotonic()
-    verdicts = _tried(drawn, given.jobs, given.budget)
+    verdicts = _tried(drawn, given.jobs, given.budget, begun + 60 * given.minutes)
     return _report(verdicts, minutes=(time.monotonic() - begun) / 60)
 
 
 def _drawn(seed, count, wanted):
-    everything = [
-        mutant
-        for file in files(ROOT)
-        if not wanted or str(file.relative_to(ROOT)).startswith(tuple(wanted))
-        for mutant in mutants(file, ROOT)
-    ]
+    everything = [mutant for file in files(ROOT, wanted) for mutant in mutants(file, ROOT)]
     return random.Random(seed).sample(everything, min(count, len(everything)))
 
 
-def _tried(drawn, jobs, budget):
+def _tried(drawn, jobs, budget, deadline):
     """In as many processes of pytest as there are jobs; each thread has its own copy."""
     covering = Covering(ROOT, BUILD)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        shares = pool.map(lambda job: _share(job, drawn[job::jobs], covering, budget), range(jobs))
+        shares = pool.map(
+            lambda job: _share(job, drawn[job::jobs], covering, budget, deadline), range(jobs)
+        )
         return [verdict for share in shares for verdict in share]
 
 
-def _share(job, drawn, covering, budget):
+def _share(job, drawn, covering, budget, deadline):
     copy = Copy(ROOT, BUILD / f"tree-{job}")
     verdicts = []
     for mutant in drawn:
+        if time.monotonic() > deadline:
+            break
         verdict = _verdict(copy, mutant, covering, budget)
         verdicts.append(verdict)
         print(f"{verdict.word:12} {mutant.name} ({verdict.tests} tests)", flush=True)
@@ -63,11 +64,11 @@ def _share(job, drawn, covering, budget):
 def _verdict(copy, mutant, covering, budget):
     """By the fast tests of its line; what they do not notice is left to all of them."""
     quick = covering.tests(mutant.file, mutant.line, budget)
-    every = covering.tests(mutant.file, mutant.line, MOST_SECONDS)
+    every = covering.tests(mutant.file, mutant.line, SECOND_TRY * budget)
     verdict = copy.try_out(mutant, quick, budget)
     if verdict.killed or len(every) == len(quick):
         return verdict
-    return copy.try_out(mutant, every, MOST_SECONDS)
+    return copy.try_out(mutant, every, SECOND_TRY * budget)
 
 
 def _report(verdicts, minutes):
@@ -92,9 +93,11 @@ def _is_equivalent(mutant):
 
 def _arguments():
     parser = argparse.ArgumentParser(prog="python -m tests.mutants", description=__doc__)
+    parser.add_argument("paths", nargs="*", help="files and folders, instead of the usual ones")
+    parser.add_argument("--minutes", type=float, default=math.inf, help="begin no mutant later")
     parser.add_argument("--count", type=int, default=300, help="how many mutants")
     parser.add_argument("--seed", type=int, help="which; printed when it is drawn")
-    parser.add_argument("--files", nargs="*", default=[], help="only files that begin so")
+    parser.add_argument("--files", nargs="*", default=[], help="the same as paths")
     parser.add_argument("--learn", action="store_true", help="run the tests for coverage again")
     parser.add_argument("--tests", nargs="*", default=["tests"], help="which tests, with --learn")
     parser.add_argument("--marks", default="not envtest", help="of the tests, with --learn")

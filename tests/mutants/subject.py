@@ -1,5 +1,6 @@
 """What is mutated, and the mutants that are known to change nothing."""
 
+_PRODUCT = ("controller", "informers", "lldap", "workqueue")
 _PATTERNS = (
     "controller/harness/lifecycle.py",
     "controller/harness/reporter.py",
@@ -43,6 +44,12 @@ EQUIVALENT = {
 """By file, line, old and new text: why no test can see the difference."""
 
 
-def files(root):
-    """Reconcilers and harness, queue, informers, mirror."""
-    return sorted({file for pattern in _PATTERNS for file in root.glob(pattern)})
+def files(root, paths=()):
+    """The files whose paths begin so. Without paths: reconcilers, harness, queue and caches."""
+    if not paths:
+        return sorted({file for pattern in _PATTERNS for file in root.glob(pattern)})
+    product = [file for folder in _PRODUCT for file in (root / folder).rglob("*.py")]
+    found = {path: [f for f in product if str(f).startswith(str(root / path))] for path in paths}
+    if unknown := [path for path in paths if not found[path]]:
+        raise SystemExit(f"the product has no file at {', '.join(unknown)}")
+    return sorted({file for each in found.values() for file in each})
