@@ -16,9 +16,10 @@ from controller.telemetry.metrics import Metrics
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 
 SHARED_ID_COUNT = 3  # A restore of an older database brings a former owner back once.
+# lldap forgets the revoked tokens of a deleted account when it restarts. A token lasts a day.
 SESSION_ADVICE = (
     "If no admin did that, the person still has a session: to end it, delete the account in "
-    "lldap's web UI"
+    "lldap's web UI. For a former admin, first wait until the lock-out is a day old"
 )
 
 

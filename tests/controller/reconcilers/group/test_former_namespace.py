@@ -54,3 +54,12 @@ def test_under_the_guard_only_a_list_revokes_and_a_deleted_object_admits_nobody(
     bed.merge(GROUP, OBJECT, {"spec": {"allowedNamespaces": []}})
     wait(bed)
     assert Directory(bed).members(READERS) == set()
+
+
+def test_a_copy_of_the_former_object_keeps_nobody_in_the_group(bed):
+    former = bed.get(GROUP, OBJECT)
+    bed.delete(GROUP, OBJECT)
+    metadata = {name: former["metadata"][name] for name in ("name", "annotations")}
+    bed.admin.post(bed.path(GROUP, "people"), former | {"metadata": metadata, "status": {}})
+    wait(bed, 700)
+    assert groups_of(bed, "app") == set()
