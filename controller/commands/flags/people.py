@@ -39,4 +39,23 @@ def _add_search(parser: argparse.ArgumentParser) -> None:
 def add_confirmed(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of such a command that asks first."""
     add_account(parser)
+    _add_yes(parser)
+
+
+def add_enable(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `enable`."""
+    parser.add_argument("names", nargs="+", metavar="NAME", help="Usernames in lldap.")
+    parser.add_argument(
+        "--output", type=values.folder, metavar="DIR", help="Also edit their files."
+    )
+    _add_search(parser)
+
+
+def add_disable(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `disable`."""
+    add_enable(parser)
+    _add_yes(parser)
+
+
+def _add_yes(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("-y", "--yes", action="store_true", help="Do not ask.")

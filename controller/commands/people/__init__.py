@@ -1,1 +1,1 @@
-"""The commands for one account. They work through its LldapUser, and never talk to lldap."""
+"""The commands for accounts. They work through LldapUsers, and change nothing in lldap."""

@@ -1,18 +1,140 @@
-"""`enable` ends a lock-out, and prints the new first password."""
+"""`enable` ends lock-outs, and prints the new first passwords."""
 
 import argparse
+from functools import partial
 
-from controller.commands.output import say
-from controller.commands.people.password import wait_for_password
-from controller.commands.people.users import Users, reporting, require_active
+from controller.api import PasswordPolicy
+from controller.api.commands import folder_command
+from controller.api.names import GROUPS_READY, PasswordState
+from controller.api.reasons import Reason
+from controller.commands.migrate.output import OutputError
+from controller.commands.output import complain, say
+from controller.commands.people.applied import applies_disabled
+from controller.commands.people.files import Files
+from controller.commands.people.password import (
+    describe_policy,
+    require_unexpired,
+    wait_for_password,
+)
+from controller.commands.people.recreate import ask_to_recreate
+from controller.commands.people.users import (
+    Batch,
+    RefusedError,
+    Users,
+    command_for,
+    describe_state,
+    is_passing,
+    reason_of,
+    reporting,
+    require_account,
+)
+from controller.commands.plan.managers import application_of
 from controller.commands.servers import Servers
+from controller.commands.words import list_names, printable
+from controller.harness import Resource
+from controller.kubernetes.resource import instance_of
+from controller.login.status import LOST_GROUPS, PasswordStatus
+from controller.ownership.entries import claim_of
+from lldap.names import user_key
 
 
 @reporting
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
-    users = Users(servers)
-    user = users.find(arguments.name)
-    require_active(user)
-    say(wait_for_password(servers, users, users.patch(user, {"spec": {"disabled": None}})))
-    return 0
+    enable, batch = partial(_enable, servers, Users(servers), Files(servers)), Batch()
+    batch.each(enable, dict.fromkeys(map(user_key, arguments.names)))
+    return batch.code
+
+
+def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
+    user = users.find(name)
+    require_account(user, "enabled")
+    require_unexpired(user, servers.clock.now())
+    _settle_file(files, user)
+    is_file_unknown = user.spec.get("disabled") and not files.path
+    was_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
+    user = _unlock(users, user)
+    lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
+    lines += _describe_groups(user)
+    if is_file_unknown:
+        lines.append(
+            "If its file says `disabled: true`, the next apply or sync disables it again. "
+            f"To check the file and print the password, run {_with_folder(user)}."
+        )
+    for line in lines:
+        complain(printable(line))
+    if not (is_file_unknown and application_of(user.raw)):
+        _print_password(servers, users, user)
+
+
+def _with_folder(user: Resource) -> str:
+    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
+
+
+def _settle_file(files: Files, user: Resource) -> None:
+    """Edit the file, and raise RefusedError as long as a sync would lock the account out again."""
+    refusal = f"{claim_of(user)} was not enabled"
+    try:
+        is_unsynced = files.path and files.enable(user)
+    except OutputError as error:
+        raise RefusedError(
+            f"{refusal}: {error}. Take `disabled` out of its file, apply or push that, and run "
+            f"{command_for('enable', user)}"
+        ) from None
+    tool = application_of(user.raw)
+    if tool and (is_unsynced or (user.spec.get("disabled") and applies_disabled(user))):
+        step = "Push the edit first, and repeat this command after the sync"
+        if not files.path:
+            step = f"Run {_with_folder(user)}, and push the edit first"
+        raise RefusedError(f"{refusal} yet, because {tool} may still apply `disabled`. {step}")
+
+
+def _unlock(users: Users, user: Resource) -> Resource:
+    """Only `false` ends a former object's lock-out. Left there, it would conflict with a file."""
+    is_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
+    is_declared = user.spec.get("disabled") is False and applies_disabled(user)
+    user = users.patch(user, {"spec": {"disabled": False}})
+    try:
+        next(filter(_is_enabled, users.watch(ask_to_recreate(users, user) if is_deleted else user)))
+    finally:
+        user = users.read(user)
+        if user.spec.get("disabled") is False and not is_declared:
+            user = users.patch(user, {"spec": {"disabled": None}})
+    return next(filter(_is_enabled, users.watch(user)))
+
+
+def _is_enabled(user: Resource) -> bool:
+    if user.spec.get("disabled"):
+        raise RefusedError(f"spec.disabled of {user.key} was set again. Run {_with_folder(user)}")
+    if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
+        return False
+    if reason_of(user) != Reason.VERIFIED:
+        raise RefusedError(describe_state(user))
+    return True
+
+
+def _describe_groups(user: Resource) -> list[str]:
+    lines = [
+        f"Of its spec.groups, {each['message']}."
+        for each in user.recorded["conditions"]
+        if (each["type"], each["status"]) == (GROUPS_READY, "False")
+    ]
+    if lost := user.recorded.get(LOST_GROUPS):
+        lines.append(
+            f"It lost {list_names(lost)}, which no file gives: add it again in the web UI."
+        )
+    return lines
+
+
+def _print_password(servers: Servers, users: Users, user: Resource) -> None:
+    policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
+    if policy == PasswordPolicy.GENERATE_ONCE:
+        if status.state == PasswordState.INITIAL:
+            prefix = f"{printable(claim_of(user))}\t" if servers.flags["names"][1:] else ""
+            say(prefix + wait_for_password(servers, users, user))
+    elif policy == PasswordPolicy.GENERATE:
+        complain(f"Its password is in Secret {status.generated_secret}: restart the application.")
+    elif policy == PasswordPolicy.INITIAL_ONLY:
+        complain(printable(f"If it needs a password, run {command_for('reset-password', user)}."))
+    else:
+        complain(printable(f"{describe_policy(user)}."))

@@ -2,19 +2,22 @@
 
 import argparse
 import base64
+import datetime
 from typing import Final
 
+from controller.access.specs import has_expired
 from controller.api import PasswordPolicy
-from controller.api.names import RESET_PASSWORD_ANNOTATION, PasswordState
+from controller.api.commands import folder_command
+from controller.api.names import RESET_PASSWORD_ANNOTATION, Origin, PasswordState
 from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
 from controller.api.reasons import Reason
 from controller.commands.output import say
 from controller.commands.people.users import (
-    PASSING,
     RefusedError,
     Users,
     command_for,
     describe_state,
+    is_passing,
     reason_of,
     reporting,
     require_active,
@@ -22,13 +25,15 @@ from controller.commands.people.users import (
 from controller.commands.servers import Servers
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import instance_of
 from controller.kubernetes.secrets import Secrets
 from controller.login.record import GENERATING, reset_digest
+from controller.login.resets import UNDONE
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
 
 _WHY_NONE: Final = {
-    PasswordState.CHANGED.value: "has changed the first password, so its Secret is gone",
+    PasswordState.CHANGED.value: "has another password than the first one, whose Secret is gone",
     PasswordState.INITIAL.value: "has a first password, but its Secret was deleted",
 }
 
@@ -46,14 +51,27 @@ def wait_for_password(servers: Servers, users: Users, user: Resource) -> str:
     return next(filter(None, (_tested_password(servers, each) for each in users.watch(user))))
 
 
-def require_enabled(user: Resource) -> None:
+def require_enabled(user: Resource, now: datetime.datetime) -> None:
     """Raise RefusedError if the account is to have no password."""
-    if user.spec.get("disabled") or reason_of(user) == Reason.EXPIRED:
-        field = "disabled" if user.spec.get("disabled") else "expiresAt"
+    require_unexpired(user, now)
+    if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
+        enable = folder_command("enable", claim_of(user), instance=instance_of(user.raw))
+        raise RefusedError(f"{claim_of(user)} is disabled. If that person is back, run {enable}")
+
+
+def require_unexpired(user: Resource, now: datetime.datetime) -> None:
+    """Raise RefusedError after spec.expiresAt. No command guesses how long access should last."""
+    if has_expired(user, now):
         raise RefusedError(
-            f"{claim_of(user)} is locked out by spec.{field} of LldapUser {user.key}, and gets no "
-            "password. Remove that field first"
+            f"{claim_of(user)} is locked out by spec.expiresAt of LldapUser {user.key}. Put a "
+            "later time into its file, apply that, and repeat this command"
         )
+
+
+def has_own_password(user: Resource) -> bool:
+    """Tell whether the account is older than its object, and never got a password from it."""
+    is_unknown = PasswordStatus(user.recorded).state == PasswordState.UNKNOWN
+    return is_unknown and user.recorded.get("origin") == Origin.ADOPTED
 
 
 def describe_policy(user: Resource) -> str:
@@ -87,14 +105,27 @@ def password_in(secret: Resource | None, user: Resource) -> str:
     return base64.b64decode(data.get(key, "")).decode(errors="replace")
 
 
+def _why_none(user: Resource, status: PasswordStatus) -> str:
+    why = _WHY_NONE.get(status.state or "", "has no password that the operator made")
+    if UNDONE in describe_state(user):
+        why = "may have the password from before the last reset, which a restore of lldap undid"
+    elif has_own_password(user):
+        return (
+            f"{claim_of(user)} {why}: LldapUser {user.key} adopted an existing account, which "
+            "keeps its password. If you meant a new person, put the former address and groups "
+            "into that file, and give the new person another username"
+        )
+    return f"{claim_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
+
+
 def _tested_password(servers: Servers, user: Resource) -> str:
     """Return the password, or "" while the operator may still set or test it."""
     policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
-    require_enabled(user)
+    require_enabled(user, servers.clock.now())
     if policy not in GENERATING:
         raise RefusedError(describe_policy(user))
     require_active(user)
-    if reason_of(user) in PASSING:
+    if is_passing(user):
         return ""
     if reason_of(user) != Reason.VERIFIED or status.invalid_date:
         raise RefusedError(describe_state(user))
@@ -103,9 +134,7 @@ def _tested_password(servers: Servers, user: Resource) -> str:
         if asked and reset_digest(asked) != status.observed_reset:
             return ""
         if status.state != PasswordState.INITIAL or not status.generated_secret:
-            why = _WHY_NONE.get(status.state or "", "has no password that the operator made")
-            reset = command_for("reset-password", user)
-            raise RefusedError(f"{claim_of(user)} {why}. For a new password, run {reset}")
+            raise RefusedError(_why_none(user, status))
     # A Secret is written before its password is set. The status names the version that was tested.
     secret = read_secret(servers, user)
     version = secret and {"uid": secret.uid, "resourceVersion": secret.resource_version}

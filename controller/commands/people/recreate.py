@@ -8,10 +8,10 @@ from controller.commands.advice import with_context
 from controller.commands.output import complain, say
 from controller.commands.people.users import (
     FAILED,
-    PASSING,
     RefusedError,
     Users,
     describe_state,
+    is_passing,
     reason_of,
     reporting,
     require_active,
@@ -36,12 +36,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
             raise RefusedError(f"nothing was created. {describe_state(user)}")
     if not found:
         complain(f"no LldapUser says {Reason.DELETED_IN_LLDAP}")
-    asked = [
-        users.patch(
-            user, {"metadata": {"annotations": {RECREATE_ANNOTATION: user.recorded["uuid"]}}}
-        )
-        for user in found
-    ]
+    asked = [ask_to_recreate(users, user) for user in found]
     code = 0
     for user in (next(filter(_is_answered, users.watch(each))) for each in asked):
         if is_ready(user):
@@ -53,5 +48,11 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     return code
 
 
+def ask_to_recreate(users: Users, user: Resource) -> Resource:
+    """Let the operator create the account that the status names."""
+    annotations = {RECREATE_ANNOTATION: user.recorded["uuid"]}
+    return users.patch(user, {"metadata": {"annotations": annotations}})
+
+
 def _is_answered(user: Resource) -> bool:
-    return reason_of(user) not in {*PASSING, Reason.DELETED_IN_LLDAP}
+    return not is_passing(user) and reason_of(user) != Reason.DELETED_IN_LLDAP

@@ -10,19 +10,20 @@ from controller.api.reasons import Reason
 from controller.commands.output import complain, say
 from controller.commands.people.password import (
     describe_policy,
+    has_own_password,
     password_in,
     read_secret,
     require_enabled,
     wait_for_password,
 )
 from controller.commands.people.users import (
-    PASSING,
     WORKING,
     RefusedError,
     Users,
     command_for,
     confirm,
     describe_state,
+    is_passing,
     reason_of,
     reporting,
     require_active,
@@ -41,14 +42,18 @@ from informers import ApiFailure
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
     users = Users(servers)
-    user = next(filter(_can_be_reset, users.watch(users.find(arguments.name))))
+    user = users.find(arguments.name)
+    user = next(each for each in users.watch(user) if _can_be_reset(servers, each))
     _check_secret(servers, user)
-    confirm(servers, f"destroys the password of {claim_of(user)} (LldapUser {user.key})")
+    notes = users.accounts.describe_privileges(user)
+    if has_own_password(user):
+        notes.append("The account was adopted: give the password only to the person who had it.")
+    confirm(servers, f"destroys the password of {claim_of(user)} (LldapUser {user.key})", notes)
     # A value that was used before resets nothing, so the time alone would not do.
     value = f"{servers.clock.now():%Y-%m-%dT%H:%M:%SZ}-{secrets.token_hex(3)}"
     user = users.patch(user, _annotation(value))
     try:
-        user = next(each for each in users.watch(user) if _is_done(each, value))
+        user = next(each for each in users.watch(user) if _is_done(servers, each, value))
     except BaseException:  # Ctrl-C too: otherwise the password would go when nobody expects it.
         _withdraw(users, user)
         raise
@@ -60,9 +65,9 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     return 0
 
 
-def _can_be_reset(user: Resource) -> bool:
+def _can_be_reset(servers: Servers, user: Resource) -> bool:
     """Return False while the operator works on the object. Raises RefusedError."""
-    require_enabled(user)
+    require_enabled(user, servers.clock.now())
     if user.spec.get("passwordPolicy") not in SETTING_ONCE:
         raise RefusedError(describe_policy(user))
     require_active(user)
@@ -85,13 +90,13 @@ def _check_secret(servers: Servers, user: Resource) -> None:
         )
 
 
-def _is_done(user: Resource, value: str) -> bool:
+def _is_done(servers: Servers, user: Resource, value: str) -> bool:
     status = PasswordStatus(user.recorded)
     if status.done_reset == reset_digest(value):
         return True
-    if reason_of(user) in PASSING - WORKING:
+    if is_passing(user) and reason_of(user) not in WORKING:
         return False  # The reset may be half done, and the operator will finish it.
-    if _can_be_reset(user) and status.observed_reset == reset_digest(value):
+    if _can_be_reset(servers, user) and status.observed_reset == reset_digest(value):
         raise RefusedError(describe_state(user))
     return False
 

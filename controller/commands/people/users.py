@@ -5,7 +5,7 @@ import functools
 import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator
-from typing import Final
+from typing import Final, TypeVar
 
 from controller.api import (
     DEFAULT_INSTANCE,
@@ -13,10 +13,11 @@ from controller.api import (
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
-from controller.api.commands import command_line, entry_option
+from controller.api.commands import account_command
 from controller.api.reasons import Reason
 from controller.commands.connections import pages
 from controller.commands.output import complain
+from controller.commands.people.accounts import Accounts
 from controller.commands.servers import Servers
 from controller.commands.validate.findings import nearest
 from controller.commands.words import list_names, printable, quoted
@@ -25,6 +26,7 @@ from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import claim_of
 from informers import ApiFailure, ListWatch, PatchType, StatusError, StatusKind
+from lldap import User
 from lldap.names import user_key
 
 FAILED: Final = 1
@@ -42,12 +44,40 @@ PASSING: Final = WORKING | {
     Reason.KUBERNETES_UNAVAILABLE,
 }
 """The reasons that may go away without a change of the object."""
+_WITHOUT_ACCOUNT: Final = frozenset(
+    {Reason.CONFLICT, Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT, Reason.HELD_BY_OTHER_INSTANCE}
+)
 
+T = TypeVar("T")
 Main = Callable[[argparse.Namespace, Servers], int]
 
 
 class RefusedError(Exception):
     """The command cannot do its job. The message says what to do."""
+
+
+class NoObjectError(RefusedError):
+    """No LldapUser has the username. `account` is what lldap was seen to have."""
+
+    def __init__(self, message: str, account: User | None) -> None:
+        super().__init__(message)
+        self.account = account
+
+
+class Batch:
+    """Goes on with the other accounts when one fails, as kubectl does."""
+
+    code = 0
+
+    def each(self, step: Callable[[T], Resource | None], items: Iterable[T]) -> list[Resource]:
+        """Take a step for each item, report the failures, and return the objects that remain."""
+        results = []
+        for item in items:
+            try:
+                results.append(step(item))
+            except (RefusedError, ApiFailure) as error:
+                self.code = max(self.code, _report(error))
+        return [each for each in results if each is not None]
 
 
 def reporting(main: Main) -> Main:
@@ -57,26 +87,31 @@ def reporting(main: Main) -> Main:
     def run(arguments: argparse.Namespace, servers: Servers) -> int:
         try:
             return main(arguments, servers)
-        except RefusedError as refusal:
-            complain(printable(str(refusal)))
-            return FAILED
-        except ApiFailure as error:
-            advice = "Check with kubectl version"
-            if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
-                advice = (
-                    "Name the object's namespace with -n. You need the ClusterRole "
-                    "lldap-operator-help-desk of deploy/plugin-role there"
-                )
-            complain(printable(f"a request to the cluster failed: {error}. {advice}"))
-            return ERROR
+        except (RefusedError, ApiFailure) as error:
+            return _report(error)
 
     return run
+
+
+def _report(error: RefusedError | ApiFailure) -> int:
+    if isinstance(error, RefusedError):
+        complain(printable(str(error)))
+        return FAILED
+    advice = "Check with kubectl version"
+    if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
+        advice = (
+            "Name the object's namespace with -n. You need the ClusterRole "
+            "lldap-operator-help-desk of deploy/plugin-role there"
+        )
+    complain(printable(f"a request to the cluster failed: {error}. {advice}"))
+    return ERROR
 
 
 class Users:
     """The LldapUsers that the flags -n and --lldap-instance select. Raises ApiFailure."""
 
     def __init__(self, servers: Servers) -> None:
+        self.accounts = Accounts(servers)
         self._servers = servers
         self._rest = servers.rest
         self._kube = Kube(self._rest)
@@ -106,7 +141,8 @@ class Users:
             users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
         found = [each for each in users if claim_of(each) == key]
         if not found:
-            raise RefusedError(self._describe_unknown(username, users))
+            account = self.accounts.find(key)
+            raise NoObjectError(self._describe_unknown(username, users, account), account)
         if len({instance_of(each.raw) for each in found}) == 1:
             found = [each for each in found if has_account(each)] or found
         if len(found) > 1:
@@ -125,6 +161,31 @@ class Users:
             self._rest.patch(path, body, content_type=PatchType.MERGE, field_manager=FIELD_MANAGER)
         )
 
+    def create_disabled(self, body: Object) -> Resource:
+        """Create an object, and leave all fields but spec.disabled to whoever applies its file."""
+        path = f"{GROUP_PATH}/namespaces/{body['metadata']['namespace']}/{LLDAP_USER.plural}"
+        try:
+            user = Resource(self._rest.post(path, body, query=[("fieldManager", FIELD_MANAGER)]))
+        except StatusError as error:
+            raise RefusedError(f"{body['spec']['username']} was not disabled: {error}") from None
+        return next(filter(None, map(self._release_fields, self.watch(user))))
+
+    def _release_fields(self, user: Resource) -> Resource | None:
+        own: Object = {"fieldsV1": {"f:spec": {"f:disabled": {}}}}
+        entries = user.raw["metadata"]["managedFields"]
+        entries = [each | own if each["manager"] == FIELD_MANAGER else each for each in entries]
+        metadata = {"managedFields": entries, "resourceVersion": user.resource_version}
+        try:
+            return self.patch(user, {"metadata": metadata})
+        except StatusError as error:
+            if error.kind is not StatusKind.CONFLICT:
+                raise
+        return None
+
+    def read(self, user: Resource) -> Resource:
+        """Return the object as it is now."""
+        return Resource(self._kube.get(LLDAP_USER.kind, user.namespace, user.name))
+
     def watch(self, user: Resource) -> Iterator[Resource]:
         """Yield the object again and again. Raises RefusedError when --timeout is over."""
         clock, seconds = self._servers.clock, self._servers.flags["timeout"]
@@ -133,7 +194,7 @@ class Users:
             yield user
             if clock.monotonic() >= deadline:
                 why = "Check that the operator runs"
-                if reason_of(user) in PASSING - {""}:
+                if reason_of(user) not in {"", Reason.VERIFIED}:
                     why = describe_state(user)
                 raise RefusedError(
                     f"the operator was not done with {user.key} in {seconds:g} s. {why}"
@@ -141,7 +202,7 @@ class Users:
             with pause:
                 clock.wait(pause, POLL_SECONDS)
             try:
-                user = Resource(self._kube.get(LLDAP_USER.kind, user.namespace, user.name))
+                user = self.read(user)
             except StatusError as error:
                 if error.kind is not StatusKind.NOT_FOUND:
                     raise
@@ -159,21 +220,22 @@ class Users:
             each.spec.pop("attributes", None)  # Pictures would fill the memory.
         return users
 
-    def _describe_unknown(self, username: str, users: list[Resource]) -> str:
+    def _describe_unknown(self, username: str, users: list[Resource], account: User | None) -> str:
+        where = f" in namespace {self._namespace}" if self._namespace else ""
+        unknown = f"no LldapUser{where} has the username {quoted(username)}"
+        if account:
+            return f"{unknown}. {self.accounts.advise_without_object(account)}"
         spellings = {
             str(spelling): claim_of(each)
             for each in users
             for spelling in (each.spec.get("email"), each.name, claim_of(each))
         }
         meant = nearest(username, spellings)
-        where = f" in namespace {self._namespace}" if self._namespace else ""
-        hint = f"; the nearest is {quoted(spellings[meant])}" if meant else ""
-        words = ("--access-only", *entry_option(LLDAP_USER, username))
-        export = command_line("export", *words, instance=self._instance or DEFAULT_INSTANCE)
-        return (
-            f"no LldapUser{where} has the username {quoted(username)}{hint}. If lldap has that "
-            f"account, first apply what {export} prints"
-        )
+        unknown += f"; the nearest is {quoted(spellings[meant])}" if meant else ""
+        if self.accounts.admins is not None:
+            return unknown
+        doctor = account_command("doctor", instance=self._instance or DEFAULT_INSTANCE)
+        return f"{unknown}. lldap may have that account, but cannot be read: {doctor} says why"
 
 
 def reason_of(user: Resource) -> str:
@@ -181,6 +243,13 @@ def reason_of(user: Resource) -> str:
     ready = ready_of(user.recorded)
     is_current = ready.get("observedGeneration", user.generation) == user.generation
     return str(ready.get("reason", "")) if is_current else ""
+
+
+def is_passing(user: Resource) -> bool:
+    """Tell whether waiting can help. It gives the operator no permission to write a Secret."""
+    is_forbidden = reason_of(user) == Reason.FORBIDDEN
+    is_refused = is_forbidden and "may not write Secret" in ready_of(user.recorded)["message"]
+    return reason_of(user) in PASSING and not is_refused
 
 
 def has_account(user: Resource) -> bool:
@@ -196,8 +265,8 @@ def describe_state(user: Resource) -> str:
 
 def command_for(command: str, user: Resource) -> str:
     """Return one of these commands for the same account."""
-    words = (claim_of(user), "-n", user.namespace)
-    return command_line(command, *words, instance=instance_of(user.raw))
+    options, instance = ("-n", user.namespace), instance_of(user.raw)
+    return account_command(command, claim_of(user), options=options, instance=instance)
 
 
 def require_active(user: Resource) -> None:
@@ -208,14 +277,24 @@ def require_active(user: Resource) -> None:
         if user.asks_for(annotation):
             raise RefusedError(
                 f"the operator does nothing for LldapUser {user.key} while it has the annotation "
-                f"{annotation}. Remove that first"
+                f"{annotation}. Take it out of the file if it is there, and run `kubectl -n "
+                f"{user.namespace} annotate lldapuser {user.name} "
+                f"--field-manager=flux-client-side-apply {annotation}-`"
             )
 
 
-def confirm(servers: Servers, what: str) -> None:
+def require_account(user: Resource, outcome: str) -> None:
+    """Raise RefusedError if a change of the object would not reach the account."""
+    require_active(user)
+    if reason_of(user) in _WITHOUT_ACCOUNT:
+        raise RefusedError(f"{claim_of(user)} was not {outcome}. {describe_state(user)}")
+
+
+def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:
     """Name the context and what is about to happen, and ask unless --yes. Raises RefusedError."""
     where = f"context {servers.context.name}" if servers.context else "the cluster of this Pod"
-    complain(printable(f"In {where}, this {what}."))
+    for line in (f"In {where}, this {what}.", *notes):
+        complain(printable(line))
     if servers.flags["yes"]:
         return
     if sys.stdin is None or not sys.stdin.isatty():

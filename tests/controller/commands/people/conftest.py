@@ -6,10 +6,12 @@ from types import SimpleNamespace
 import pytest
 
 from controller.commands.table import COMMANDS
+from tests.controller.commands.people.home import Home
 from tests.support.bed import Bed
 from tests.support.commandline import BedServers, parse
 from tests.support.docsetups import one_admin
 from tests.support.migration import apply_text, export
+from tests.support.oneadmin import one_admin_bed
 
 
 class Admin:
@@ -51,3 +53,11 @@ class Admin:
 @pytest.fixture
 def admin(tmp_path, capsys):
     return Admin(tmp_path / "accounts", capsys)
+
+
+@pytest.fixture
+def home(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    home = Home(one_admin_bed())
+    home.apply()
+    return home

@@ -1,5 +1,6 @@
 """`password`, `reset-password` and `disable`."""
 
+import base64
 import io
 from unittest.mock import Mock
 
@@ -27,7 +28,7 @@ def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admi
     admin.bed.run(20)
     code, out, err = admin.run("password carol")
     assert (code, out) == (1, "")
-    assert "has changed the first password" in err
+    assert "has another password than the first" in err
     assert "`kubectl lldap reset-password carol -n apps`" in err
 
 
@@ -44,8 +45,45 @@ def test_a_password_that_is_being_replaced_is_not_printed(admin):
     assert (admin.can_log_in("wiki", first), admin.can_log_in("wiki", second)) == (False, True)
 
 
+def test_an_edited_secret_is_printed_only_once_its_password_works(admin):
+    admin.bed.user("wiki", "apps", passwordPolicy="Generate")
+    admin.bed.run(3)
+    data = {"password": base64.b64encode(b"typed into the Secret").decode()}
+    admin.bed.merge("Secret", "wiki-password", {"data": data}, "apps")
+    admin.is_operator_running = False
+    assert admin.run("password wiki --timeout 2")[:2] == (1, "")
+    admin.is_operator_running = True
+    assert admin.can_log_in("wiki", admin.run("password wiki")[1])
+
+
+def test_a_secret_that_the_operator_may_not_write_fails_the_command_at_once(admin):
+    bed, began = admin.bed, admin.bed.clock.monotonic()
+    bed.api_transport.before = lambda call: (
+        status_answer(403, "Forbidden") if call.path.endswith("people/secrets") else None
+    )
+    bed.user("carol", "people", passwordPolicy="GenerateOnce")
+    for line in ("password carol", "reset-password bob --yes"):
+        code, out, err = admin.run(line)
+        assert (code, out, "permission to write Secrets" in err) == (1, "", True), err
+    assert bed.clock.monotonic() - began < 5
+
+
+@pytest.mark.parametrize("earlier_resets", [0, 1])
+def test_a_reset_that_a_restore_undid_is_not_blamed_on_the_person(admin, earlier_resets):
+    for _ in range(earlier_resets):
+        admin.run("reset-password bob --yes")
+    dump = admin.bed.lldap.snapshot()
+    admin.run("reset-password bob --yes")
+    admin.bed.lldap.restore(dump)
+    admin.bed.run(30, step=10)
+    code, out, err = admin.run("password bob")
+    assert (code, out, "a restore of lldap undid" in err) == (1, "", True), err
+
+
 def test_an_exported_person_keeps_the_password_until_a_reset_which_needs_no_edit(admin):
-    assert "no password that the operator made" in admin.run("password bob")[2]
+    err = admin.run("password bob")[2]
+    assert ("adopted an existing account" in err, "reset-password" in err) == (True, False)
+    assert "only to the person who had it" in admin.run("reset-password bob")[2]
     former = BOBS
     for _ in range(2):
         assert admin.can_log_in("bob", former)
@@ -69,7 +107,6 @@ def test_initial_only_is_reset_to_its_secret(admin):
     [
         ("reset-password", {"spec": {"passwordPolicy": "Ignore"}}, "in lldap's web UI"),
         ("reset-password", {"spec": {"passwordPolicy": "Generate"}}, "delete Secret"),
-        ("reset-password", {"spec": {"disabled": True}}, "spec.disabled"),
         ("reset-password", {"spec": {"expiresAt": "2020-01-01"}}, "spec.expiresAt"),
         ("reset-password", {"spec": {"email": "alice@example.org"}}, "EmailConflict"),
         ("reset-password", {"spec": {"passwordSecretRef": {"name": "own"}}}, "did not make"),
@@ -127,22 +164,28 @@ def test_only_a_yes_on_a_terminal_destroys_the_password(admin, monkeypatch, comm
 
 
 def test_disabling_outlasts_an_apply_and_has_the_manager_that_flux_keeps(admin):
-    code, out, _ = admin.run("disable bob --yes --context=office")
+    code, _, err = admin.run("disable bob --yes")
     assert (code, admin.can_log_in("bob", BOBS)) == (0, False)
-    assert "kubectl --context office -n people patch lldapuser bob" in out
+    assert "`kubectl lldap disable bob --output accounts`" in err
     admin.apply()
     assert admin.bed.ready("LldapUser", "bob", "people") == ("True", "Disabled")
     fields = admin.bed.get("LldapUser", "bob", "people")["metadata"]["managedFields"]
     managers = [each["manager"] for each in fields if "f:disabled" in str(each)]
     assert managers == ["flux-client-side-apply"]
     assert admin.run("disable bob")[0] == 0, "there is nothing to ask the second time"
-    assert "the admin alice" in admin.run("disable alice")[2]
+
+
+def test_without_lldap_the_question_names_the_declared_built_in_groups_and_says_so(admin):
+    err = admin.run("disable alice")[2]
+    assert ("is in lldap_admin" in err, "only spec.groups" in err) == (True, True)
 
 
 def test_disabling_warns_of_a_file_that_undoes_it_and_works_for_an_expired_account(admin):
-    change_bob(admin, spec={"disabled": False, "expiresAt": "2020-01-01"})
+    with (admin.folder / "people/users/bob.yaml").open("a") as file:
+        file.write('  disabled: false\n  expiresAt: "2020-01-01"\n')
+    admin.apply()
     code, _, err = admin.run("disable bob --yes")
-    assert (code, "the object had `disabled: false`" in err) == (0, True)
+    assert (code, "a sync may enable the account" in err) == (0, True)
 
 
 def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):

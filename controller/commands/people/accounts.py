@@ -1,0 +1,96 @@
+"""Reads from lldap what no object says. The help desk's role does not allow that."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from functools import cached_property
+from typing import Final
+
+from controller.access.specs import named_groups
+from controller.api.commands import command_line, folder_command
+from controller.commands.servers import Servers
+from controller.configuration.config import ConfigError, CredentialsError
+from controller.harness import Resource
+from controller.kubernetes.resource import instance_of
+from controller.ownership.binned import Binned, binned, describe_stay, format_time
+from controller.ownership.entries import claim_of
+from controller.ownership.mark import Mark, mark_of
+from lldap import LldapError, User
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, user_key
+
+UNREADABLE: Final = (ConfigError, CredentialsError, LldapError)
+
+
+class Accounts:
+    """The accounts of the operator's lldap, as far as it can be read."""
+
+    def __init__(self, servers: Servers) -> None:
+        self._servers = servers
+
+    @cached_property
+    def admins(self) -> set[str] | None:
+        """The admins besides the operator, or None if lldap cannot be read."""
+        servers = self._servers
+        with suppress(*UNREADABLE):
+            servers.use_operator()
+            if number := servers.client.find_group_by_name(LLDAP_ADMIN):
+                own = user_key(servers.config.lldap_admin_username)
+                return set(servers.client.group(number).members) - {own}
+        return None
+
+    def find(self, username: str) -> User | None:
+        """Return the account, if lldap can be read and has it."""
+        with suppress(*UNREADABLE):
+            return None if self.admins is None else self._servers.client.user(username)
+        return None
+
+    def describe_privileges(self, user: Resource) -> list[str]:
+        """Name the account's built-in groups, also those given in the web UI."""
+        name, groups = claim_of(user), set(named_groups(user))
+        doubts = [f"lldap cannot be read, so only spec.groups of {name} was checked."]
+        with suppress(*UNREADABLE):
+            if self._serves(user):
+                groups, doubts = set(self._servers.client.user_groups(name).values()), []
+        built_in = ", ".join(sorted(groups & BUILT_IN_GROUPS))
+        role = "is an admin" if LLDAP_ADMIN in groups else "may be an application"
+        return [f"{name} {role}: the account is in {built_in}.", *doubts] if built_in else doubts
+
+    def has_last_admin(self, users: Sequence[Resource]) -> bool:
+        """Tell whether lldap is seen to have no other admins than these."""
+        names = set(map(claim_of, filter(self._serves, users)))
+        return bool(self.admins and self.admins <= names)
+
+    def advise_without_object(self, account: User) -> str:
+        """Say how the command can be made to work for an account without an LldapUser."""
+        name, config = account.id, self._servers.config
+        instance, locks = config.lldap_instance, self._servers.flags["command"] == "disable"
+        if name == user_key(config.lldap_admin_username):
+            return "It is the operator's own account, which no object manages"
+        mark, flags = mark_of(account.attributes), self._servers.flags
+        if isinstance(mark, Mark) and mark.cluster != self._servers.cluster.value:
+            return (
+                f"Cluster {mark.cluster} owns it: run {command_line('doctor', instance=instance)}"
+            )
+        if state := binned(account):
+            return _advise_in_bin(account, state, locks=locks)
+        if isinstance(mark, Mark) and flags["namespace"] not in {None, mark.namespace}:
+            return f"Its object is {mark.key}: leave out -n"
+        if locks and not flags["output"]:
+            return f"To write one, run {folder_command('disable', name, instance=instance)}"
+        adopt = folder_command("adopt", name, instance=instance)
+        return f"Apply its file, or the one that {adopt} writes"
+
+    def _serves(self, user: Resource) -> bool:
+        is_read = self.admins is not None
+        return is_read and self._servers.config.lldap_instance == instance_of(user.raw)
+
+
+def _advise_in_bin(account: User, state: Binned, *, locks: bool) -> str:
+    if locks and state.held:
+        words = ("--confirm", f"user/{account.id}")
+        confirm = command_line("deletions", *words, instance=state.mark.instance)
+        return f"Its deletion is held, so it can still log in. To lock it out, run {confirm}"
+    until = f", and can log in until {format_time(state.lock_out_at)}" if locks else ""
+    return (
+        f"The {describe_stay(account, state)}{until}. Apply the file of LldapUser "
+        f"{state.mark.key} again, and repeat this command"
+    )

@@ -1,0 +1,127 @@
+"""In each state of bob's account, a command works, or names the step after which it does."""
+
+import re
+
+import pytest
+
+from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
+from tests.support.accounts import attributes
+from tests.support.backups import rebuild_cluster
+from tests.support.oneadmin import PAST_THE_DELAY, USER, wait
+
+
+def edit(**spec):
+    return lambda home: home.bed.merge(USER, "bob", {"spec": spec})
+
+
+def annotate(name):
+    return lambda home: home.bed.annotate(USER, "bob", name, "true")
+
+
+def run(line):
+    return lambda home: home.must(line)
+
+
+def delete(*names):
+    return lambda home: home.delete(*names)
+
+
+def pass_the_delay(home):
+    wait(home.bed, PAST_THE_DELAY)
+
+
+def delete_in_lldap(home):
+    home.web_ui.delete_user("bob")
+
+
+def rebuild(home):
+    rebuild_cluster(home.bed)
+    home.apply()
+
+
+def remove_the_file(home):
+    home.file("bob").unlink()
+
+
+def make_in_the_web_ui(home):
+    home.web_ui.make_user("bob", "family")
+
+
+DISABLE = run("disable bob --yes")
+RETAIN = (edit(deletionPolicy="Retain"), delete("bob"))
+NEVER_DECLARED = (*RETAIN, remove_the_file, delete_in_lldap, make_in_the_web_ui)
+WORKS, APPLY, LATER, SCHEMA = "", "Apply the file", "Put a later time", "LldapAttributeSchema"
+ENABLE, RECREATE, ADOPT = "lldap enable", "lldap recreate", "lldap adopt"
+UNPAUSE = "annotate lldapuser bob"
+
+COMMANDS = ("disable bob --yes", "enable bob", "reset-password bob --yes")
+STATES = {
+    "active": ((), WORKS, WORKS, WORKS),
+    "disabled": ((DISABLE,), WORKS, WORKS, ENABLE),
+    "disabled in the file": (
+        (run("disable bob --yes --output accounts"), rebuild),
+        WORKS,
+        WORKS,
+        ENABLE,
+    ),
+    "disabled by a former object": ((DISABLE, rebuild), WORKS, WORKS, ENABLE),
+    "expired": ((edit(expiresAt="2020-01-01"),), WORKS, LATER, LATER),
+    "paused": ((annotate(PAUSED_ANNOTATION),), UNPAUSE, UNPAUSE, UNPAUSE),
+    "in a dry run": ((annotate(DRY_RUN_ANNOTATION),), UNPAUSE, UNPAUSE, UNPAUSE),
+    "lacking a schema": ((edit(attributes=attributes(room=["7"])),), WORKS, SCHEMA, SCHEMA),
+    "with a taken address": (
+        (edit(email="dave@by-hand.example"),),
+        WORKS,
+        "EmailConflict",
+        "EmailConflict",
+    ),
+    "deleted in lldap": ((delete_in_lldap,), WORKS, WORKS, RECREATE),
+    "deleted in lldap before a rebuild": ((delete_in_lldap, rebuild), WORKS, WORKS, RECREATE),
+    "disabled, then deleted in lldap": ((DISABLE, delete_in_lldap), WORKS, WORKS, ENABLE),
+    "never declared": (NEVER_DECLARED, "lldap disable", ADOPT, ADOPT),
+    "retained": (RETAIN, "lldap disable", ADOPT, ADOPT),
+    "in the delay": ((delete("bob"),), APPLY, APPLY, APPLY),
+    "held": ((delete("bob", "carol", "dave"), pass_the_delay), "lldap deletions", APPLY, APPLY),
+    "in the bin": ((delete("bob"), pass_the_delay), WORKS, APPLY, APPLY),
+}
+
+
+def follow(home, advice, said):
+    if advice.startswith("lldap "):
+        line = re.search(f"`kubectl lldap ({advice.split()[1]} .*?)`", said)[1]
+        home.must(f"{line} --yes" if line.startswith("disable") else line)
+    elif advice == UNPAUSE:
+        home.bed.annotate(USER, "bob", re.search(r"(\S+)-`", said)[1], None)
+    elif advice == LATER:
+        edit(expiresAt="2999-01-01")(home)
+    elif advice == SCHEMA:
+        spec = {"attributeName": "room", "attributeType": "String", "target": "User"}
+        home.bed.apply(SCHEMA, "room", spec)
+    if advice != "lldap deletions":
+        home.apply()
+    wait(home.bed)
+
+
+@pytest.mark.parametrize("line", COMMANDS)
+@pytest.mark.parametrize("state", STATES)
+def test_a_command_works_or_names_the_step_that_makes_it_work(home, state, line):
+    steps, *advices = STATES[state]
+    for step in steps:
+        step(home)
+        wait(home.bed)
+    if advice := advices[COMMANDS.index(line)]:
+        if line.startswith("reset-password"):
+            assert advice in home.must("password bob --timeout 2", code=1)
+        said = home.must(f"{line} --timeout 2", code=1)
+        assert advice in said
+        follow(home, advice, said)
+    said = home.must(line)
+    for _ in range(2):
+        if line.startswith("disable"):
+            assert home.is_out("bob")
+        else:
+            assert home.logs_in("bob", said) or (line == "enable bob" and home.logs_in("bob"))
+            assert "bob" in home.web_ui.members("family")
+        wait(home.bed)
+    assert home.logs_in("carol")
+    assert {"carol", "dave"} <= set(home.web_ui.members("family"))
