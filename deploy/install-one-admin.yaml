@@ -1104,7 +1104,7 @@ spec:
               disabled:
                 description: If true, the account keeps its uuid and attributes, but loses its groups,
                   its password, its e-mail address and its tokens in lldap. SSH keys and passkeys are
-                  not affected.
+                  not affected. If false, it also ends a lock-out by an earlier object.
                 type: boolean
                 nullable: true
               expiresAt:
@@ -1205,6 +1205,13 @@ spec:
                 description: The namespace that had the account, if that is another one or in another
                   cluster, and this object adopted the account without a hand-over or an invitation. Such
                   an account joins no built-in group.
+                type: string
+              disabledBy:
+                description: The uid of an earlier object whose spec.disabled still locks the account
+                  out.
+                type: string
+              passwordReplacedAt:
+                description: When Generate replaced the password because its Secret was lost.
                 type: string
               passwordHash:
                 description: 'A fingerprint of the password that the operator set last: HMAC-SHA-256 with

@@ -7,6 +7,7 @@ from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.reference import size_rows, table
 from controller.commands.migrate.bootstrapfolder import LARGEST_FILE
 from controller.commands.migrate.manifest import LARGEST_OBJECT
+from controller.commands.migrate.repository import MAX_SEARCHED_FILES
 from controller.commands.plan.formats import MAX_COMMENT_CHARACTERS
 from controller.commands.plan.simulation import MAX_ROUNDS
 from controller.commands.reading.documents import MAX_DEPTH, MAX_EXPANSION, MAX_VALUES
@@ -77,6 +78,7 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "the time of Kustomize for `-k`": f"{BUILD_SECONDS} s",
             "`plan`: rounds of changes that wait for each other": f"{MAX_ROUNDS}",
             "`import-bootstrap`: a JSON file": _size(LARGEST_FILE),
+            "files that are searched around the folder of `--output`": f"{MAX_SEARCHED_FILES:,}",
             "an object that `export` or `import-bootstrap` writes": _size(LARGEST_OBJECT),
         },
     ),

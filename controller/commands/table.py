@@ -61,7 +61,7 @@ COMMANDS = {
     "create": Command(
         "create.command",
         "write the manifest of a new user, group or application",
-        "Prints a manifest, or adds it to the folder of an export. Applies nothing.",
+        "Prints a manifest, or adds it to a folder. Refuses a name that is taken. Applies nothing.",
         "0 written, 1 it exists or was not written, 2 wrong input",
         (
             "user carol --email carol@example.org --group family",
@@ -69,8 +69,7 @@ COMMANDS = {
         ),
         create.add_create,
         operands="KIND NAME",
-        settings=_OF_THE_CLUSTER,
-        finds_operator=False,
+        settings=_OF_THE_INSTANCE,
     ),
     "password": Command(
         "people.password",

@@ -5,30 +5,31 @@ it stays in a file of its own, where a copy of an application's file cannot repl
 """
 
 import argparse
+import json
+import os
 import sys
+from collections.abc import Iterator
 from typing import Final
 
-from controller.access.specs import ALLOWED_NAMESPACES, allows
-from controller.api import (
-    LLDAP_GROUP,
-)
-from controller.api.reasons import Reason
-from controller.commands.connections import pages
-from controller.commands.create.folder import ExportFolder
+from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact
+from controller.api import LLDAP_GROUP
+from controller.api.address import describe_undeliverable
+from controller.commands.create.live import Live
 from controller.commands.create.manifests import manifest_of, new_manifest
-from controller.commands.migrate.existing import Written
-from controller.commands.migrate.output import OutputError, print_documents
+from controller.commands.migrate.existing import Existing, Written
+from controller.commands.migrate.manifest import Manifest
+from controller.commands.migrate.output import Folder, OutputError, print_documents
+from controller.commands.migrate.placeholders import has_placeholder
+from controller.commands.migrate.policies import NEVER_PRUNED
 from controller.commands.migrate.report import Report
-from controller.commands.output import OUTPUT_LOST
+from controller.commands.output import OUTPUT_LOST, say
 from controller.commands.people.users import RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.validate.findings import nearest
 from controller.commands.words import quoted
-from controller.configuration.config import ConfigError
-from controller.harness import Resource, ready_of
-from controller.kubernetes.client import GROUP_PATH
+from controller.harness import Resource
+from controller.kubernetes.cache import names_in
 from controller.ownership.entries import is_built_in, virtual_name
-from informers import ApiFailure, ListWatch
 from lldap.names import group_key
 
 _PEOPLE: Final = "people"
@@ -36,59 +37,73 @@ _POWERS: Final = {
     "lldap_strict_readonly": "read all accounts",
     "lldap_password_manager": "set the password of everybody who is not an admin",
 }
-# The operator makes a deleted object again without its list, and the applications leave the group.
-_NEVER_PRUNED: Final = {
-    "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
-    "kustomize.toolkit.fluxcd.io/prune": "disabled",
-}
 
 
 @reporting
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
-    report = Report(sys.stderr)
+    report, instance = Report(sys.stderr), servers.setting("lldap_instance")
+    manifest_of(arguments, _PEOPLE, instance)  # A wrong command line does not wait for a server.
+    live = Live(instance) if arguments.dry_run == "client" else Live.read(servers, report)
     try:
-        (_write if arguments.output else _print)(arguments, servers, report)
-    except OSError as error:
-        raise RefusedError(f"{error.filename or arguments.output}: {error.strerror}") from None
+        manifest = _create(arguments, live, report)
+    except OutputError as error:
+        raise RefusedError(str(error)) from None
+    try:
+        if arguments.format == "json":
+            say(json.dumps(manifest.body, indent=4))
+        elif arguments.format or not arguments.output:
+            print_documents([manifest], sys.stdout)
     except OutputError as error:
         report.say(str(error))
         return OUTPUT_LOST
     return 0
 
 
-def _print(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
-    instance = servers.setting("lldap_instance")
-    manifest = manifest_of(arguments, arguments.namespace or _PEOPLE, instance)
-    print_documents([manifest], sys.stdout)
-    if arguments.kind == "application":
-        for group in manifest.body["spec"]["groups"]:
-            report.note(_how_to_allow(group, manifest.namespace, instance))
-
-
-def _write(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
-    instance = servers.setting("lldap_instance")
-    folder = ExportFolder(arguments.output, instance, report)
-    home = folder.usual_namespace() or _PEOPLE
+def _create(arguments: argparse.Namespace, live: Live, report: Report) -> Manifest:
+    path, dry_run = arguments.output, arguments.dry_run != "none"
+    folder = Folder(path, live.instance, report, dry_run=dry_run) if path else None
+    existing = folder.existing if folder else Existing()
+    home = existing.usual_namespace() or _PEOPLE
     namespace = arguments.namespace or home
-    manifest = manifest_of(arguments, namespace, instance)
-    folder.add(manifest)
-    for group in map(group_key, manifest.body["spec"].get("groups", ())):
-        written = folder.groups().get(group)
-        if written is None and not is_built_in(group):
-            meant = nearest(group, folder.groups())
+    groups = {
+        group_key(str(each.body["spec"].get("displayName"))): each
+        for each in existing.objects(LLDAP_GROUP.kind)
+    }
+    known = {*groups, *live.group_names()}
+    manifest = manifest_of(arguments, namespace, live.instance, known)
+    new = Resource(manifest.body)
+    if taken := [*_describe_namesakes(existing, new), *live.describe_namesakes(new)]:
+        raise RefusedError(taken[0])
+    if (why := describe_undeliverable(new.spec)) and not has_placeholder(new.spec["email"]):
+        report.say(f"warning: {why}")
+    if folder:
+        folder.add(manifest)
+    for group in map(group_key, new.spec.get("groups", ())):
+        written = groups.get(group)
+        if (folder or known) and group not in known and not is_built_in(group):
+            meant = nearest(group, known)
             hint = f"; the nearest is {quoted(meant)}" if meant else ""
-            report.note(f"{arguments.output} has no group {quoted(group)}{hint}")
+            report.note(f"no group {quoted(group)} was found{hint}")
         elif written and _allows(written, namespace, home):
             continue
-        elif arguments.kind == "application" and group in _POWERS:
-            if _allow(folder, group, namespace, servers):
-                who = f"whoever may write lldap objects or read Secrets in {namespace}"
-                report.note(f"{who} can {_POWERS[group]}")
-            else:
-                report.note(_how_to_allow(group, namespace, instance))
+        elif folder and arguments.kind == "application" and group in _POWERS:
+            report.note(_allow(folder, group, written, namespace, live))
         elif written or namespace != home:
-            report.note(_how_to_allow(group, namespace, instance))
+            report.note(_how_to_allow(group, namespace, live.instance))
+    if folder and dry_run:
+        report.say("dry run: nothing was written")
+    return manifest
+
+
+def _describe_namesakes(existing: Existing, new: Resource) -> Iterator[str]:
+    same, address = existing.find(new.raw, new.namespace), new.spec.get("email", "").lower()
+    for each in existing.objects(new.kind):
+        is_here = each.namespace in {new.namespace, ""}
+        if each is same or (is_here and each.body["metadata"].get("name") == new.name):
+            yield f"{each.file.path} has that name already. Edit that file"
+        if address and str(each.body["spec"].get("email")).lower() == address:
+            yield f"{each.file.path} has that address already. Choose another"
 
 
 def _allows(group: Written, namespace: str, home: str) -> bool:
@@ -96,37 +111,39 @@ def _allows(group: Written, namespace: str, home: str) -> bool:
     return allows(Resource({**group.body, "metadata": metadata}), namespace)
 
 
-def _allow(folder: ExportFolder, group: str, namespace: str, servers: Servers) -> bool:
-    """Open a built-in group to the namespace, unless that could close it to another."""
-    if written := folder.groups().get(group):
-        return folder.allow(written, namespace)
-    instance = servers.setting("lldap_instance")
-    live = _read_built_in(servers, virtual_name(instance, group))
-    if live is None:
-        return False
-    # A list in the cluster comes from a file elsewhere, and two files would replace each other's.
-    if live.namespace == namespace or live.spec.get(ALLOWED_NAMESPACES):
-        return allows(live, namespace)
-    spec = {"displayName": group, ALLOWED_NAMESPACES: [namespace]}
-    manifest = new_manifest(LLDAP_GROUP, live.key, spec, instance)
-    manifest.body["metadata"]["annotations"] = dict(_NEVER_PRUNED)
-    folder.add(manifest)
-    return True
-
-
-def _read_built_in(servers: Servers, name: str) -> Resource | None:
+def _allow(folder: Folder, group: str, written: Written | None, namespace: str, live: Live) -> str:
+    """Open a built-in group to the namespace, unless that could close it to another. Say which."""
+    done = f"whoever may write lldap objects or read Secrets in {namespace} can {_POWERS[group]}"
+    to_do = _how_to_allow(group, namespace, live.instance)
+    name = virtual_name(live.instance, group)
+    served = live.built_in(name)
+    kept = live.guarded_namespaces(served) if served else None
     try:
-        source = ListWatch(servers.rest, f"{GROUP_PATH}/{LLDAP_GROUP.plural}")
-        groups = [Resource(each) for page in pages(source) for each in page.items]
-    except (ConfigError, ApiFailure):
-        return None
-    served = (each for each in groups if ready_of(each.recorded).get("reason") == Reason.BUILT_IN)
-    return next((each for each in served if each.name == name), None)
+        if written:
+            listed = names_in(written.body["spec"], ALLOWED_NAMESPACES)
+            folder.set_field(written, ALLOWED_NAMESPACES, [*listed, namespace])
+            return f"{written.file.path} now allows {namespace}: {done}"
+        if served and allows(served, namespace):
+            return done
+        repository = folder.existing.repository
+        if repository and (other := repository.find_beside(f"{name}.yaml")):
+            return f"{to_do}. That file seems to be {os.path.relpath(other)}"
+        # Such fields come from a file elsewhere, and two files would replace each other's.
+        if not served or kept is None or served.spec.get(ALLOWED_NAMESPACES) or is_exact(served):
+            return to_do
+        spec = {"displayName": group, ALLOWED_NAMESPACES: sorted({*kept, namespace})}
+        manifest = new_manifest(LLDAP_GROUP, served.key, spec, live.instance)
+        manifest.body["metadata"]["annotations"] = dict(NEVER_PRUNED)
+        folder.add(manifest)
+    except OutputError as error:
+        return f"{to_do} ({error})"
+    return done
 
 
 def _how_to_allow(group: str, namespace: str, instance: str) -> str:
     name = virtual_name(instance, group_key(group)) if is_built_in(group) else quoted(group)
     return (
         f"to do: add {namespace} to spec.allowedNamespaces of the LldapGroup {name}, unless it is "
-        "in that namespace. Keep the other entries, and keep that object in one file of its own"
+        "in that namespace. Also list each namespace whose accounts are in the group now, and "
+        "keep that object in one file of its own"
     )

@@ -1,7 +1,9 @@
 """Makes the manifest of a person, a group or an application from a command line."""
 
 import argparse
+import csv
 import json
+from collections.abc import Collection, Iterator
 from typing import Any, Final
 
 from controller.api import (
@@ -25,13 +27,16 @@ from lldap.names import group_key, user_key
 _FLAGS: Final = {"email": "--email", "displayName": "--display-name", "groups": "--group"}
 
 
-def manifest_of(arguments: argparse.Namespace, namespace: str, instance: str) -> Manifest:
-    """Return the manifest. Raises ConfigError for what the API server would refuse."""
+def manifest_of(
+    arguments: argparse.Namespace, namespace: str, instance: str, groups: Collection[str] = ()
+) -> Manifest:
+    """Return the manifest, given the known groups. Raises ConfigError for an invalid one."""
     if arguments.kind == "group":
         kind, spec, names = LLDAP_GROUP, _group(arguments), ObjectNames("group")
         key = group_key(spec["displayName"])
     else:
-        kind, spec, names = LLDAP_USER, _user(arguments), ObjectNames("user", LONGEST_OF_USERS)
+        kind, spec = LLDAP_USER, _user(arguments, groups)
+        names = ObjectNames("user", LONGEST_OF_USERS)
         key = user_key(spec["username"])
     try:
         json.dumps(spec, ensure_ascii=False).encode()
@@ -63,8 +68,17 @@ def _group(arguments: argparse.Namespace) -> dict[str, Any]:
     return {"displayName": arguments.name, POLICY: DELETE}
 
 
-def _user(arguments: argparse.Namespace) -> dict[str, Any]:
-    groups = list({group_key(each): each for each in arguments.group or ()}.values())
+def _split_groups(flags: list[str], known: Collection[str]) -> Iterator[str]:
+    """Split at commas as kubectl does, but not the name of a known group."""
+    for text in flags:
+        if group_key(text) in known or "," not in text or not text.isprintable():
+            yield text
+        else:
+            yield from filter(None, map(str.strip, next(csv.reader([text], skipinitialspace=True))))
+
+
+def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, Any]:
+    groups = list({group_key(e): e for e in _split_groups(arguments.group or [], known)}.values())
     spec = {
         "username": arguments.name,
         "email": arguments.email,
@@ -73,6 +87,8 @@ def _user(arguments: argparse.Namespace) -> dict[str, Any]:
     if arguments.kind == "user":
         if not arguments.email:
             raise mistaken("--email", "is missing. lldap needs an address for each user")
+        # Without a display name, lldap gives applications no cn.
+        spec["displayName"] = arguments.display_name or arguments.name
         spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
         spec["profilePolicy"] = ProfilePolicy.INITIAL_ONLY.value
         spec[POLICY] = DELETE

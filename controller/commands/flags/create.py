@@ -14,11 +14,11 @@ def add_create(parser: argparse.ArgumentParser) -> None:
         "name", metavar="NAME", help="The name in lldap. An application gets svc-NAME."
     )
     parser.add_argument("--email", metavar="ADDRESS", help="Required for a user.")
-    parser.add_argument("--display-name", metavar="NAME", help="The name that applications show.")
+    parser.add_argument("--display-name", metavar="NAME", help="Default for a user: NAME.")
     parser.add_argument(
         "--group",
         action="append",
-        metavar="NAME",
+        metavar="A,B",
         help="Repeatable. An application's default is lldap_strict_readonly. One that sets "
         "passwords needs lldap_password_manager.",
     )
@@ -32,4 +32,14 @@ def add_create(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "--output", type=values.folder, metavar="DIR", help="Write DIR/NAMESPACE/KIND/NAME.yaml."
+    )
+    parser.add_argument("-o", dest="format", choices=("yaml", "json"), help="Print it so.")
+    parser.add_argument(
+        "--dry-run",
+        nargs="?",
+        const="server",
+        default="none",
+        choices=("none", "client", "server"),
+        metavar="HOW",
+        help="Write no file. With =client, ask no server either.",
     )

@@ -57,6 +57,8 @@ def folder(text: str) -> "Path":
             "it names a folder, not a format. Leave it out for YAML on standard output, or write "
             f"./{text} for a folder of that name"
         )
+    if found.suffix.lower() in {".yaml", ".yml", ".json"} and not found.is_dir():
+        raise argparse.ArgumentTypeError(f"it names a folder. For one file, write > {text} instead")
     return found
 
 

@@ -34,6 +34,9 @@ def add_policies(folder: Folder, directory: Directory, report: Report) -> None:
             added += folder.set_field(written, policies.POLICY, _choose(written, user, privileged))
         except OutputError as error:
             report.left_out(policies.POLICY, str(error))
+    for each in existing.unread:
+        if each.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind, ""}:
+            report.left_out(policies.POLICY, f"{each.path} cannot be read ({each.why})")
     verb = "to add" if folder.dry_run else "added"
     report.say(f"{policies.POLICY} {verb} to {counted(added, 'object')}")
     if added:

@@ -21,6 +21,7 @@ from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
 from controller.commands.migrate.manifest import KINDS, Manifest
 from controller.commands.migrate.manifests import Content, Place, manifests
+from controller.commands.migrate.merging import Merger
 from controller.commands.migrate.output import Folder, OutputError, print_documents
 from controller.commands.migrate.report import Report
 from controller.commands.output import complain
@@ -124,6 +125,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     made = manifests(
         content, place, report, groups_in_users=arguments.groups_in_users, existing=existing
     )
+    made = list(map(Merger(content).merge_live, made))
     note_consequences(made, content, existing, report)
     is_operators = place.namespace in {place.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
     if made and not arguments.namespace and is_operators:
@@ -175,11 +177,11 @@ def _inviter(arguments: argparse.Namespace, servers: Servers, report: Report) ->
     return Inviter(servers.client, declared, report, dry_run=arguments.dry_run)
 
 
-def _read_declared(servers: Servers, report: Report) -> Declared:
+def _read_declared(servers: Servers, report: Report, *, attributes: bool = False) -> Declared:
     """List the objects of the cluster. An export can do without them, and says so."""
     try:
         if (cluster := servers.cluster).value is not None:
-            return Declared.read(servers.rest, servers.rules)
+            return Declared.read(servers.rest, servers.rules, attributes=attributes)
         why = str(cluster.mistake.mistakes[0] if cluster.mistake else cluster.check())
     except ConfigError as error:
         why = str(error.mistakes[0])
@@ -187,7 +189,8 @@ def _read_declared(servers: Servers, report: Report) -> Declared:
         why = str(error)
     report.note(
         f"the cluster cannot be read ({why}). So every owner that lldap names is taken to exist, "
-        "and every attribute to have no object"
+        "and every attribute to have no object. Do not apply a new manifest of something that has "
+        "an object: it lacks fields such as expiresAt"
     )
     return Declared()
 
@@ -204,7 +207,7 @@ def _read_lldap(
     selection = export.Selection(
         arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
     )
-    declared = partial(_read_declared, servers, report) if arguments.undeclared else None
+    declared = partial(_read_declared, servers, report, attributes=not arguments.undeclared)
     content = export.read_content(
         servers.client,
         servers.config.lldap_admin_username,
@@ -213,6 +216,7 @@ def _read_lldap(
         report,
         secrets=arguments.secrets,
         read_declared=declared,
+        undeclared=arguments.undeclared,
         existing=existing,
     )
     return replace(content, has_guards=policies.has_guards(servers.config) if is_adopt else None)

@@ -44,7 +44,7 @@ def _note_profiles(
     if content.access_only:
         others = (each for each in content.source.users if each.id not in users)
         specs = {e.id: found.body["spec"] for e in others if (found := existing.find_entry(e))}
-        advice = "To convert their files, export them without --undeclared"
+        advice = "To convert their files, run export with --access-only and without --undeclared"
     editable = content.editable
     if undone := sorted(
         user

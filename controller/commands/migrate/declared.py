@@ -2,7 +2,8 @@
 
 from collections.abc import Iterable
 
-from controller.access.grants import Grant, parse_record, stored_values
+from controller.access.generated import is_generated
+from controller.access.grants import Grant
 from controller.access.specs import allows
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, Kind
 from controller.commands.connections import listed
@@ -24,24 +25,33 @@ class Declared:
     """
 
     def __init__(
-        self, rules: Rules | None = None, objects: Iterable[tuple[Kind, Resource]] = ()
+        self,
+        rules: Rules | None = None,
+        objects: Iterable[tuple[Kind, Resource]] = (),
+        *,
+        attributes: bool = False,
     ) -> None:
         self._rules = rules
         self._by_key: dict[tuple[str, str], Resource] = {}
         self._by_claim: dict[tuple[str, str], Resource] = {}
         for kind, resource in objects:
-            resource.spec.pop("attributes", None)  # Pictures would fill the memory.
+            if not attributes:  # Pictures would fill the memory.
+                resource.spec.pop("attributes", None)
             resource.metadata.pop("managedFields", None)
             self._by_key[kind.kind, resource.key] = resource
+            if kind is LLDAP_MEMBERSHIP and is_generated(resource):
+                continue
             if rules is not None and instance_of(resource.raw) == rules.instance:
                 for claim in targets_of(kind)(resource.raw):
-                    self._by_claim.setdefault((kind.kind, claim), resource)
+                    if (kind.kind, claim) not in self._by_claim or resource.recorded.get("uuid"):
+                        self._by_claim[kind.kind, claim] = resource
 
     @classmethod
-    def read(cls, rest: RestClient, rules: Rules) -> "Declared":
+    def read(cls, rest: RestClient, rules: Rules, *, attributes: bool = False) -> "Declared":
         """List the objects. Raises what the REST client raises."""
         scopes = [None] if rules.namespaces is None else sorted(rules.namespaces)
-        return cls(rules, (each for scope in scopes for each in listed(rest, scope)))
+        objects = (each for scope in scopes for each in listed(rest, scope))
+        return cls(rules, objects, attributes=attributes)
 
     def state(self, entry: Entry) -> OwnerState:
         """Return whose the entry is."""
@@ -54,14 +64,11 @@ class Declared:
         return self.state(entry) not in {OwnerState.FREE, OwnerState.ABANDONED}
 
     def has_membership(self, user: User, group: Group) -> bool:
-        """Tell whether an LldapMembership names the two."""
-        if self._rules is None:
-            reasons = parse_record(stored_values(user)).reasons_for(group)
-            return any(each.has_membership for each in reasons)
+        """Tell whether an LldapMembership that somebody wrote names the two."""
         return self.claimant(LLDAP_MEMBERSHIP, pair(user.id, group.display_name)) is not None
 
     def claimant(self, kind: Kind, claim: str) -> Resource | None:
-        """Return an object of this instance that stands for that name in lldap."""
+        """Return an object of this instance for that name in lldap, preferring the owner."""
         return self._by_claim.get((kind.kind, claim))
 
     def owner(self, entry: Entry) -> Resource | None:

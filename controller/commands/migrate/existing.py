@@ -20,14 +20,17 @@ from controller.api import (
 )
 from controller.commands.migrate.manifest import KINDS as KIND_WORDS
 from controller.commands.migrate.manifest import SECRET
+from controller.commands.migrate.repository import Repository
 from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
 from controller.commands.reading.files import (
     SUFFIXES,
     decode_text,
+    mapping_in,
     objects_in,
     read_bytes,
     walk_files,
 )
+from controller.commands.reading.placeholders import is_encrypted_text
 from controller.commands.reading.variables import may_become, variables_in
 from controller.configuration import values
 from controller.harness import Resource
@@ -44,6 +47,9 @@ _ENCODINGS: Final = {
     codecs.BOM_UTF16_LE: "utf-16-le",
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
+_NAMING_FIELDS: Final = ("username", "userName", "groupName", "attributeName")
+_WRAPPED: Final = (".age", ".asc", ".enc", ".gpg", ".gotmpl", ".j2", ".tmpl", ".tpl")
+_ENCRYPTED: Final = "it is encrypted"
 _TARGETS: Final = {kind.kind: targets_of(kind) for kind in KINDS}
 
 
@@ -84,20 +90,70 @@ class Written:
             return ""
 
 
+@dataclass(frozen=True, slots=True)
+class Unread:
+    """A file that may hold any object, or one of which only the kind and name can be read."""
+
+    path: Path
+    why: str
+    kind: str = ""
+    name: str = ""
+
+    def seems_to_hold(self, kind: str, name: str) -> bool:
+        """Tell by the object's metadata, or else by a path such as users/ben.sops.yaml."""
+        if self.kind:
+            return (self.kind, self.name) == (kind, name)
+        others = set(FOLDERS.values()) - {FOLDERS[kind]}
+        return self.path.name.startswith(f"{name}.") and self.path.parent.name not in others
+
+
 class Existing:
     """Finds an object by what it stands for in lldap, and a Secret by its name."""
 
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
         """Read the folder's manifests, if there is a folder. Raises OSError."""
-        paths = walk_files(folder) if folder is not None and folder.is_dir() else ()
+        self.repository = Repository(folder) if folder else None
+        paths = list(walk_files(folder)) if folder and folder.is_dir() else []
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
         self.stale: list[Written] = []
         """The objects for which `match` has found nothing."""
+        self.unread = [
+            Unread(path, "it is encrypted, or a template")
+            for path in paths
+            if path.suffix in _WRAPPED and Path(path.stem).suffix in SUFFIXES
+        ]
+        self.other_instances: set[str] = set()
         for file in self.files.values():
+            if file.error:
+                self.unread.append(Unread(file.path, f"line {file.error.line or 1}: {file.error}"))
             for part, body in ((p, each) for p in file.documents for each in objects_in(p.value)):
-                if _is_of_instance(body, instance):
-                    self._objects[_identity(body)].append(Written(file, part, body))
+                self._add(Written(file, part, body), instance)
+
+    def _add(self, written: Written, instance: str) -> None:
+        body, path = written.body, written.file.path
+        kind, spec = str(body.get("kind")), mapping_in(body, "spec")
+        fields = ["displayName"] if kind == LLDAP_GROUP.kind else _NAMING_FIELDS
+        if is_encrypted_text(kind):
+            self.unread.append(Unread(path, _ENCRYPTED))
+        elif kind in _TARGETS and any(is_encrypted_text(str(spec.get(e))) for e in fields):
+            name = str(mapping_in(body, "metadata").get("name"))
+            self.unread.append(Unread(path, _ENCRYPTED, kind, name))
+        elif kind == SECRET and isinstance(body.get("metadata"), dict):
+            self._objects[_identity(body)].append(written)
+        elif _is_ours(body):
+            if may_become(label := str(instance_of(body)), instance):
+                self._objects[_identity(body)].append(written)
+            else:
+                self.other_instances.add(label)
+
+    def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
+        """Name the unread file that seems to hold an object."""
+        # A broken file at the object's own path stops the writing, which names its mistake.
+        own = (namespace, FOLDERS[kind], f"{name}.yaml")
+        others = (e for e in self.unread if e.why == _ENCRYPTED or e.path.parts[-3:] != own)
+        found = next((each for each in others if each.seems_to_hold(kind, name)), None)
+        return f"{found.path} may hold it, and cannot be read ({found.why})" if found else None
 
     def match(self, source: Directory) -> None:
         """Find out which objects are stale, and what those with a variable for a name stand for."""
@@ -132,7 +188,9 @@ class Existing:
         return [each for each in found if not kinds or each.body["kind"] in kinds]
 
     def usual_namespace(self) -> str | None:
-        """Return the namespace of most people and groups."""
+        """Return the namespace of the kustomization, else that of most people and groups."""
+        if self.repository and (namespace := self.repository.namespace()):
+            return namespace
         counts = Counter(
             each.namespace
             for each in self.objects(LLDAP_USER.kind, LLDAP_GROUP.kind)
@@ -189,16 +247,12 @@ def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
             yield (LLDAP_ATTRIBUTE_SCHEMA.kind, attribute_claim(target, name)), ""
 
 
-def _is_of_instance(body: Fields, instance: str) -> bool:
+def _is_ours(body: Fields) -> bool:
     metadata, kind = body.get("metadata"), str(body.get("kind"))
     if not isinstance(metadata, dict) or not isinstance(metadata.get("labels") or {}, dict):
         return False
     is_ours = body.get("apiVersion") == API_VERSION and kind in _TARGETS
-    return kind == SECRET or (
-        is_ours
-        and isinstance(body.get("spec"), dict)
-        and may_become(str(instance_of(body)), instance)
-    )
+    return is_ours and isinstance(body.get("spec"), dict)
 
 
 def _identity(body: Mapping[str, Any]) -> tuple[str, ...]:

@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 
 from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
-from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
 from controller.commands.connections import whole_directory
 from controller.commands.migrate.declared import Declared
 from controller.commands.migrate.existing import Existing
@@ -68,22 +68,22 @@ def read_content(
     report: Report,
     *,
     secrets: bool,
-    read_declared: Callable[[], Declared] | None = None,
+    read_declared: Callable[[], Declared] = Declared,
+    undeclared: bool = False,
     existing: Existing | None = None,
 ) -> Content:
     """Read the selected part of lldap. Each picture or long text takes one more request.
 
-    `secrets`: each user gets a Secret to fill in. With `read_declared`, what has an object is left
+    `secrets`: each user gets a Secret to fill in. With `undeclared`, what has an object is left
     out. Raises NotAdmin if `own_user` may not see everything, and what `client` raises.
     """
     directory, own = whole_directory(client, own_user), user_key(own_user)
     # The objects are listed after lldap, or an owner that has just come would seem to be gone.
-    declared = read_declared() if read_declared else Declared()
+    has_operator = MARK_ATTRIBUTE in directory.schema.user
+    declared = read_declared() if undeclared or has_operator else Declared()
     existing = existing or Existing()
     existing.match(directory)
-    fitting = Fitting(
-        directory, declared, place, report, existing, undeclared=read_declared is not None
-    )
+    fitting = Fitting(directory, declared, place, report, existing, undeclared=undeclared)
     report.note(
         f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
         "object manages, and left out"
@@ -101,7 +101,7 @@ def read_content(
     content = Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
-        disabled=_disabled_users(directory, existing, report),
+        disabled=_disabled_users(directory, existing, declared, report),
         access_only=selection.access_only,
         includes=includes,
     )
@@ -124,13 +124,16 @@ def _without_recycle_bin(directory: Directory, report: Report) -> Directory:
     )
 
 
-def _disabled_users(directory: Directory, existing: Existing, report: Report) -> set[str]:
+def _disabled_users(
+    directory: Directory, existing: Existing, declared: Declared, report: Report
+) -> set[str]:
     disabled = {user.id: user for user in directory.users if has_disabled_address(user)}
-    for user in sorted(key for key, each in disabled.items() if not existing.find_entry(each)):
-        report.note(
-            f"{user_words(user)} is disabled, so lldap has neither its address nor its groups: "
-            "take them from its LldapUser or its former manifest"
-        )
+    for key, user in sorted(disabled.items()):
+        if not (existing.find_entry(user) or declared.owner(user)):
+            report.note(
+                f"{user_words(key)} is disabled, so lldap has neither its address nor its groups: "
+                "check them against its LldapUser or its former manifest"
+            )
     return set(disabled)
 
 

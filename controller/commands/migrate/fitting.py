@@ -16,6 +16,7 @@ from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownerstate import OwnerState
 from lldap import Directory, GroupWithMembers, User
 from lldap.names import BUILT_IN_GROUPS
 
@@ -49,12 +50,16 @@ class Fitting:
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
         elsewhere = sum(not self._existing.find_entry(each) for each in found)
+        if foreign := [e for e in found if self._declared.state(e) is OwnerState.OTHER_CLUSTER]:
+            self._report.note(
+                f"another cluster owns {list_names(sorted(map(entry_words, foreign)))}, so objects "
+                "for them say Conflict here. After a rebuild, doctor names the id to set"
+            )
         if not self._undeclared:
             if elsewhere:
                 self._report.note(
-                    f"accounts and groups that have an object already: {elsewhere}. Their "
-                    "manifests replace an object of the same name, and otherwise say Conflict: "
-                    "--undeclared leaves them out"
+                    f"accounts and groups that have an object already: {elsewhere}. Keep only one "
+                    "file for each: --undeclared leaves them out"
                 )
             return selected
         self._note_undeclared_members(selected)
@@ -84,7 +89,7 @@ class Fitting:
         ):
             self._report.note(
                 f"members that were added in lldap, and stay undeclared: {list_names(added)}. To "
-                "write that into their files, export without --undeclared"
+                "declare one, add the group to spec.groups in the person's file"
             )
 
     def without_leavers(self, selected: Directory, *, keep: bool) -> Directory:
@@ -98,8 +103,8 @@ class Fitting:
             result = (
                 "They get a manifest again: give it disabled: true if the person has left"
                 if keep
-                else "They are left out, and can log in unless they were disabled. To manage or "
-                "disable one, export it with --user NAME"
+                else "They are left out, and can log in unless they were disabled. To manage "
+                "one again, give its name to adopt"
             )
             names = list_names(sorted(leavers))
             self._report.note(f"accounts whose object was deleted: {names}. {result}")
@@ -110,7 +115,7 @@ class Fitting:
         directory, declared = self._with_own_attributes(content.directory), self._declared
         left_out = {name_of(g) for g in directory.groups if self._gets_no_manifest(g)}
         left_out |= self._included_elsewhere({name_of(g) for g in directory.groups} - left_out)
-        omitted = set(self._omitted_memberships(directory)) if self._undeclared else set()
+        omitted = set(self._omitted_memberships(directory, access_only=content.access_only))
         everything: list[Entry] = [*self._whole.users, *self._whole.groups]
         entries: list[Entry] = [*directory.users, *directory.groups]
         return replace(
@@ -127,10 +132,10 @@ class Fitting:
                     (Target.GROUP, directory.schema.group),
                 )
                 for claim in (attribute_claim(target, name) for name in names)
-                if declared.claimant(LLDAP_ATTRIBUTE_SCHEMA, claim)
+                if self._undeclared and declared.claimant(LLDAP_ATTRIBUTE_SCHEMA, claim)
             },
             allowed_namespaces=self._namespaces_in_use(directory, omitted),
-            built_in={key: found for key in BUILT_IN_GROUPS if (found := declared.built_in(key))},
+            declared=declared,
             once_created={each.uuid for each in entries if _was_created(each)},
             taken_names=declared.taken_names(self._place.namespace, everything),
         )
@@ -166,13 +171,23 @@ class Fitting:
     def _gets_no_manifest(self, group: GroupWithMembers) -> bool:
         return self._undeclared and self._is_declared(group)
 
-    def _omitted_memberships(self, directory: Directory) -> Iterator[tuple[str, str]]:
+    def _omitted_memberships(
+        self, directory: Directory, *, access_only: bool
+    ) -> Iterator[tuple[str, str]]:
         """Yield the memberships that have an object, and those that the group would refuse."""
         users, namespace = {user.id: user for user in directory.users}, self._place.namespace
+        copies = not (self._undeclared or access_only)
         for group in directory.groups:
             members = sorted(group.members & users.keys())
-            left_out = [m for m in members if self._declared.has_membership(users[m], group)]
-            is_closed = self._is_declared(group) and not self._declared.admits(group, namespace)
+            left_out = [m for m in members if self._has_own_object(users[m], group, copies=copies)]
+            if left_out:
+                self._report.note(
+                    f"{group_words(group.display_name)} is not declared again for those who "
+                    f"have an LldapMembership for it: {list_names(left_out)}"
+                )
+            is_closed = self._gets_no_manifest(group) and not self._declared.admits(
+                group, namespace
+            )
             if is_closed and (refused := sorted({*members} - {*left_out})):
                 self._report.note(
                     f"no manifest names {group_words(group.display_name)}, whose LldapGroup is not "
@@ -181,6 +196,21 @@ class Fitting:
                 )
                 left_out = members
             yield from ((member, name_of(group)) for member in left_out)
+
+    def _has_own_object(self, user: User, group: GroupWithMembers, *, copies: bool) -> bool:
+        """Tell whether a membership is left to its LldapMembership, which `copies` would export."""
+        if self._declared.has_membership(user, group):
+            return not copies
+        if not any(e.has_membership for e in parse_record(stored_values(user)).reasons_for(group)):
+            return False
+        # Only lldap's record tells of the object. If all files are lost, it has to be written anew.
+        if self._existing.find_entry(user) or not (copies or self._declared.is_gone(user)):
+            return True
+        self._report.note(
+            f"some LldapMemberships of {group_words(group.display_name)} cannot be read. If one "
+            "had expiresAt, the new manifests make that access permanent: check them"
+        )
+        return False
 
     def _reasons(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
         """Yield each reason for which this operator keeps somebody in a group."""

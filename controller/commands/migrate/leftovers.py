@@ -1,6 +1,6 @@
 """Says what is left to do by hand in a folder after manifests were written into it."""
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from controller.api import LLDAP_MEMBERSHIP
@@ -8,22 +8,34 @@ from controller.commands.migrate.existing import FOLDERS, Existing, Written
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.manifests import Content
 from controller.commands.migrate.report import Report
+from controller.commands.reading.files import is_encrypted
 from controller.commands.reading.variables import find_variables, is_substituted
-from controller.commands.validate.kustomizations import describe_unlisted
 from controller.commands.words import list_names
 
 
-def note_new_files(paths: Collection[Path], existing: Existing, report: Report) -> None:
+def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: Report) -> None:
     """Name the files that were added to a folder, and say what they lack."""
     if not paths:
         return
     # The first export of a large lldap would fill the screen. Later ones must hide no leaver.
     names = sorted(map(str, paths))
     report.say("\n".join(f"new: {e}" for e in (names if existing.files else [list_names(names)])))
-    for text in describe_unlisted(paths):
+    for text in existing.repository.describe_new(paths) if existing.repository else ():
         report.note(text)
-    specs = [each.body.get("spec") for each in existing.objects() if is_substituted(each.body)]
-    if variables := sorted({name for _, found in find_variables(specs, "") for name in found}):
+    kinds = {each.kind for each in paths.values()}
+    if unread := sorted({f"{e.path} ({e.why})" for e in existing.unread if e.kind in {*kinds, ""}}):
+        report.note(
+            f"these files cannot be read: {list_names(unread)}. Before you commit a new file, "
+            "check that they do not hold the same object, and encrypt it if they are encrypted"
+        )
+    if any(is_encrypted(each.body) for each in existing.objects(*kinds)):
+        report.note("other files are encrypted: encrypt the new ones before you commit")
+    if existing.other_instances and not existing.objects(*kinds):
+        instances = list_names(sorted(existing.other_instances))
+        report.note(f"other files are for the instance {instances}: check --lldap-instance")
+    specs = [e.body.get("spec") for e in existing.objects() if is_substituted(e.body)]
+    variables = sorted({name for _, found in find_variables(specs, "") for name in found})
+    if variables and not all(any(find_variables(each.body, "")) for each in paths.values()):
         report.note(
             f"the new files hold real values, while other files use {list_names(variables)}. "
             "Put the variables in before you commit, and delete a new file if another one "

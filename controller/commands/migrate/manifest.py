@@ -11,6 +11,7 @@ from controller.api import LLDAP_USER, InvalidSpec, Kind
 from controller.api.specs import read_object
 from controller.commands.migrate.report import Report
 from controller.commands.words import quoted
+from controller.harness import Resource
 
 SECRET: Final = "Secret"  # noqa: S105 - the name of a kind
 KINDS: Final = {  # in words
@@ -47,6 +48,8 @@ class Manifest:
 
     body: dict[str, Any]
     comment: str = ""
+    replaces: Resource | None = None
+    """The object in the cluster that stands for the same, if the folder has no file for it."""
 
     def __repr__(self) -> str:
         return f"<Manifest {self.kind} {self.namespace}/{self.name}>"

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from controller.access.specs import ALLOWED_NAMESPACES, EXACT_MEMBERS, allows, is_exact
+from controller.access.specs import ALLOWED_NAMESPACES, allows
 from controller.api import (
     API_VERSION,
     DEFAULT_INSTANCE,
@@ -23,6 +23,7 @@ from controller.api import (
 from controller.api import Target as ApiTarget
 from controller.api.names import ProfilePolicy
 from controller.commands.migrate import policies
+from controller.commands.migrate.declared import Declared
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import SECRET, Manifest, fit
 from controller.commands.migrate.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
@@ -30,17 +31,16 @@ from controller.commands.migrate.profile import PROFILE_POLICY, editable_attribu
 from controller.commands.migrate.report import Report, group_words, user_words
 from controller.commands.words import quoted
 from controller.harness import Resource
-from controller.kubernetes.cache import attribute_claim, names_in
-from controller.ownership.entries import Entry, virtual_name
+from controller.kubernetes.cache import attribute_claim, names_in, targets_of
+from controller.login.record import GENERATING
+from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
+from controller.ownership.formerowner import former_emails
 from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
 
 PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
 _FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
-_KEEPS_SOME: Final = (
-    "the manifest of a built-in group keeps the namespaces that have members in it. With "
-    "--undeclared it keeps all that its object in the cluster says"
-)
+_KEEPS_SOME: Final = "the manifest of a built-in group keeps the namespaces that have members in it"
 _KEEPS_NOTHING: Final = (
     "if the object of a built-in group in the cluster allows other namespaces, add them to its "
     "manifest before you apply, or their users leave the group"
@@ -77,8 +77,7 @@ class Content:
     """The claims of the attributes that get no manifest."""
     allowed_namespaces: Mapping[str, Collection[str]] = field(default_factory=dict)
     """The namespaces that each group has to go on allowing."""
-    built_in: Mapping[str, Resource] = field(default_factory=dict)
-    """The objects of the built-in groups, if the cluster was read."""
+    declared: Declared = field(default_factory=Declared)
     once_created: Collection[str] = ()
     """The uuids of the accounts and groups that an operator has created."""
     taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
@@ -144,7 +143,6 @@ def manifests(
     """
     making = _Making(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}
-    groups_in_users |= content.access_only
     memberships = list(making.memberships(users, groups_in_users=groups_in_users))
     groups = making.groups(users)
     parts = (making.schemas(), making.secrets(users), groups, users.values(), memberships)
@@ -209,7 +207,7 @@ class _Making:
                 self._report.note(f"{words}: {problem}")
             joining = {users[user].namespace for user in group.members if user in users}
             for made in self._group(key, words):
-                live = self._content.built_in.get(key)
+                live = self._content.declared.built_in(key)
                 needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
                 if needed or key not in BUILT_IN_GROUPS:  # the operator makes these itself
                     self._allow(made, key, needed, words)
@@ -217,7 +215,7 @@ class _Making:
 
     def _allow(self, group: Manifest, key: str, needed: set[str], words: str) -> None:
         """Let the group allow the needed namespaces, and keep what is known of its object."""
-        spec, live = group.body["spec"], self._content.built_in.get(key)
+        spec, live = group.body["spec"], self._content.declared.built_in(key)
         listed = names_in(live.spec, ALLOWED_NAMESPACES) if live else []
         guests = {*needed, *listed, *self._content.allowed_namespaces.get(key, ())}
         if guests := guests - {group.namespace}:
@@ -228,8 +226,6 @@ class _Making:
             )
         if live is None and key in BUILT_IN_GROUPS:
             self._report.note(_KEEPS_SOME if self._content.as_read else _KEEPS_NOTHING)
-        if live is not None and is_exact(live):
-            spec[EXACT_MEMBERS] = True
 
     def _group(self, key: str, words: str) -> Iterator[Manifest]:
         if key in BUILT_IN_GROUPS:
@@ -245,13 +241,14 @@ class _Making:
         users = {user.id: user for user in self._content.directory.users}
         names = self._object_names(LLDAP_USER, "user", LONGEST_OF_USERS).give(users)
         editable = self._content.editable
+        noted = {each.uuid: former_emails(each) for each in self._content.as_read}
         for key, user in sorted(users.items()):
             spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
             if self._content.access_only:
                 spec = without_profile(spec, editable)
                 spec[PROFILE_POLICY] = ProfilePolicy.INITIAL_ONLY.value
             if key in self._content.disabled:
-                spec["disabled"] = True
+                spec |= {"email": min(noted.get(user.uuid) or [user.email]), "disabled": True}
             yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
@@ -262,7 +259,10 @@ class _Making:
         policy = self._content.deletion_policy
         if policy and entry.id in self._spared:
             policy = DeletionPolicy.RETAIN
-        is_new = self._existing.find_entry(entry) is None
+        is_new = not (
+            self._existing.find_entry(entry)
+            or self._content.declared.claimant(kind_of(entry), name_of(entry))
+        )
         if policy is None and is_new and entry.uuid in self._content.once_created:
             policy = DeletionPolicy.RETAIN
             self._report.note(
@@ -285,7 +285,9 @@ class _Making:
     def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, user in users.items():
             password = self._content.passwords.get(key)
-            if password is not None:
+            # An empty Secret must not take the place of one that the operator writes.
+            is_generated = user.replaces and user.replaces.spec.get("passwordPolicy") in GENERATING
+            if password is not None and not is_generated:
                 yield _secret(user, password)
 
     def memberships(
@@ -300,19 +302,27 @@ class _Making:
             name = names.give_pair(user.name, self._names[key])
             spec = {"userName": user_id, "groupName": group}
             written = self._existing.find(user.body, user.namespace)
-            names_groups = groups_in_users or (written and "groups" in written.body["spec"])
+            known = written.body["spec"] if written else user.replaces.spec if user.replaces else {}
+            names_groups = groups_in_users or self._content.access_only or "groups" in known
             for made in self._made(LLDAP_MEMBERSHIP, name, spec, words, user.namespace):
-                # As a name in spec.groups, one that expires would last for ever.
+                # A name in spec.groups would outlast the membership's expiry and its deletion.
                 there = self._existing.find(made.body, made.namespace)
                 stays = there and (not groups_in_users or there.body["spec"].get("expiresAt"))
-                if stays or not (names_groups and _add_to_groups(user, group)):
+                if stays or made.replaces or not (names_groups and _add_to_groups(user, group)):
                     yield made
 
     def _made(
         self, kind: Kind, name: str, spec: dict[str, Any], words: str, namespace: str = ""
     ) -> Iterator[Manifest]:
-        """Yield the object, unless the API server would refuse it."""
+        """Yield the object, unless the API server would refuse it or an unread file has it."""
         namespace = namespace or self._namespace_of(kind, spec)
+        live, sought = None, {"kind": kind.kind, "spec": spec}
+        if not self._existing.find(sought, namespace):
+            if live := self._find_live(kind, spec):
+                name, namespace = live.name, live.namespace
+            if hidden := self._existing.describe_hidden(kind.kind, namespace, name):
+                self._report.left_out(words, f"{hidden}: change that file by hand")
+                return
         metadata: dict[str, Any] = {"name": name, "namespace": namespace}
         if self._place.instance != DEFAULT_INSTANCE:
             metadata["labels"] = {INSTANCE_LABEL: self._place.instance}
@@ -323,7 +333,13 @@ class _Making:
             "spec": spec,
         }
         if fit(kind, body, words, self._report):
-            yield Manifest(body)
+            yield Manifest(body, replaces=live)
+
+    def _find_live(self, kind: Kind, spec: dict[str, Any]) -> Resource | None:
+        (claim,) = targets_of(kind)({"spec": spec})
+        if kind is LLDAP_GROUP and claim in BUILT_IN_GROUPS:
+            return self._content.declared.built_in(claim)
+        return self._content.declared.claimant(kind, claim)
 
     def _namespace_of(self, kind: Kind, spec: dict[str, Any]) -> str:
         wanted = self._place.namespace

@@ -8,11 +8,17 @@ from collections.abc import Mapping
 from typing import Any
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, PasswordPolicy
-from controller.api.names import ALL_NAMESPACES, ProfilePolicy
+from controller.api.names import (
+    ALL_NAMESPACES,
+    DRY_RUN_ANNOTATION,
+    PAUSED_ANNOTATION,
+    SUCCESSOR_ANNOTATION,
+    ProfilePolicy,
+)
 from controller.commands.migrate.manifest import SECRET, Manifest
 from controller.commands.migrate.manifests import PASSWORD_KEY, Content
 from controller.commands.migrate.placeholders import keep_placeholders
-from controller.commands.migrate.policies import POLICY
+from controller.commands.migrate.policies import NEVER_PRUNED, POLICY
 from controller.commands.migrate.profile import (
     NAMES,
     PROFILE_POLICY,
@@ -27,6 +33,8 @@ from lldap.names import attribute_key, group_key
 from lldap.values import equal
 
 Spec = dict[str, Any]
+
+_KEPT_ANNOTATIONS = {PAUSED_ANNOTATION, DRY_RUN_ANNOTATION, SUCCESSOR_ANNOTATION, *NEVER_PRUNED}
 
 
 class Merger:
@@ -52,6 +60,20 @@ class Merger:
         if is_substituted(written):
             merged = keep_placeholders(written, merged, "", misfits)
         return merged, misfits
+
+    def merge_live(self, manifest: Manifest) -> Manifest:
+        """Return a manifest that keeps what only its object in the cluster says."""
+        if (live := manifest.replaces) is None:
+            return manifest
+        metadata = dict(manifest.body["metadata"])
+        if kept := {k: v for k, v in live.annotations.items() if k in _KEPT_ANNOTATIONS}:
+            metadata["annotations"] = kept
+        body, _ = self.merge({**manifest.body, "metadata": metadata, "spec": live.spec}, manifest)
+        # The API server sorts the fields, and a repeated export must give the same text.
+        same = {k: v for k, v in manifest.body["spec"].items() if k in body["spec"]}
+        return Manifest(
+            {**body, "spec": same | {k: v for k, v in body["spec"].items() if v != same.get(k)}}
+        )
 
     def _convert(self, spec: Spec, new: Spec) -> Spec:
         """Leave the profile to its person. Without the policy, lldap would lose the values."""

@@ -104,6 +104,10 @@ class Folder:
     def add(self, manifest: Manifest) -> None:
         """Write one new file, and say what is left to do. Raises OutputError."""
         path = self._path_of(manifest)
+        if hidden := self.existing.describe_hidden(
+            manifest.kind, manifest.namespace, manifest.name
+        ):
+            raise OutputError(hidden)
         if os.path.lexists(path):
             raise OutputError(f"{path}: it holds something else: rename or delete the file")
         if not self.dry_run:

@@ -16,6 +16,11 @@ RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application de
 RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
 RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
 RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
+# A built-in group can have no policy. The operator makes a deleted object again without its list.
+NEVER_PRUNED: Final = {
+    "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
 
 WHAT_DELETING_DOES: Final = (
     "Deleting a person or group ends the access after the delay; a mass deletion is held.\n"

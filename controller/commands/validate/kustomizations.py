@@ -16,7 +16,6 @@ from controller.api import GROUP
 from controller.commands.reading.documents import UnreadableError, read_documents
 from controller.commands.reading.files import decode_text, list_in, mapping_in, read_bytes
 from controller.commands.validate.findings import FileObject
-from controller.commands.words import list_names
 
 KUSTOMIZATION_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 FLUX_GROUP: Final = "kustomize.toolkit.fluxcd.io/"
@@ -86,6 +85,12 @@ class Kustomizations:
             below = [] if self._in(folder) else self._scan(folder, inputs)
             fields = {"resources": below or [folder], "namespace": spec.get("targetNamespace")}
             self._given.append(Kustomization(str(file), folder, spec | fields, is_flux=True))
+
+    def add_flux_file(self, file: Path) -> None:
+        """Add the Flux Kustomizations of a file that is not an input."""
+        for body in _mappings(_values(file)):
+            if str(body.get("apiVersion")).startswith(FLUX_GROUP):
+                self.add_flux(file, mapping_in(body, "spec"), ())
 
     def _scan(self, folder: Path, inputs: Iterable[Path]) -> list[Path]:
         """List what Flux finds in a folder: YAML files, and subfolders with a kustomization."""
@@ -175,13 +180,27 @@ class Kustomizations:
 
     def lacking(self, file: Path) -> Kustomization | None:
         """Return the nearest kustomization above a file, unless one above it lists the file."""
-        above: list[Kustomization] = []
-        for folder in file.parents:
-            above += filter(None, [self._in(folder)])
-            if os.path.lexists(folder / ".git"):
-                break
+        above = list(self._above(file.parent))
         is_listed = any(file in self._paths_of(each) for each in above)
         return above[0] if above and not is_listed else None
+
+    def find_setting(self, field: str, folder: Path) -> Kustomization | None:
+        """Return the kustomization that has the last word on a field for a folder's files."""
+        above = list(self._above(folder))
+        flux = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
+        chain = [*above, *sorted(flux, key=lambda each: len(each.folder.parts))[-1:]]
+        for each in reversed(chain):
+            includes = not above or above[0] in self._below(each) or not self._in(each.folder)
+            if includes and each.fields.get(field):
+                return each
+        return None
+
+    def _above(self, start: Path) -> Iterator[Kustomization]:
+        """Yield the kustomizations of a folder and of those above it in the repository."""
+        for folder in (start, *start.parents):
+            yield from filter(None, [self._in(folder)])
+            if os.path.lexists(folder / ".git"):
+                break
 
     def _unlisted(
         self, inputs: Mapping[Path, Sequence[FileObject]]
@@ -235,16 +254,6 @@ class Kustomizations:
         if top not in self._files:
             self._files[top] = list(filter(os.path.isfile, self._paths_of(top)))
         return self._files[top]
-
-
-def describe_unlisted(files: Iterable[Path]) -> Iterator[str]:
-    """Say for each kustomization which of these new files it has yet to list."""
-    kustomizations, unlisted = Kustomizations(lambda _: ()), defaultdict(list)
-    for file in sorted(Path(os.path.realpath(each)) for each in files):
-        if found := kustomizations.lacking(file):
-            unlisted[os.path.relpath(found.file)].append(str(file.relative_to(found.folder)))
-    for name, paths in unlisted.items():
-        yield f"{name} applies only what it lists. Add to its resources: {list_names(paths)}"
 
 
 def _read(file: Path, folder: Path) -> Kustomization:

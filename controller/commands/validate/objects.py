@@ -8,6 +8,7 @@ from typing import Any, Final
 import orjson
 
 from controller.api import API_VERSION, GROUP, INSTANCE_LABEL, LLDAP_USER
+from controller.api.address import describe_undeliverable
 from controller.api.fields import Array, Object, Type
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import METADATA
@@ -53,6 +54,8 @@ def check_objects(loaded: Loaded, findings: Findings) -> list[FileObject]:
         _warn_of_misspelt_keys(each, findings)
         if each.resource.kind == LLDAP_USER.kind and each.knows("spec.passwordPolicy"):
             _warn_of_ignored_fields(each, loaded, findings)
+            if why := describe_undeliverable(each.resource.spec):
+                findings.warning(each, "spec.email", why)
         namesakes = seen[str(each)] if each.knows("metadata.name", "metadata.namespace") else []
         if first := next(filter(each.shares_namespace, namesakes), None):
             why = f"it would replace {first.where('metadata.name')}: rename or remove one"

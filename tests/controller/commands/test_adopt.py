@@ -11,9 +11,9 @@ from controller.commands.migrate.output import Folder, OutputError
 from controller.commands.migrate.report import Report
 from controller.harness import Resource
 from tests.support.commandline import BedServers, settings_of
-from tests.support.directory import Directory
+from tests.support.directory import Directory, mark
 from tests.support.manifestfiles import validate
-from tests.support.migration import apply_text
+from tests.support.migration import apply_text, export
 from tests.support.oneadmin import PAST_THE_DELAY, command, has_own_password, one_admin_bed, wait
 
 BOB = Path("accounts/people/users/bob.yaml")
@@ -118,3 +118,43 @@ def test_objects_of_one_file_are_edited_in_turn_and_a_variable_stays(bed):
     with pytest.raises(OutputError, match="is a variable"):
         folder.set_field(found[1], "username", "bob")
     assert texts()["all"] == text
+
+
+@pytest.mark.parametrize("flags", [["--access-only", "--deletion-policy=Delete"], []])
+@pytest.mark.parametrize("seen", [{}, {"cluster": False}])
+def test_no_later_export_makes_an_admin_for_an_afternoon_one_for_ever(bed, flags, seen):
+    run(bed, "adopt")
+    apply(bed)
+    bed.membership("bob", "lldap_admin", expiresAt="2030-01-01T00:15:00Z")
+    wait(bed)
+    assert export(bed, "--output=accounts", *flags, **seen).code == 0
+    apply(bed)
+    assert "bob" in Directory(bed).members("lldap_admin")
+    wait(bed, 900)
+    assert "bob" not in Directory(bed).members("lldap_admin")
+
+
+def test_a_disabled_account_stays_so_and_gets_its_own_address_back(bed):
+    bed.user("bob", disabled=True, deletionPolicy="Retain")
+    wait(bed)
+    bed.delete("LldapUser", "bob")
+    wait(bed)
+    assert "deleted: bob. They are left out" in run(bed, "adopt")[1]
+    run(bed, "adopt bob")
+    apply(bed)
+    assert bed.ready("LldapUser", "bob") == ("True", "Disabled")
+    assert "email: bob@example.org" in texts()["bob"]
+
+
+def test_what_another_cluster_owns_is_named_and_gets_no_file(bed):
+    Directory(bed).make_user("kim", "family", mark=mark("1234", "kim", "people", cluster="old"))
+    assert 'another cluster owns user "kim"' in run(bed, "adopt")[1]
+    assert policies() == ADOPTED
+
+
+def test_the_copy_of_a_paused_object_stays_paused(bed):
+    bed.user("bob")
+    wait(bed)
+    bed.annotate("LldapUser", "bob", "paused")
+    run(bed, "export --access-only")
+    assert '/paused: "true"' in texts()["bob"]

@@ -121,7 +121,9 @@ def test_a_chosen_policy_and_an_account_without_a_password_stay(bed):
 def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
     assert "out of the group at once" in run(bed).said
     apply(bed)
-    assert "ben--family.yaml. Apply the users first" in run(bed, "--access-only").said
+    run(bed, "--access-only")
+    assert "groups" not in spec("ben")
+    assert "ben--family.yaml. Apply the users first" in run(bed, "--groups-in-users").said
     apply(bed)
     for file in Path("team-a/memberships").iterdir():
         bed.delete("LldapMembership", file.stem)

@@ -62,7 +62,7 @@ def test_an_application_keeps_its_groups(flags, cluster, home):
     assert bed.condition("LldapUser", "app", "GroupsReady", "team-b")["status"] == "True"
     assert bed.condition("LldapUser", "bob", "GroupsReady")["status"] == "True"
     assert ("app" in names(found)) == (not flags)
-    assert ("the cluster cannot be read" in found.said) == (bool(flags) and not cluster)
+    assert ("the cluster cannot be read" in found.said) == (not cluster)
 
 
 def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
@@ -72,7 +72,7 @@ def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
     found = export(bed, "--undeclared", "-n", "team-a")
     written = {each["metadata"]["name"]: each for each in objects_in(found.out.getvalue())}
     assert written[MANAGER]["spec"] == spec | {
-        "allowedNamespaces": ["idle", "team-a", "team-b"],
+        "allowedNamespaces": ["idle", "team-b", "team-a"],
         "exactMembers": True,
     }
 

@@ -6,6 +6,7 @@ import yaml
 from controller.configuration.config import ConfigError
 from tests.support.directory import Directory
 from tests.support.manifestfiles import validate
+from tests.support.oneadmin import command, wait
 
 READERS = "people/groups/default--lldap-strict-readonly.yaml"
 
@@ -34,6 +35,7 @@ def test_printing_needs_no_cluster_and_gives_one_object(admin):
     assert yaml.safe_load(out)["spec"] == {
         "username": "carol",
         "email": "carol@${DOMAIN}",
+        "displayName": "carol",
         "passwordPolicy": "GenerateOnce",
         "profilePolicy": "InitialOnly",
         "deletionPolicy": "Delete",
@@ -104,3 +106,73 @@ def test_nothing_is_overwritten_or_declared_twice(admin):
         with pytest.raises(ConfigError, match=f"{blamed}: "):
             admin.create(line)
     assert files(admin) == before
+
+
+def create_with_lldap(admin, line):
+    return command(admin.bed, "create", *line.split(), "--output", admin.folder)
+
+
+def test_what_lldap_has_is_refused_and_without_lldap_that_is_said(admin):
+    Directory(admin.bed).make_user("sam", "lldap_admin")
+    admin.bed.group("chess", "people")
+    wait(admin.bed)
+    admin.bed.delete("LldapGroup", "chess", "people")
+    wait(admin.bed, 400)
+    before = files(admin)
+    for line, why in {
+        "user Sam --email new@example.org": "`kubectl lldap adopt sam --output accounts`",
+        "user sam2 --email SAM@by-hand.example": "has that address",
+        "group Chess": "recycle bin",
+    }.items():
+        code, said = create_with_lldap(admin, line)
+        assert (code, why in said, files(admin)) == (1, True, before)
+    code, _, err = admin.create("user sam --email new@example.org", cluster=False)
+    assert (code, err.count("could not check")) == (0, 2)
+
+
+def test_members_whom_only_the_guard_keeps_stay_and_nobody_else_joins(admin):
+    bed = admin.bed
+    admin.create("application gate -n auth")
+    admin.apply()
+    bed.user("waiting", "team-b", groups=["lldap_strict_readonly"])
+    (admin.folder / READERS).unlink()
+    bed.delete("LldapGroup", "default--lldap-strict-readonly", "people")
+    wait(bed)
+    assert "to do: add apps" in admin.create("application chat -n apps")[2]
+    create_with_lldap(admin, "application wiki -n apps")
+    admin.apply()
+    wait(bed, 200)
+    assert readers(admin) == {"svc-gate", "svc-chat", "svc-wiki"}
+
+
+def test_two_applications_folders_get_one_file_of_the_built_in_group(admin, monkeypatch):
+    monkeypatch.chdir(admin.folder.parent)
+    admin.run("create application gate -n auth --output apps/gate")
+    err = admin.run("create application wiki -n apps --output apps/wiki")[2]
+    assert f"seems to be apps/gate/{READERS}" in err
+    assert len(list(admin.folder.parent.rglob("default--*"))) == 1
+
+
+def test_lists_formats_and_dry_runs_are_as_in_kubectl(admin):
+    admin.create("group a,b")
+    before = files(admin)
+    for flags, groups in {
+        "--group family,media --group x --dry-run=client -o yaml": ["family", "media", "x"],
+        "--group A,b --dry-run=server -o json": ["A,b"],
+        '--group "c,d",e, --dry-run -oyaml': ["c,d", "e"],
+    }.items():
+        _, out, err = admin.create(f"user c --email c@example.org {flags}")
+        assert yaml.safe_load(out)["spec"]["groups"] == groups
+        assert ("could not check" in err) == ("client" not in flags)
+    with pytest.raises(SystemExit):
+        admin.run("create group g --output", admin.folder / "g.yaml")
+    assert files(admin) == before
+
+
+def test_create_and_validate_warn_of_an_address_that_gets_no_mail(admin):
+    wrong = ("c@", "c", "@a.org", "c@mail.", "c@.org", "c@gmail", "c@a,org", "c@a.org,d@a.org")
+    for address in (*wrong, "o'c+1@bücher.example", "c@localhost", "c@${DOMAIN}"):
+        code, out, err = admin.run(f"create user c --dry-run=client --email {address}")
+        assert code == validate(out)[0] == 0
+        for said in (err, str(validate(out))):
+            assert ("cannot receive mail" in said) == (address in wrong), address

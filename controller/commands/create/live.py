@@ -1,0 +1,112 @@
+"""Reads for `create` what the cluster and lldap have, as far as they can be read."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Self
+
+from controller.access.grants import parse_record, stored_values
+from controller.access.specs import group_name_of, is_blank
+from controller.api import LLDAP_GROUP
+from controller.api.commands import folder_command
+from controller.api.reasons import Reason
+from controller.commands.connections import listed, whole_directory
+from controller.commands.migrate.report import Report, entry_words
+from controller.commands.servers import Servers
+from controller.configuration.config import ConfigError, CredentialsError
+from controller.configuration.rules import Rules
+from controller.harness import Resource, ready_of
+from controller.kubernetes.resource import instance_of
+from controller.ownership.binned import binned, describe_stay
+from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from informers import ApiFailure
+from lldap import LldapError, User
+from lldap.names import group_key
+
+
+@dataclass(slots=True)
+class Live:
+    """Holds the objects of the cluster, and the users and groups of lldap."""
+
+    instance: str
+    objects: list[Resource] = field(default_factory=list)
+    entries: list[Entry] = field(default_factory=list)
+    rules: Rules | None = None
+
+    @classmethod
+    def read(cls, servers: Servers, report: Report) -> Self:
+        """Read both servers, and report the one that cannot be read."""
+        live = cls(servers.setting("lldap_instance"))
+        try:
+            servers.use_operator()
+            live.instance = servers.setting("lldap_instance")
+            found = whole_directory(servers.client, servers.config.lldap_admin_username)
+            live.entries = [*found.users, *found.groups]
+            live.rules = servers.rules
+        except (ConfigError, CredentialsError, ApiFailure, LldapError) as error:
+            if not live.entries:
+                report.note(
+                    "could not check whether lldap has this name, which the object would take "
+                    f"over ({_why(error)})"
+                )
+        try:
+            for scope in (live.rules and live.rules.namespaces) or [None]:
+                live.objects += (each for _, each in listed(servers.rest, scope))
+        except (ConfigError, ApiFailure) as error:
+            report.note(f"could not check whether the cluster has this name ({_why(error)})")
+        return live
+
+    def group_names(self) -> set[str]:
+        """Return the names of all groups, as lldap compares them."""
+        declared = {claim_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
+        return declared | {name_of(each) for each in self.entries if not isinstance(each, User)}
+
+    def describe_namesakes(self, new: Resource) -> Iterator[str]:
+        """Say what has the name or the address of a new object, and what to do."""
+        name, address = claim_of(new), new.spec.get("email", "").lower()
+        for each in (each for each in self.objects if each.kind == new.kind):
+            is_ours = instance_of(each.raw) == self.instance
+            if each.key == new.key or (is_ours and claim_of(each) == name):
+                yield f"{each.kind} {each.key} has that name already. Choose another"
+        for entry in (each for each in self.entries if kind_of(each).kind == new.kind):
+            if (state := binned(entry)) and group_key(state.name) == name:
+                stay = describe_stay(entry, state)
+                yield f"{stay}. Choose another name, or apply its former file to restore it"
+            elif name_of(entry) == name:
+                adopt = folder_command("adopt", name, instance=self.instance)
+                yield (
+                    f"lldap has the {entry_words(entry)} already. Choose another name. If you "
+                    f"mean that very one, apply its former file, or write one with {adopt}"
+                )
+        for entry in self.entries:
+            if address and isinstance(entry, User) and entry.email.lower() == address:
+                yield f"lldap's {entry_words(entry)} has that address already. Choose another"
+
+    def built_in(self, name: str) -> Resource | None:
+        """Return the object of a built-in group by its name."""
+        served = (e for e in self.objects if ready_of(e.recorded).get("reason") == Reason.BUILT_IN)
+        return next((each for each in served if each.name == name), None)
+
+    def guarded_namespaces(self, group: Resource) -> set[str] | None:
+        """Return the namespaces whose accounts stay in a built-in group until it gets a list.
+
+        Return None if there may be some, and lldap's record of them cannot be read.
+        """
+        if not is_blank(group):
+            return set()
+        if self.rules is None:
+            asking = (e for e in self.objects if group_key(group_name_of(e)) == claim_of(group))
+            return None if any(each.namespace != group.namespace for each in asking) else set()
+        return {
+            reason.namespace
+            for user in self.entries
+            if isinstance(user, User)
+            for reason in parse_record(stored_values(user)).all_reasons()
+            if reason.shared
+            and reason.group_uuid == group.recorded.get("uuid")
+            and (reason.author is None or self.rules.answers_for(*reason.author))
+        }
+
+
+def _why(error: Exception) -> str:
+    cause = error.mistakes[0] if isinstance(error, ConfigError) else error
+    return str(cause).partition("\n")[0]
