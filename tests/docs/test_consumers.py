@@ -19,9 +19,11 @@ from tests.support.bed import Bed
 from tests.support.commandline import BedServers, parse
 from tests.support.docpages import DOCS, ROOT, blocks, pages
 from tests.support.docsetups import install
+from tests.support.lldap_session import log_in
 from tests.support.migration import apply_text
 
 GUIDE = DOCS / "guides/applications.md"
+RECIPES = (DOCS / "guides/application-recipes.md").read_text()
 FILTER_START = re.compile(r"\((?:[&|!]\(|(?:memberOf|objectClass|uid|mail)=)", re.IGNORECASE)
 PASSWORD_MODIFY = "1.3.6.1.4.1.4203.1.11.1"
 INSUFFICIENT_ACCESS = 50
@@ -63,7 +65,7 @@ def fill_in(query, login):
     """Fill in what the applications fill in, and the names of this lldap."""
     names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
     names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
-    names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login}
+    names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login, "%[1]s": login}
     for name, value in names.items():
         query = query.replace(name, value)
     return query
@@ -133,9 +135,39 @@ def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
 
 
 def test_each_recipe_has_a_filter_that_is_run():
-    lines = (DOCS / "guides/application-recipes.md").read_text().splitlines()
-    _, *rows = (each for each in lines if each.startswith("| "))
-    assert [any(f"`{each}`" in row for each in FILTERS) for row in rows] == [True] * 6
+    _, *sections = RECIPES.split("\n### ")
+    assert [any(each in section for each in FILTERS) for section in sections] == [True] * 6
+
+
+@pytest.mark.slow
+@needs_servers
+def test_the_filter_for_gitea_finds_a_person_by_address(site):
+    query = next(filters_in(RECIPES.partition("### Gitea")[2]))
+    assert list(site[1]._values(fill_in(query, "ann@example.org"), "uid")) == ["ann"]
+
+
+@pytest.mark.slow
+@needs_servers
+def test_a_person_can_change_cn_but_no_attribute_by_which_a_recipe_identifies_them(site):
+    bed, application, _ = site
+    rows = [line.split(" | ") for line in RECIPES.splitlines() if line.startswith("| [")]
+    assert [bool(re.match(r"`\w+`", row[2])) for row in rows] == [True] * 6
+    identifying = {name for row in rows for name in re.findall(r"`(\w+)`", row[2] + row[3])}
+    LldapAdmin(bed).make_user("ida", "ida@example.org")
+    assert application.set_password("ida", "what ida chose") == 0
+    session = log_in(bed.lldap, "ida", "what ida chose")
+
+    def read():
+        return {name: application._values("(uid=ida)", name) for name in {*identifying, "cn"}}
+
+    before = read()
+    assert all(before[name] for name in identifying)
+    schema = session.data("{schema {userSchema {attributes {name}}}}")["schema"]["userSchema"]
+    for name in identifying | {each["name"] for each in schema["attributes"]}:
+        user = {"id": "ida", "insertAttributes": [{"name": name, "value": ["boss"]}]}
+        session.send("mutation($u: UpdateUserInput!) {updateUser(user: $u) {ok}}", u=user)
+    assert {name for name, values in read().items() if values != before[name]} == {"cn"}
+    assert "cn" not in identifying
 
 
 @pytest.mark.slow
