@@ -63,7 +63,7 @@ nav:
   - Install:
       - Build the image: run/image.md
       - With Helm: run/helm.md
-      - With Kustomize: run/install.md
+      - With Kustomize or a raw manifest: run/install.md
       - The kubectl plugin: run/plugin.md
       - Settings: run/settings.md
   - Move in:
@@ -75,6 +75,7 @@ nav:
       - Monitoring: run/monitoring.md
       - Runbooks: run/runbooks/README.md
       - Backup and restore: run/backup.md
+      - Keep the Quick start's lldap: run/lldap.md
       - Nobody can log in: run/locked-out.md
       - Upgrade: run/upgrade.md
       - Uninstall: run/uninstall.md

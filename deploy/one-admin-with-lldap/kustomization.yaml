@@ -1,4 +1,5 @@
-# What docs/quickstart.md installs: ../one-admin, and an lldap with PostgreSQL to try it with.
+# Only for earlier releases: see ../README.md.
+# ../one-admin, and an lldap with PostgreSQL to try it with.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

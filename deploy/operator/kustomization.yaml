@@ -4,7 +4,7 @@
 #       namespace: lldap-operator
 #       behavior: merge
 #       literals: [LLDAP_URL=https://lldap.example.org]
-# The Secret lldap-operator (keys password, hash-key) is made by hand: see docs/run/install.md.
+# The Secret lldap-operator (keys password, hash-key) is made by hand: see docs/start.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 labels:

@@ -1,3 +1,4 @@
+# Only for earlier releases: see ../README.md.
 # ../all-in-one, with generated passwords switched on.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -30,8 +30,8 @@ def operator_of(manifests):
 
 
 def test_the_folders_are_those_of_the_page():
-    page = (DEPLOY.parent / "docs/run/install.md").read_text()
-    named = set(re.findall(r"`([a-z/-]+)`", page.partition("\n## All folders")[2]))
+    page = (DEPLOY / "README.md").read_text()
+    named = set(re.findall(r"`([a-z/-]+)`", page))
     assert set(FOLDERS) <= named, "each folder has a row"
     assert all((DEPLOY / name).is_dir() for name in named)
 

@@ -2,18 +2,27 @@
 
 import re
 import shutil
-import subprocess
 from shlex import quote
 
 import pytest
 
 from lldap.opaque import Argon2
 from tests.docs.test_inline import kubectl_commands
-from tests.docs.test_start import APPLY_AGAIN, BACK_OUT, EXPORT, START
+from tests.docs.test_start import (
+    ADD_PEOPLE,
+    ADOPT,
+    APPLY_AGAIN,
+    BACK_OUT,
+    INSTALLERS,
+    QUICK_START,
+    README,
+    START,
+    WITH_HELM,
+)
 from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import DOCS, blocks
 from tests.support.docsetups import make_family, own_password
 from tests.support.helm import CHART, HELM, NO_HELM, is_helm_3
 from tests.support.lldap_session import log_in
@@ -31,7 +40,6 @@ PAGES = [
 FIRST_PASSWORD = (
     "kubectl -n people get secret alice-password -o jsonpath={.data.password} | base64 -d"
 )
-READ_PASSWORD = "kubectl -n lldap get secret lldap -o jsonpath={.data.admin-password} | base64 -d"
 HELM_PAGE, SWITCH = DOCS / "run/helm.md", "## Switch to Helm"
 OBJECTS = "kubectl get lldap -A -o jsonpath={..metadata.uid}"
 WHAT_STAYS = "kubectl get -A -o name namespaces,secrets,statefulsets,services"
@@ -44,37 +52,59 @@ def reader(tmp_path):
         yield walk
 
 
+def install(reader, installer):
+    page, part = INSTALLERS[installer]
+    reader.go(START, stop=WITH_HELM)
+    reader.go(page, **part)
+
+
+def follow_readme(reader):
+    reader.go(README)
+    for name in ("dana", "erik"):
+        password = run(reader, FIRST_PASSWORD.replace("alice", name))
+        assert reader.nodes.lldap.login(name, password) == 200
+
+
 def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):
     assert {DOCS / page for page in (*PAGES, "run/helm.md", "start.md")} == ON_A_CLUSTER
-    start, trouble, uninstall, *again = (DOCS / page for page in PAGES)
-    reader.go(start)
+    _, trouble, uninstall, _, *again = (DOCS / page for page in PAGES)
+    run(reader, "kubectl create namespace auth")
+    reader.shell.replacements |= {"PASSWORD=$(": "export PASSWORD=$(", "read -rs PASSWORD\n": ""}
+    reader.go(QUICK_START, stop=ADD_PEOPLE)
+    install(reader, "raw manifest")
+    reader.go(QUICK_START, start=ADD_PEOPLE)
     lldap, password = reader.nodes.lldap, run(reader, FIRST_PASSWORD)
-    assert lldap.login("alice", password) == 200
+    assert log_in(lldap.lldap, "alice", password).rights() == "admin"
+    follow_readme(reader)
     reader.go(trouble)
-    save_release(reader)
     run_what_sentences_name(reader)
     before = run(reader, WHAT_STAYS)
     reader.go(uninstall)
     assert lldap.login("alice", password) == 200, "the uninstall took somebody away"
     assert run(reader, WHAT_STAYS) == before
     assert "lldap-operator" not in run(reader, WHAT_GOES)
-    reader.shell.typed = run(reader, READ_PASSWORD)
     run(reader, "kubectl delete namespace lldap-operator people")
+    install(reader, "Kustomize")
+    reader.go(DOCS / "run/install.md", start="## Settings in Git")
     for page in again:
         reader.go(page)
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_two_releases_of_the_chart_come_and_go(reader):
-    reader.go(START, stop=EXPORT)
+    install(reader, "Helm")
+    make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
+    follow_readme(reader)
     reader.go(HELM_PAGE, stop=SWITCH)
     left = run(reader, "kubectl -n lldap-operator get -o name secrets,deployments")
     assert left.split() == ["secret/lldap-operator"]
 
 
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
-    reader.go(DOCS / "quickstart.md")
+def test_helm_takes_over_from_kustomize_and_upgrades_later(reader):
+    install(reader, "Kustomize")
+    make_family(reader.nodes.lldap.lldap, Argon2(permits=1))
+    follow_readme(reader)
     before = run(reader, OBJECTS), reader.nodes.lldap.directory()
     (values,) = (block for block in blocks(START) if block.file)
     (reader.shell.folder / values.file).write_text(values.text)
@@ -101,10 +131,10 @@ def test_helm_takes_over_from_the_quick_start_and_upgrades_later(reader):
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_one_admin_moves_in_loses_each_namespace_and_backs_out(reader):
     run(reader, "kubectl create namespace auth")
-    reader.go(START, stop=EXPORT)
+    reader.go(START, stop=ADOPT)
     lldap = reader.nodes.lldap
     make_family(lldap.lldap, Argon2(permits=1))
-    reader.go(START, start=EXPORT, stop=BACK_OUT)
+    reader.go(START, start=ADOPT, stop=BACK_OUT)
     run(reader, "kubectl delete namespace people --timeout=60s")
     run(reader, APPLY_AGAIN)
     run(reader, "until kubectl -n people get lldapgroup/default--lldap-admin; do sleep 0.2; done")
@@ -113,17 +143,12 @@ def test_one_admin_moves_in_loses_each_namespace_and_backs_out(reader):
     run(reader, "kubectl delete namespace lldap-operator --timeout=60s")
     reader.nodes.look()
     reader.shell.replacements["kubectl create namespace people\n"] = ""
-    reader.go(START, stop=EXPORT)
+    reader.go(START, stop=ADOPT)
     assert "nothing is wrong" in run(reader, "kubectl lldap doctor")
     reader.go(START, start=BACK_OUT)
+    reader.go(HELM_PAGE, start="## Uninstall", stop=SWITCH)
     assert "lldap-operator" not in run(reader, WHAT_GOES)
     assert log_in(lldap.lldap, "alice", own_password("alice")).rights() == "admin"
-
-
-def save_release(reader):
-    made = subprocess.check_output(["make", "-n", "release"], cwd=ROOT, text=True)
-    (recipe,) = (line for line in made.splitlines() if "install.yaml" in line)
-    run(reader, recipe.replace("dist/", ""))
 
 
 def run_what_sentences_name(reader):

@@ -15,6 +15,7 @@ OUTSIDE = re.compile(r"https?://")
 LOADED = re.compile(r"""<(?:(?:script|img|iframe)[^>]* src|link[^>]* href)=["']?([^"' >]+)""")
 # Documents of the repository that people read beside the site.
 BESIDE = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")]
+BESIDE.append(ROOT / "deploy/README.md")
 KNOWN_HOSTS = {
     "github.com/lldap/lldap",
     "github.com/stakater/Reloader",

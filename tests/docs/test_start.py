@@ -1,13 +1,16 @@
 """The pages that bring in an existing lldap do no harm, alone or together."""
 
+import html
 import itertools
 import re
 
 import pytest
+import yaml
 
 from lldap.opaque import Argon2
 from sandbox.lldap.server import Lldap
 from tests.docs.household import START, authelia_values, household
+from tests.docs.picture import PICTURE, SHOWN
 from tests.docs.test_consumers import GUIDE, guide_block, manifests_of_authelia
 from tests.docs.test_walks import Reader
 from tests.support.bed import ADMIN_PASSWORD, Bed
@@ -19,13 +22,24 @@ from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.migration import VIRTUAL, apply_text
 
-EXPORT, ADD, BACK_OUT = "## 2. Export", "## 5. Add a person", "## Back out"
+ADOPT, ADD, BACK_OUT = "## 2. Adopt", "## 5. Add a person", "## Back out"
+WITH_HELM, REMOVE = "### With Helm", "### Remove the operator"
+QUICK_START, ADD_PEOPLE = DOCS / "quickstart.md", "## 3. Add your people"
+README = DOCS.parent / "README.md"
+INSTALLERS = {
+    "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
+    "Kustomize": (DOCS / "run/install.md", {"stop": "## Raw manifest"}),
+    "raw manifest": (
+        DOCS / "run/install.md",
+        {"start": "## Raw manifest", "stop": "## Settings in Git"},
+    ),
+}
 (APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 MOVE_IN = DOCS / "move/from-lldap.md"
 
 
 STEPS = {
-    "start": lambda reader: reader.go(START, start=EXPORT, stop=BACK_OUT),
+    "start": lambda reader: reader.go(START, start=ADOPT, stop=BACK_OUT),
     "applications": lambda reader: reader.go(GUIDE, stop=after_the_steps(GUIDE)),
     "move-in": lambda reader: reader.go(MOVE_IN, stop=after_the_steps(MOVE_IN)),
 }
@@ -37,16 +51,32 @@ def after_the_steps(page):
     return re.search(r"^## \d.*?^(## \D[^\n]*)", page.read_text(), re.MULTILINE | re.DOTALL)[1]
 
 
-def test_twelve_commands_and_no_word_of_tenants_lead_to_a_connected_authelia():
-    text = START.read_text()
-    end = text.splitlines().index(ADD)
-    typed = "".join(b.text for b in blocks(START) if b.language == "sh" and b.line < end)
-    typed, values = re.subn(r"--from-file=[\w-]+=<\([^;&)]*\)", "", typed.replace("\\\n", ""))
-    assert values == 2, "only the Secret's two values come from other programs"
+def commands_of(page, stop=""):
+    lines = page.read_text().splitlines()
+    end = lines.index(stop) if stop else len(lines)
+    run = (b for b in blocks(page) if b.language == "sh" and not b.not_run and b.line < end)
+    typed = "".join(block.text for block in run).replace("\\\n", "")
+    typed = re.sub(r"=[<$]\((openssl|printf) [^;&)]*\)", "", typed)  # These are a Secret's values.
     assert not re.search(r"[;&|`(]", typed), "each line is one command"
-    commands = [*typed.splitlines(), "the upgrade of Authelia's chart"]
-    assert len(commands) <= 12
-    assert not re.search("invit|instance|successor", text, re.IGNORECASE)
+    return typed.splitlines()
+
+
+def test_twelve_commands_and_no_word_of_tenants_lead_to_a_connected_authelia():
+    assert len([*commands_of(START, ADD), "the upgrade of Authelia's chart"]) <= 12
+    assert not re.search("invit|instance|successor", START.read_text(), re.IGNORECASE)
+
+
+def test_twenty_commands_lead_from_no_image_and_no_lldap_to_three_people_and_authelia():
+    commands = commands_of(DOCS / "run/image.md") + commands_of(QUICK_START)
+    commands += [*commands_of(START, ADOPT), "the upgrade of Authelia's chart"]
+    commands.remove("read -rs PASSWORD")
+    assert sum(each.startswith("kubectl lldap password ") for each in commands) == 3
+    assert len(commands) <= 20
+
+
+def test_the_picture_shows_the_commands_of_the_readme():
+    drawn = " ".join(html.unescape(re.sub("<[^>]*>", "", PICTURE.read_text())).split())
+    assert [each for each in SHOWN if each not in drawn] == [], "run make picture"
 
 
 def test_the_start_page_and_the_application_guide_tell_authelia_the_same():
@@ -64,8 +94,10 @@ def test_a_reader_sees_what_the_start_page_shows(tmp_path):
         bed.admin.post(path, document)
     with walk(tmp_path, setup="one admin", bed=bed) as started:
         reader = Reader(started.bed, started.shell)
-        reader.go(START, start=EXPORT, stop=ADD)
-        assert (reader.shell.folder / "accounts/people/users/bob.yaml").exists()
+        reader.go(START, start=ADOPT, stop=ADD)
+        written = (reader.shell.folder / "accounts/people/users/bob.yaml").read_text()
+        (shown,) = (block.text for block in blocks(START) if "username: bob" in block.text)
+        assert yaml.safe_load(written) == yaml.safe_load(shown)
         reader.go(START, start=ADD, stop=BACK_OUT)
 
 
@@ -90,10 +122,11 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
 @pytest.mark.timeout(400)
 @needs_kubectl
 def test_backing_out_leaves_lldap_as_it_was(tmp_path):
-    (back_out,) = (block for block in blocks(START) if "helm uninstall" in block.text)
+    (back_out,) = (block for block in blocks(START) if "get crd" in block.text)
     with household(tmp_path) as reader:
-        reader.go(START, start=EXPORT, stop=ADD)
-        reader.run(back_out.text.splitlines()[0])
+        reader.go(START, start=ADOPT, stop=ADD)
+        assert reader.bed.get("LldapUser", "bob", "people")["spec"]["deletionPolicy"] == "Delete"
+        reader.run(back_out.text)
         admin = reader.admin
         admin.delete_user("svc-authelia")
         for target, schema in admin.directory()["schema"].items():
@@ -102,6 +135,17 @@ def test_backing_out_leaves_lldap_as_it_was(tmp_path):
                 if name.startswith("kubernetes-"):
                     admin.ask(f'mutation {{delete{kind}Attribute(name: "{name}") {{ok}}}}')
         assert admin.directory() == reader.at_first
+
+
+@pytest.mark.slow
+@needs_kubectl
+def test_a_person_who_is_no_longer_managed_keeps_her_password_and_groups(tmp_path):
+    with household(tmp_path) as reader:
+        reader.go(START, start=ADOPT, stop=REMOVE)
+        assert not reader.bed.exists("LldapUser", "carol", "people")
+        reader.bed.run(1200, step=120)
+        assert "carol" in reader.passwords
+        reader.assert_unharmed("after the deletion delay")
 
 
 def test_an_installation_changes_to_the_setup_for_one_admin_as_the_settings_page_says():

@@ -115,6 +115,8 @@ class Site(RealLldapBed):
                 "LLDAP_LDAP_URL": f"ldap://127.0.0.1:{self.server.ldap_port}",
                 "LLDAP_BASE_DN": BASE,
             }
+            if " disable " in line and "--yes" not in line:
+                line += " --yes"  # This process has no terminal on which to answer.
             ended, said = oneadmin.command(self, *shlex.split(line)[2:], environ=environ)
         else:
             ended, said = self.shell.run(line, self.step if operator else self.api.step)
@@ -126,12 +128,10 @@ class Site(RealLldapBed):
     def follow_page(self):
         """Follow the steps after the install."""
         lines = START.read_text().splitlines()
-        steps = range(lines.index("## 2. Export"), lines.index("## What deleting a file does"))
+        steps = range(lines.index("## 2. Adopt"), lines.index("## What deleting a file does"))
         for block in (each for each in blocks(START) if each.line in steps):
-            if block.edited_file:
-                self.edit(block.edited_file, **yaml.safe_load(block.text)["spec"])
-            elif block.language == "sh":
-                for line in block.text.splitlines():
+            if block.language == "sh":
+                for line in block.text.replace("\\\n", "").splitlines():
                     self.type(line, block.exit_code)
         self.set_password("carol", own_password("carol"))
         self.restart_authelia()

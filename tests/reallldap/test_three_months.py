@@ -54,7 +54,7 @@ def a_member_and_a_person_are_added_in_the_web_ui(site):
         site.web_ui.add(user, group_id(site, "wiki"))
     site.wait(90)
     assert "wiki" in site.type("kubectl lldap access --user person20")
-    assert "users/dave.yaml" in site.type(line_of_page("export"))
+    assert "users/dave.yaml" in site.type(line_of_page("adopt"))
     site.type(APPLY)
     assert site.groups("dave") == site.groups("person20") == {"wiki"}
 

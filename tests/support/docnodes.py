@@ -18,6 +18,7 @@ from tests.support.live import LiveLldap, Replica
 HOME = "lldap-operator"
 PODS = f"/api/v1/namespaces/{HOME}/pods"
 DEPLOYMENT = f"/apis/apps/v1/namespaces/{HOME}/deployments/{HOME}"
+LLDAP = "/apis/apps/v1/namespaces/lldap/deployments/lldap"
 REPLICA_SETS = f"/apis/apps/v1/namespaces/{HOME}/replicasets"
 POD = "lldap-operator-0"
 LOOK_SECONDS = 0.3
@@ -46,6 +47,8 @@ class Nodes:
     def look(self):
         """Start or stop what the API server says by now."""
         api = self._api
+        if (server := api.call("GET", LLDAP)).ok:
+            _report_rolled_out(api, server.body, LLDAP)
         answer = api.call("GET", DEPLOYMENT)
         wanted = _has_replicas(answer) and self._secret(api, HOME, HOME)
         uid = answer.body["metadata"]["uid"] if wanted else None
@@ -105,7 +108,7 @@ def _settings(api):
     (container,) = api.call("GET", DEPLOYMENT).body["spec"]["template"]["spec"]["containers"]
     name = container["envFrom"][0]["configMapRef"]["name"]
     data = api.call("GET", f"/api/v1/namespaces/{HOME}/configmaps/{name}").body["data"]
-    return {variable: data[variable] for variable in data.keys() & ONE_ADMIN}
+    return {variable: data[variable] for variable in data.keys() & {*ONE_ADMIN, "LLDAP_CLUSTER_ID"}}
 
 
 def _has_replicas(answer):
@@ -113,12 +116,13 @@ def _has_replicas(answer):
     return is_there and answer.body["spec"]["replicas"] > 0
 
 
-def _report_rolled_out(api, deployment):
+def _report_rolled_out(api, deployment, path=DEPLOYMENT):
     """Write the status that `kubectl rollout status` and `helm --wait` wait for."""
     generation = deployment["metadata"]["generation"]
     if deployment["status"].get("observedGeneration") == generation:
         return
-    _report_replica_set(api, deployment)
+    if path == DEPLOYMENT:
+        _report_replica_set(api, deployment)
     counts = ("replicas", "updatedReplicas", "readyReplicas", "availableReplicas")
     status = dict.fromkeys(counts, deployment["spec"]["replicas"])
     status["observedGeneration"] = generation
@@ -126,7 +130,7 @@ def _report_rolled_out(api, deployment):
         {"type": "Available", "status": "True"},
         {"type": "Progressing", "status": "True", "reason": "NewReplicaSetAvailable"},
     ]
-    answer = api.call("PUT", f"{DEPLOYMENT}/status", {**deployment, "status": status})
+    answer = api.call("PUT", f"{path}/status", {**deployment, "status": status})
     assert answer.status in {200, 404, 409}, answer.body
 
 
