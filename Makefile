@@ -120,6 +120,9 @@ mutants: $(STAMP) ## small errors put into the product, an hour and more; PATHS=
 docs: $(STAMP) ## the site of docs/, strictly, into build/site
 	$(BIN)/mkdocs build --strict
 
+picture: $(STAMP) ## the README's terminal, from a run of its example (needs kubectl)
+	$(BIN)/python -m tests.docs.picture
+
 generate: $(STAMP) ## write again what the code can generate: CRDs, reference pages
 	$(BIN)/python -m controller.commands.generate
 
@@ -145,10 +148,10 @@ BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap
 HELM = helm=$$($(PYTHON) -m tests.tools.helm) && "$$helm"
 CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 
-release: $(STAMP) ## what a release consists of, into dist/: wheel, image, install.yaml, chart, schemas, notes, checksums
+release: $(STAMP) ## what a release consists of, into dist/: wheel, image, raw manifests, chart, schemas, notes, checksums
 	rm -rf dist && mkdir dist
 	$(BIN)/python -m pip wheel --quiet --disable-pip-version-check --no-deps --no-build-isolation --wheel-dir dist .
-	cp deploy/install.yaml dist/install.yaml
+	cp deploy/install*.yaml dist
 	$(HELM) package deploy/chart --destination dist
 	$(BIN)/python -m controller.commands.generate --schemas dist
 	awk '/^## / && ++sections > 1 {exit} sections' CHANGELOG.md > dist/notes.md
@@ -158,20 +161,27 @@ release: $(STAMP) ## what a release consists of, into dist/: wheel, image, insta
 # A registry takes only lower case, and the name of an account on GitHub may have capitals.
 TARGET = $(shell printf %s '$(REGISTRY)' | tr A-Z a-z | sed 's|/*$$||')
 DIGEST = $$(cat build/publish/digest)
+# Where the notes tell users to get the files of dist/.
+DOWNLOADS = $(if $(GITHUB_REPOSITORY),$(GITHUB_SERVER_URL)/$(GITHUB_REPOSITORY)/releases/download/v$(VERSION),file://$(CURDIR)/dist)
 
-check-publish: ## whether REGISTRY= and TAG= fit, before anything is built
+check-publish: check-target check-released ## whether REGISTRY= and TAG= fit and all new names are recorded, before anything is built
+
+check-released: $(STAMP)
+	@$(BIN)/python -m tests.released --check
+
+check-target:
 	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/releases.md" >&2; exit 2; }
 	@test "$${TAG:-v$(VERSION)}" = "v$(VERSION)" || { echo "the tag $$TAG is not v$(VERSION), the version in controller/version.py" >&2; exit 2; }
 
-publish: check-publish ## build a release, and push its image and chart; REGISTRY=HOST/PATH, PLAIN_HTTP=1 (needs skopeo)
+publish: check-publish ## build a release, and push its image and chart; REGISTRY=HOST/PATH, DOWNLOADS=URL, PLAIN_HTTP=1 (needs skopeo)
 	@command -v skopeo >/dev/null || { echo "make publish pushes the image with skopeo: install it" >&2; exit 2; }
 	$(MAKE) release
 	rm -rf build/publish && mkdir -p build/publish && cp -R deploy/chart build/publish/chart
 	skopeo copy --all $(if $(PLAIN_HTTP),--dest-tls-verify=false) --digestfile build/publish/digest oci-archive:$(IMAGE) docker://$(TARGET)/lldap-operator:$(VERSION)
 	sed -e 's|^  repository: lldap-operator$$|  repository: $(TARGET)/lldap-operator|' -e "s|^  digest: \"\"$$|  digest: $(DIGEST)|" deploy/chart/values.yaml > build/publish/chart/values.yaml
-	sed "s|image: lldap-operator:$(VERSION)$$|image: $(TARGET)/lldap-operator:$(VERSION)@$(DIGEST)|" dist/install.yaml > build/publish/install.yaml
-	grep -q "$(DIGEST)" build/publish/chart/values.yaml && grep -q "$(DIGEST)" build/publish/install.yaml
-	mv build/publish/install.yaml dist
+	for file in install.yaml install-one-admin.yaml; do sed "s|image: lldap-operator:$(VERSION)$$|image: $(TARGET)/lldap-operator:$(VERSION)@$(DIGEST)|" deploy/$$file > dist/$$file; done
+	for file in build/publish/chart/values.yaml dist/install*.yaml; do grep -q "$(DIGEST)" $$file || exit; done
+	sed -e 's|@REGISTRY@|$(TARGET)|' -e 's|@DOWNLOADS@|$(DOWNLOADS:%/=%)|' -e 's|@VERSION@|$(VERSION)|' -e 's|@HELM_FLAGS@|$(if $(PLAIN_HTTP), --plain-http)|' .github/release-notes.md >> dist/notes.md
 	$(HELM) package build/publish/chart --destination dist
 	$(CHECKSUMS)
 	$(HELM) push $(if $(PLAIN_HTTP),--plain-http) dist/lldap-operator-$(VERSION).tgz oci://$(TARGET)/charts

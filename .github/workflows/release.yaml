@@ -1,21 +1,21 @@
-# Needs the repository variable REGISTRY_HOST: see docs/releases.md.
+# Publishes a tag: see docs/releases.md.
 name: Release
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
 permissions:
   contents: read
+env:
+  REGISTRY_HOST: ${{ vars.REGISTRY_HOST || 'ghcr.io' }}
 jobs:
   check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
-    env:
-      REGISTRY: ${{ vars.REGISTRY_HOST }}/${{ github.repository_owner }}
+    timeout-minutes: 15
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: make check-publish TAG="$GITHUB_REF_NAME"
+      - run: make check-publish REGISTRY="$REGISTRY_HOST/$GITHUB_REPOSITORY_OWNER" TAG="$GITHUB_REF_NAME"
   test:
     needs: check
     uses: ./.github/workflows/test.yaml
@@ -26,8 +26,6 @@ jobs:
     permissions:
       contents: write # for the release
       packages: write # for the image and the chart
-    env:
-      REGISTRY: ${{ vars.REGISTRY_HOST }}/${{ github.repository_owner }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -36,10 +34,10 @@ jobs:
       - uses: docker/setup-buildx-action@37fe631027851001ddb9b187196cc803df7f5f0e # v4.3.0
       - uses: docker/login-action@4907a6ddec9925e35a0a9e82d7399ccc52663121 # v4.1.0
         with:
-          registry: ${{ vars.REGISTRY_HOST }}
+          registry: ${{ env.REGISTRY_HOST }}
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - run: make publish TAG="$GITHUB_REF_NAME"
+      - run: make publish REGISTRY="$REGISTRY_HOST/$GITHUB_REPOSITORY_OWNER" TAG="$GITHUB_REF_NAME"
       - run: make github-release
         env:
           GH_TOKEN: ${{ github.token }}
