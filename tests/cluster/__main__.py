@@ -2,7 +2,7 @@
 
 CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
 to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
-five releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
+six releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
 also docker-registry and skopeo.
 """
 
@@ -33,12 +33,12 @@ from tests.cluster.population import (
     program,
     user,
 )
-from tests.cluster.publishing import publish_and_install
-from tests.cluster.start import Reader
+from tests.cluster.start import FirstSteps
 from tests.support.docpages import DOCS, blocks
 
 FIRST_RELEASE, SECOND_RELEASE = "8d090c2", "1edcd8c"
-THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE = "84e69db", "44dfce0", "c27e831e"
+THIRD_RELEASE, FOURTH_RELEASE = "84e69db", "44dfce0"
+FIFTH_RELEASE, LAST_RELEASE = "c27e831e", "8840caab"
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap")
 AUTHELIA, DEPLOYMENT = (
@@ -67,6 +67,7 @@ class Walk:
         self.shared = Installation(place, SHARED)
         self.plugin = PluginCases(place, self.lldap, self.people, self.operator)
         self.chores = Chores(place, self.lldap, self.people, self.plugin.laptop)
+        self.first_steps = FirstSteps(place)
         self.was_empty = False
         self.uuid_in_the_bin = ""
 
@@ -91,14 +92,6 @@ class Walk:
         keys = ("jwt-secret", "key-seed", "postgres-password")
         server.create_secret("admin-password", self.password, *keys)
         server.wait_rolled_out()
-
-    def start_page(self):
-        self.place.apply("-k", "deploy/lldap")
-        self.create_lldap_secret()
-        seen = Reader(self.place, self.lldap).follow_page()
-        self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
-        self.place.free_volume()
-        return seen
 
     def first_release(self):
         """Installed by a plain `kubectl apply`."""
@@ -247,7 +240,7 @@ class Walk:
 
     def last_release(self):
         """Upgraded release by release, and then a person and a group go to the recycle bin."""
-        for release in (FOURTH_RELEASE, LAST_RELEASE):
+        for release in (FOURTH_RELEASE, FIFTH_RELEASE, LAST_RELEASE):
             with self.people.access_stays(), self.checkout(release) as source:
                 self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
         self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))
@@ -391,14 +384,6 @@ class Walk:
         assert self.lldap.content()["svc-authelia"].groups == ["lldap_password_manager"]
         return f"CRDs, objects, namespace, {kept}"
 
-    def publish(self):
-        def exercise():
-            self.people.declare(*person("published", groups=["chart"]))
-            assert self.lldap.login("published", "password of published")
-            return "a new person logs in"
-
-        return publish_and_install(self.shared, self.place, exercise)
-
     def close(self):
         """Take away all that the test brought, wherever it ended."""
         try:
@@ -408,6 +393,7 @@ class Walk:
                 self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
                 self.place.free_volume()
         finally:
+            self.first_steps.close()
             self.plugin.laptop.close()
             self.place.close()
         return "the cluster is as it was"
@@ -432,7 +418,10 @@ def main():
     rows = []
     for name, step in [
         ("make release", test.start),
-        ("start with your lldap", test.start_page),
+        ("quick start", test.first_steps.quick_start),
+        ("three installers", test.first_steps.installers),
+        ("start page and rebuild", test.first_steps.start_page),
+        ("publish and install", test.first_steps.release_notes),
         (f"install {FIRST_RELEASE}", test.first_release),
         (f"upgrade from {FIRST_RELEASE}", test.upgrade_first),
         ("what the image holds", test.image),
@@ -461,7 +450,6 @@ def main():
         ("helm upgrade", test.helm_upgrade),
         ("helm, second instance", test.helm_second_instance),
         ("helm uninstall", test.helm_uninstall),
-        ("publish and install", test.publish),
     ]:
         rows.append(row(name, step))
         if rows[-1][1].startswith("FAILED"):

@@ -16,6 +16,7 @@ from controller.process.clock import SystemClock
 from controller.version import VERSION
 from lldap.opaque import Argon2, Version
 from tests.reallldap.bed import RealLldap
+from tests.reallldap.ldap import Ldap
 from tests.support.kustomize import KUBECTL, ROOT
 from tests.support.lldap_session import log_in
 
@@ -153,6 +154,14 @@ class OwnCluster(Place):
         container = f'{labels},labels."io.kubernetes.container.name"==operator'
         self._settings(f"client tasks kill -s KILL $(client containers ls -q '{container}')")
 
+    def rebuild(self):
+        """Lose all of the cluster but the volume of lldap's database, and make a new one."""
+        run(str(self._folder / "down"))
+        saved = (self._work / "volume").rename(self._work / "saved-volume")
+        run(str(self._folder / "down"), "--all")
+        saved.rename(self._work / "volume")
+        run(str(self._folder / "up"), str(ROOT))
+
     def stop_api_server(self):
         self._settings("stop apiserver KILL")
 
@@ -186,8 +195,9 @@ class Account(NamedTuple):
 class Lldap:
     """lldap as a person reaches it, by its page's address."""
 
-    def __init__(self, place, password):
+    def __init__(self, place, password, admin="admin"):
         self._place = place
+        self._admin = admin
         self._password = password
 
     def login(self, user, password):
@@ -203,7 +213,7 @@ class Lldap:
 
     def _graphql(self, query):
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
-            headers = {"authorization": f"Bearer {self._token(url, 'admin', self._password)}"}
+            headers = {"authorization": f"Bearer {self._token(url, self._admin, self._password)}"}
             answer = requests.post(
                 f"{url}/api/graphql", json={"query": query}, headers=headers, timeout=60
             )
@@ -224,12 +234,23 @@ class Lldap:
         self._graphql(f"mutation{{createUser(user:{{{fields}}}){{id}}}}")
         self.set_password(user, password)
 
+    def delete_user(self, user):
+        self._graphql(f'mutation{{deleteUser(userId:"{user}"){{ok}}}}')
+
+    def binds(self, dn, password):
+        with (
+            self._place.forwarded("lldap", "service/lldap", 3890) as url,
+            closing(Ldap(int(url.rpartition(":")[2]))) as ldap,
+        ):
+            ldap._client.bind_simple(dn, password)
+            return ldap._exchange()[-1].result.result_code.value == 0
+
     def set_password(self, user, password):
         with (
             self._place.forwarded("lldap", "service/lldap", 17170) as url,
             closing(RealLldap(url, SystemClock())) as server,
         ):
-            session = log_in(server, "admin", self._password)
+            session = log_in(server, self._admin, self._password)
             assert session.register(user, password, Version.V0_7, Argon2(permits=1)) == (200, 200)
 
     def add_group(self, group):

@@ -1,22 +1,24 @@
-"""`make publish` into a real registry on loopback, and an install from what was pushed."""
+"""`make publish` into a real registry on loopback, beside a web server for the files."""
 
 import json
 import shutil
 import socket
 import subprocess
 import tempfile
+import threading
 from contextlib import ExitStack, contextmanager
+from functools import partial
+from http.server import HTTPServer, SimpleHTTPRequestHandler
 from pathlib import Path
 
 import yaml
 
 from controller.version import VERSION
 from tests.cluster.installation import NAME
-from tests.cluster.place import OwnCluster, run, wait
+from tests.cluster.place import run, wait
 from tests.support.docpages import DOCS, ROOT, blocks
-from tests.tools import helm
 
-PUBLISH, INSTALL = (block.text for block in blocks(DOCS / "releases.md") if block.language == "sh")
+(PUBLISH,) = (block.text for block in blocks(DOCS / "releases.md") if block.language == "sh")
 
 
 @contextmanager
@@ -43,30 +45,30 @@ def registry(place):
         yield f"localhost:{port}"
 
 
-def publish_and_install(operator, place, exercise):
-    """Without a Docker engine, the image that the cluster has built takes the place of buildx's."""
-    if not isinstance(place, OwnCluster):
-        return "not tried: needs CLUSTER"
+@contextmanager
+def downloads():
+    handler = partial(SimpleHTTPRequestHandler, directory=ROOT / "dist")
+    with HTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
+
+
+@contextmanager
+def publish(place):
+    """Yield the pushed image. No Docker engine is needed, because the cluster has built it."""
     assert shutil.which("docker-registry"), "install Debian's docker-registry and skopeo"
-    with registry(place) as host:
+    with registry(place) as host, downloads() as url:
         build = f"skopeo copy docker-archive:{place.archive(VERSION)} oci-archive:\\$(IMAGE)"
         command = PUBLISH.replace("registry.example.org/team", f"{host}/Team/").strip()
-        run("bash", "-ec", f'{command} PLAIN_HTTP=1 BUILD_IMAGE="{build}"')
+        # Between releases, the new names are not recorded yet.
+        command += " --old-file=check-released"
+        run("bash", "-ec", f'{command} DOWNLOADS={url} PLAIN_HTTP=1 BUILD_IMAGE="{build}"')
         tagged = f"{host}/team/{NAME}:{VERSION}"
         found = run("skopeo", "inspect", "--tls-verify=false", f"docker://{tagged}")
         image = f"{tagged}@{json.loads(found)['Digest']}"
         assert f"image: {image}\n" in (ROOT / "dist" / "install.yaml").read_text()
         run("sh", "-ec", "cd dist && sha256sum --check SHA256SUMS")
-        command = (
-            INSTALL.replace("registry.example.org", host)
-            .replace("https://lldap.example.org", "http://lldap.lldap.svc:17170")
-            .replace(f"--namespace {NAME}", f"--namespace {operator.namespace}")
-            .replace("helm ", f"{helm.find()} ")
-        )
-        place.shell(f"cd /; {command.strip()} --plain-http")
-        operator.wait_rolled_out()
-        pods = place.get("-n", operator.namespace, "pods")["items"]
-        assert {pod["spec"]["containers"][0]["image"] for pod in pods} == {image}
-        assert f'Successfully pulled image "{image}"' in operator.kubectl("get", "events")
-        seen = exercise()
-    return f"the node pulled the image by its digest; {seen}"
+        yield image

@@ -1,101 +1,228 @@
-"""docs/start.md as its reader follows it: in a copy of the checkout, on an lldap full of people."""
+"""Each way into the product as its reader follows it, from an empty cluster to an empty cluster."""
 
-import os
-import shlex
+import re
+import secrets
 import tempfile
+import textwrap
+import time
+from contextlib import contextmanager
 from pathlib import Path
 
-from tests.cluster.installation import NAME, Installation
-from tests.cluster.place import run, wait
-from tests.support.docpages import DOCS, blocks
-from tests.support.docshell import shows
-from tests.tools import helm
+import requests
 
-PAGE = DOCS / "start.md"
+from tests.cluster.installation import BASE_DN, NAME, Installation
+from tests.cluster.place import Lldap, OwnCluster, wait
+from tests.cluster.publishing import publish
+from tests.cluster.reader import Reader
+from tests.docs.test_start import (
+    ADD_PEOPLE,
+    ADOPT,
+    BACK_OUT,
+    INSTALLERS,
+    QUICK_START,
+    README,
+    START,
+    WITH_HELM,
+)
+from tests.support.docpages import DOCS, ROOT, blocks
+
 HAND_MADE = {
     "kubernetes": ["lldap_admin"],
     "alice": ["family", "lldap_admin"],
     "bob": ["family"],
+    "ida": ["family"],
+    "jon": ["family", "lldap_admin"],
+    "kim": ["family"],
     "authelia": ["lldap_password_manager"],
 }
+APPLY = "kubectl apply --server-side -R -f accounts"
+_, INGRESS, MAIL, DUMP, NEW_CLUSTER, RESTORE = (each.text for each in blocks(DOCS / "run/lldap.md"))
+POLL_SECONDS = 20
 
 
 def password_of(name):
     return f"password of {name}"
 
 
-class Reader:
-    def __init__(self, place, lldap):
-        self._place, self._lldap = place, lldap
-        self._output, self._last = "", None
+class FirstSteps:
+    """Each public method but `close` is a step of the cluster test, and says what was seen."""
 
-    def make_people_by_hand(self):
+    def __init__(self, place):
+        self._place = place
+        self._password = secrets.token_hex(16)
+        self._lldap = Lldap(place, self._password)
+        self._operator, self._server = Installation(place), Installation(place, "lldap", "lldap")
+        self._home = tempfile.TemporaryDirectory()
+
+    def close(self):
+        self._home.cleanup()
+
+    def _reader(self):
+        return Reader(self._place, Path(self._home.name), password_of("kubernetes")).check_out()
+
+    @contextmanager
+    def _lldap_with_people(self):
+        self._place.kubectl("create", "namespace", "auth")
+        self._place.apply("-k", "deploy/lldap")
+        keys = ("jwt-secret", "key-seed", "postgres-password")
+        self._server.create_secret("admin-password", self._password, *keys)
+        self._server.wait_rolled_out()
         self._lldap.add_group("family")
         for name, groups in HAND_MADE.items():
             self._lldap.add_user(name, password_of(name))
             for group in groups:
                 self._lldap.add_member(name, group)
+        yield
+        self._empty_cluster()
 
-    def follow_page(self):
-        self.make_people_by_hand()
+    def _empty_cluster(self):
+        self._operator.uninstall_backwards()
+        self._place.kubectl("delete", "namespace", NAME, "people", "auth", "lldap")
+        self._place.free_volume()
+
+    def _stored(self, name, key="password", namespace="people"):
+        template = f'--output=go-template={{{{index .data "{key}" | base64decode}}}}'
+        return self._place.kubectl("get", "-n", namespace, f"secret/{name}-password", template)
+
+    def _bind_as_authelia(self):
+        dn, password = (self._stored("svc-authelia", k, "auth") for k in ("bind-dn", "password"))
+        assert self._lldap.binds(dn, password), f"{dn} cannot bind"
+        return password
+
+    def _follow_readme(self, reader, lldap):
+        reader.go(README)
+        for name in ("dana", "erik"):
+            assert lldap.login(name, self._stored(name)), f"{name} cannot log in"
+        wait(lambda: lldap.content()["erik"].groups == ["family"], "erik is back in his group")
+        said = reader.type("kubectl lldap doctor")
+        assert "nothing is wrong" in said, said
+
+    def quick_start(self):
+        reader = self._reader()
+        reader.replacements |= {BASE_DN: "dc=smith,dc=net", "read -rs PASSWORD\n": ""}
         self._place.kubectl("create", "namespace", "auth")
-        before = self._lldap.content()
-        with tempfile.TemporaryDirectory() as temporary:
-            home = Path(temporary)
-            (home / "checkout").mkdir()
-            run("sh", "-ec", f"git ls-files | tar -c -T - | tar -x -C '{home}/checkout'")
-            for block in blocks(PAGE):
-                if "kubectl delete" in block.text:
-                    self._check_new_accounts()
-                self._follow(block, home)
+        reader.go(QUICK_START, stop=ADD_PEOPLE)
+        reader.go(START, stop=ADOPT)
+        said = reader.go(QUICK_START, start=ADD_PEOPLE)
+        for name in ("alice", "bob", "frank"):
+            assert self._stored(name) in said.splitlines()
+            assert self._lldap.login(name, self._stored(name)), f"{name} cannot log in"
+        self._bind_as_authelia()
+        lldap = Lldap(self._place, self._stored("alice"), "alice")
+        self._follow_readme(reader, lldap)
+        self._keep_lldap(reader, lldap)
+        self._empty_cluster()
+        return "three people, an application, the README; a dump restored, also on a new volume"
+
+    def _keep_lldap(self, reader, lldap):
+        reader.type(INGRESS)
+        Installation(self._place, "lldap", "lldap-mail").create_secret("password", "unused")
+        with (reader.folder / "lldap-server/kustomization.yaml").open("a") as file:
+            file.write(textwrap.indent(MAIL.removeprefix("env:\n"), " " * 16))
+        reader.type("kubectl apply --server-side -k lldap-server")
+        self._server.wait_rolled_out()
+        with self._place.forwarded("lldap", "service/lldap", 17170) as url:
+            assert requests.get(f"{url}/settings", timeout=30).json()["password_reset_enabled"]
+        before = lldap.content()
+        reader.type(DUMP)
+        lldap.add_user("later", password_of("later"))
+        reader.type(RESTORE)
+        self._server.wait_rolled_out()
+        assert lldap.content() == before
+        self._empty_cluster()
+        reader.type(f"PASSWORD=\nkubectl create namespace auth\n{NEW_CLUSTER}{RESTORE}")
+        reader.go(START, stop=ADOPT)
+        reader.type(f"{APPLY} -f dana.yaml\nkubectl lldap password svc-authelia")
+        self._bind_as_authelia()
+        assert lldap.content() == before
+
+    def installers(self):
+        for page, part in INSTALLERS.values():
+            with self._lldap_with_people():
+                reader = self._reader()
+                reader.go(START, stop=WITH_HELM)
+                reader.go(page, **part)
+                self._follow_readme(reader, self._lldap)
+                self._follow_warning(reader)
+        return f"the README, and the advice of a deletion's warning, after {', '.join(INSTALLERS)}"
+
+    def _follow_warning(self, reader):
+        file = "accounts/people/users/jon.yaml"
+        said = reader.type(f"kubectl delete -f {file}; rm {file}")
+        assert self._lldap.login("jon", password_of("jon"))
+        reader.type(re.search("Warning: .*jon will still be able to log in.*`(.*)`", said)[1])
+        assert not self._lldap.login("jon", password_of("jon"))
+
+    def start_page(self):
+        with self._lldap_with_people():
+            reader, kept = self._reader(), self._lldap.content()
+            passwords = {name: password_of(name) for name in HAND_MADE}
+
+            def check(block):
                 if "disable bob" in block.text:
-                    before.pop("bob", None)
-                if block.language == "sh":
-                    self._check_nobody_lost_access(before, block)
-        wait(lambda: not Installation(self._place).cluster_objects(), "the operator has gone")
-        self._check_nobody_lost_access(before, "the end")
-        return "adopted, added, disabled, backed out; the others log in after every command"
+                    del kept["bob"]
+                    assert not self._lldap.login("bob", passwords.pop("bob"))
+                self._check_access(kept, passwords, block)
 
-    def _follow(self, block, home):
-        if block.not_run:
-            return
-        if block.file:
-            path = home / "checkout" / block.file
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(block.text.replace(f"registry.example.org/{NAME}", NAME))
-        elif block.language == "sh":
-            self._run(block, home)
-        elif block.language == "text" and shows(block.text, self._output):
-            wait(lambda: not shows(block.text, self._run(self._last, home)), str(block), pause=2.0)
+            reader.go(START, stop=BACK_OUT, check=check)
+            passwords["carol"] = self._stored("carol")
+            assert self._lldap.content()["carol"].groups == ["family"]
+            self._bind_as_authelia()
+            seen = "no rebuild: that needs CLUSTER"
+            if isinstance(self._place, OwnCluster):
+                del passwords["ida"], passwords["jon"]
+                seen = self._rebuild(reader, passwords)
+            kept = self._lldap.content()
+            reader.go(START, start=BACK_OUT, check=check)
+            reader.type(f"helm uninstall {NAME} -n {NAME} --wait")
+            wait(lambda: not self._operator.cluster_objects(), "the operator has gone")
+            self._check_access(kept, passwords, "the end")
+        return f"adopted, added, disabled; {seen}; backed out, and no account changed"
 
-    def _run(self, block, home):
-        path = [str(home / "bin"), str(Path(helm.find()).parent), os.environ["PATH"]]
-        script = f"bash -ec {shlex.quote(block.text)}; test $? = {block.exit_code}"
-        self._last = block
-        self._output = run(
-            *("bash", "-c", f"cd '{home}/checkout'; {{ {script}; }} 2>&1"),
-            text=password_of("kubernetes") + "\n",
-            KUBECONFIG=self._place.kubeconfig,
-            PATH=os.pathsep.join(path),
-            PIPX_HOME=str(home / "pipx"),
-            PIPX_BIN_DIR=str(home / "bin"),
-        )
-        return self._output
+    def _rebuild(self, reader, passwords):
+        """No file says that ida and jon have left, so only lldap can remember it."""
+        reader.type("kubectl lldap disable ida")
+        self._lldap.delete_user("jon")
+        jon = ("get", "-n", "people", "lldapuser/jon")
+        wait(lambda: "DeletedInLldap" in self._place.kubectl(*jon), "jon's deletion is noticed")
+        before, former_password = self._lldap.content(), self._bind_as_authelia()
+        server_keys = self._server.kubectl("get", "secret/lldap", "--output=yaml")
+        self._place.rebuild()
+        self._place.apply("-k", "deploy/lldap")
+        self._server.kubectl("create", "-f", "-", text=server_keys)
+        self._server.wait_rolled_out()
+        self._place.kubectl("create", "namespace", "auth")
+        reader.go(START, stop=ADOPT)
+        reader.type(f"{APPLY}\nkubectl -n auth wait --for=condition=Ready lldapuser/svc-authelia")
+        time.sleep(POLL_SECONDS)
+        assert self._bind_as_authelia() != former_password
+        assert "DeletedInLldap" in self._place.kubectl(*jon)
+        assert self._lldap.content() == before
+        self._check_access(before, passwords, "the rebuild")
+        assert not any(self._lldap.login(name, password_of(name)) for name in ("bob", "ida", "jon"))
+        return "in a rebuilt cluster people log in, Authelia binds, and three leavers stay out"
 
-    def _check_nobody_lost_access(self, before, when):
-        assert self._lldap.content().items() >= before.items(), f"lldap changed at {when}"
-        for name in HAND_MADE.keys() & before:
-            assert self._lldap.login(name, password_of(name)), f"{name} is locked out at {when}"
+    def _check_access(self, accounts, passwords, when):
+        assert self._lldap.content().items() >= accounts.items(), f"lldap changed at {when}"
+        for name, password in passwords.items():
+            assert self._lldap.login(name, password), f"{name} is locked out at {when}"
 
-    def _check_new_accounts(self):
-        wanted = {"svc-authelia": ["lldap_password_manager"], "carol": ["family"], "bob": []}
-
-        def groups():
-            return {name: each.groups for name, each in self._lldap.content().items()}
-
-        wait(lambda: groups().items() >= wanted.items(), str(wanted))
-        wait(lambda: not self._lldap.login("bob", password_of("bob")), "bob is locked out")
-        for namespace, name in (("auth", "svc-authelia"), ("people", "carol")):
-            template = "--output=go-template={{.data.password | base64decode}}"
-            secret = ("get", "-n", namespace, f"secret/{name}-password", template)
-            assert self._lldap.login(name, self._place.kubectl(*secret)), f"{name} cannot log in"
+    def release_notes(self):
+        if not isinstance(self._place, OwnCluster):
+            return "not tried: needs CLUSTER"
+        notes, raw, add = ROOT / "dist/notes.md", "### Or with the raw manifest", "### Add a person"
+        events = ""
+        with publish(self._place) as image, tempfile.TemporaryDirectory() as home:
+            for start, stop in ((WITH_HELM, raw), (raw, add)):
+                with self._lldap_with_people():
+                    reader = Reader(self._place, Path(home), password_of("kubernetes"))
+                    reader.go(notes, start="## Install", stop=WITH_HELM)
+                    reader.go(notes, start=start, stop=stop)
+                    said = reader.go(notes, start=add)
+                    assert self._stored("erin") in said.splitlines()
+                    assert self._lldap.login("erin", self._stored("erin"))
+                    (pod,) = self._place.get("-n", NAME, "pods")["items"]
+                    assert pod["spec"]["containers"][0]["image"] == image
+                    events += self._operator.kubectl("get", "events")
+        assert f'Successfully pulled image "{image}"' in events
+        return "without a checkout: plugin, chart and raw manifest, each up to a login"
