@@ -91,7 +91,7 @@ linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in n
 cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS= (needs pipx)
 	$(BIN)/python -m tests.cluster
 
-gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
+gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, and Flux if KUSTOMIZE_CONTROLLER= is its path, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
 	$(BIN)/python -m tests.tools.argocd
 	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
 

@@ -63,9 +63,9 @@ rules:
     resources: [pods/portforward]
     verbs: [get, create]
 ---
-# For `password`, `reset-password` and `disable`, which need none of the roles above. Bind it with a
-# RoleBinding in the namespace of your people, and never in the operator's. Its holder can take over
-# every account of that namespace, an admin's too.
+# For `password`, `reset-password`, `disable` and `enable`, which need none of the roles above if the
+# account has an LldapUser. Bind it with a RoleBinding in the namespace of your people, and never in
+# the operator's. Its holder can take over every account of that namespace, an admin's too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -15,11 +15,10 @@ class Chores:
 
     def as_admin(self):
         laptop = self._laptop
-        said = self._join_and_leave("carol", "")
+        self._join_and_leave("carol", "")
         self._apply("carol")
-        laptop.expect("password carol", 1, err="locked out")
-        laptop.run(next(line for line in said.splitlines() if " patch " in line))
-        self._log_in_with("password carol", "carol")
+        laptop.expect("password carol", 1, err="is disabled")
+        self._log_in_with("enable carol", "carol")
         self._people.wait_for_groups({"carol": ["carol-club"]})
 
         self._lldap.add_user("erik", OWN)
@@ -47,7 +46,7 @@ class Chores:
         return "first password, reset and disabled by a user who cannot read the operator's Secret"
 
     def _join_and_leave(self, name, options):
-        """The admin applies the folder `name`. Returns what `disable` printed."""
+        """The admin applies the folder `name`."""
         laptop, into = self._laptop, f"--output {name} {options}"
         laptop.expect(f"create group {name}-club {into}")
         laptop.expect(f"create user {name} --email {name}@example.org --group {name}-club {into}")
@@ -57,10 +56,9 @@ class Chores:
         self._people.wait_for_groups({name: [f"{name}-club"]})
         self._lldap.set_password(name, OWN)
         password = self._reset(name, options)
-        said = laptop.expect(f"disable {name} --yes {options}", err=f"{PEOPLE}/{name}")
+        laptop.expect(f"disable {name} --yes {options}", err=f"{PEOPLE}/{name}")
         assert not self._lldap.login(name, password), f"{name} can still log in"
         assert self._lldap.content()[name].groups == []
-        return said
 
     def _reset(self, name, options):
         self._laptop.expect(f"reset-password {name} {options}", 1, err="--yes")

@@ -24,8 +24,8 @@ DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
 
 def check_doctor(said):
     """Only the test's own doings may need attention: a member added by hand, and accounts left."""
-    own = r"Lldap\w+ \S+/(exact|first1): .* undid |accounts whose object was deleted"
-    count = len(re.findall(rf"^note +({own}).*\n +->", said, re.MULTILINE))
+    own = r"undone changes|accounts whose object was deleted"
+    count = len(re.findall(rf"^ACTION +({own})", said, re.MULTILINE))
     summary = f"{count} findings? needs? attention" if count else "nothing is wrong"
     assert re.search(f"^{summary}$", said, re.MULTILINE), said
     assert not re.search(r"\b403\b", said), said

@@ -99,7 +99,7 @@ class FirstSteps:
 
     def quick_start(self):
         reader = self._reader()
-        reader.replacements |= {BASE_DN: "dc=smith,dc=net", "read -rs PASSWORD\n": ""}
+        reader.replacements |= {BASE_DN: "dc=home,dc=example", "read -rs PASSWORD\n": ""}
         self._place.kubectl("create", "namespace", "auth")
         reader.go(QUICK_START, stop=ADD_PEOPLE)
         reader.go(START, stop=ADOPT)

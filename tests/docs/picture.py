@@ -20,7 +20,7 @@ ADOPT, *SHOWN, _ENABLE = _EXAMPLE.splitlines()
 
 
 def main():
-    console = Console(record=True, width=90, file=io.StringIO())
+    console = Console(record=True, width=100, file=io.StringIO())
     with (
         tempfile.TemporaryDirectory() as folder,
         walk(Path(folder), setup="one admin") as reader,
@@ -31,7 +31,7 @@ def main():
             reader.bed.run(3)
             if command != ADOPT:
                 console.print(Text.assemble(("$ ", "bold green"), (command, "bold bright_white")))
-                console.print(Text.from_ansi(said.rstrip()))
+                console.print(Text.from_ansi(said.rstrip()), end="\n\n")
     svg = console.export_svg(title="erik joins and leaves", unique_id="terminal")
     # The fonts would come from another host.
     PICTURE.write_text(re.sub(r"\s*@font-face \{[^}]*\}", "", svg))
