@@ -54,9 +54,11 @@ class Files:
         return True
 
     def _find(self, user: Resource) -> Written:
-        if written := self.folder_of(instance_of(user.raw)).existing.find_object(user):
+        existing = self.folder_of(instance_of(user.raw)).existing
+        if written := existing.find_object(user):
             return written
-        raise OutputError(f"no readable file in {self.path} has LldapUser {user.key}")
+        errors = (f" ({each.path}: {each.error})" for each in existing.files.values() if each.error)
+        raise OutputError(f"no readable file in {self.path} has {user.key}{next(errors, '')}")
 
     def _edit(self, user: Resource, written: Written, spec: Object, cause: str) -> None:
         metadata = dict(written.body["metadata"])
