@@ -5,7 +5,6 @@ from contextlib import ExitStack
 from types import SimpleNamespace
 
 import pytest
-import yaml
 
 from lldap.opaque import Argon2, Version
 from tests.linux.machine import GUIDE, HOST, PACKAGES, Machine, block_starting
@@ -14,10 +13,12 @@ from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, running_lldap
 from tests.support import accounts
 from tests.support.certificates import Authority
-from tests.support.docpages import DOCS, blocks
+from tests.support.docpages import DOCS
 from tests.support.envtest import wait_until
 from tests.support.migration import apply_text
+from tests.support.oneadmin import command
 
+NAS = "create application nas -n people"
 PASSWORD = "mia's own password"
 RULES = {"group_object_classes": ("posixGroup",), "virtual_group_namespace": "people"}
 pytestmark = pytest.mark.timeout(300)
@@ -44,14 +45,12 @@ def site(request, service, tmp_path):
         bed.start(rules=RULES)
         people = (DOCS / "examples/posix/posix.yaml").read_text()
         apply_text(bed, people.replace("ssh-ed25519 HER-PUBLIC-KEY mia@laptop", machine.public_key))
-        (nas,) = (each.text for each in blocks(GUIDE) if each.file == "nas.yaml")
-        apply_text(bed, nas)
+        assert NAS in GUIDE.read_text()
+        apply_text(bed, command(bed, *NAS.split(), "--dry-run=client")[1])
         bed.run(40)
         speaks = Version.V4_0 if request.param == "opaque4" else Version.V0_7
         LldapAdmin(bed).session.register("mia", PASSWORD, speaks, Argon2(permits=1))
-        secret = bed.get(
-            "Secret", yaml.safe_load(nas)["spec"]["passwordSecretRef"]["name"], "people"
-        )
+        secret = bed.get("Secret", "svc-nas-password", "people")
         login = base64.b64decode(secret["data"]["password"]).decode(), authority
         yield SimpleNamespace(bed=bed, machine=machine, login=login, stop_lldap=server.close)
 
@@ -66,8 +65,8 @@ def test_only_an_enabled_member_logs_in(site):
     bed, machine = site.bed, site.machine
     machine.configure(*site.login)
     lines = block_starting("$ getent passwd mia").splitlines()
-    for command, output in zip(lines[::2], lines[1::2], strict=True):
-        assert machine.run(*command.split()[1:]) == f"{output}\n"
+    for line, output in zip(lines[::2], lines[1::2], strict=True):
+        assert machine.run(*line.split()[1:]) == f"{output}\n"
     assert machine.logs_in(PASSWORD)
     assert not machine.logs_in("another password")
 

@@ -7,7 +7,7 @@ spec:
   username: svc-authelia
   email: svc-authelia@example.org
   passwordPolicy: Generate
-  deletionPolicy: Retain
+  deletionPolicy: Retain # all logins to the application depend on it
   secretTemplate:
     annotations:
       reloader.stakater.com/match: "true"

@@ -8,6 +8,7 @@ spec:
   email: alice@example.org
   displayName: Alice Example
   groups: [developers]
+  deletionPolicy: Delete
   profilePolicy: InitialOnly
   passwordPolicy: GenerateOnce
   passwordSecretRef:

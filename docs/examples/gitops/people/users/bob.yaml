@@ -8,6 +8,7 @@ spec:
   email: bob@example.org
   displayName: Bob Example
   groups: [developers]
+  deletionPolicy: Delete
   profilePolicy: InitialOnly
   passwordPolicy: GenerateOnce
   passwordSecretRef:
