@@ -146,6 +146,8 @@ class Existing:
                 self._objects[_identity(body)].append(written)
             else:
                 self.other_instances.add(label)
+        elif spec and (kind in _TARGETS or body.get("apiVersion") == API_VERSION):
+            self.unread.append(Unread(path, "its apiVersion, kind or metadata has a mistake"))
 
     def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
         """Name the unread file that seems to hold an object."""

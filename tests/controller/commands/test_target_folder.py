@@ -91,6 +91,7 @@ def test_an_application_that_would_be_moved_is_not_to_be_listed(files):
         ("people.sops.yaml", user("ben", HIDDEN, HIDDEN)),
         ("ben.sops.yaml", user(HIDDEN, HIDDEN, HIDDEN, HIDDEN)),
         ("ben.yaml.age", "age-encryption.org/v1"),
+        ("ben.yml", user("ben", "ben", kind="lldapuser")),
         ("ben.yml", "a: [\n"),
     ],
 )
