@@ -65,11 +65,13 @@ def _run(arguments: argparse.Namespace) -> int:
     from importlib import import_module
 
     from controller.commands.advice import AdviceStream, with_context
+    from controller.commands.installers import locate_settings
     from controller.configuration.config import ConfigError
 
     gc.set_threshold(*GC_THRESHOLDS)
     flags = vars(arguments)
     module = import_module(f"controller.commands.{COMMANDS[arguments.command].module}")
+    servers = None
     try:
         if arguments.command == "run":  # The operator has connections of its own.
             return int(module.main(arguments))
@@ -79,6 +81,8 @@ def _run(arguments: argparse.Namespace) -> int:
             return int(module.main(arguments, servers))
     except ConfigError as error:
         complain(with_context(str(error), flags))
+        if servers and (place := locate_settings(servers.operator, str(error))):
+            complain(with_context(place, flags))
         return MISTAKE
 
 

@@ -20,7 +20,7 @@ PLAN: Final[Colours] = {
 }
 DOCTOR: Final[Colours] = {
     r"ok\b|nothing is wrong$": _GREEN,
-    r"note\b": _YELLOW,
+    r"ACTION\b": _YELLOW,
     r"unknown\b": _CYAN,
     r"WRONG\b|[1-9]\d* wrong\b": _ALARM,
 }

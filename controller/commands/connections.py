@@ -1,5 +1,6 @@
 """The parts from which `run` and `Servers` make their connections, and lists over them."""
 
+import enum
 import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -23,6 +24,14 @@ from lldap.passwords import OwnCredentials
 USER_AGENT = f"lldap-operator/{VERSION}"
 
 
+class Installer(enum.Enum):
+    """How the operator was installed. The value names the file that has its settings."""
+
+    HELM = "values.yaml"
+    KUSTOMIZE = "kustomization.yaml"
+    MANIFEST = "the operator's manifest"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OperatorDeployment:
     """Describes the Deployment from which a command has its settings."""
@@ -35,6 +44,7 @@ class OperatorDeployment:
     ready_replicas: int
     secrets: tuple[str, ...] = ()
     """The names of the Secrets that its Pods mount."""
+    installer: Installer = Installer.MANIFEST
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"

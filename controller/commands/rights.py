@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass
 
 from controller.api import GROUP, KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, OPERATE_VERB
 from controller.commands.connections import OperatorDeployment
+from controller.commands.installers import how_to_allow_secrets
 from controller.configuration.config import Config
 from controller.configuration.rules import Rules
 from controller.process.loop import FOREVER
@@ -14,10 +15,7 @@ from informers import ApiFailure, Object, RestClient
 RECHECK_SECONDS = 60.0
 HOW_TO_GRANT = (
     "bind the Roles of this release to the operator's service account, in its own namespace and "
-    "in each of WATCH_NAMESPACES"
-)
-HOW_TO_GRANT_SECRETS = (
-    "apply this release's component generated-passwords, or set generatedPasswords.enabled in Helm"
+    "in each that it watches"
 )
 _AUTHORIZATION = "authorization.k8s.io/v1"
 _LOG = logging.getLogger("controller.commands.rights")
@@ -46,11 +44,10 @@ class Right:
         """Whether its lack stays unnoticed until something is to be deleted or revoked."""
         return self.verb == "delete" or self.resource in {"namespaces", "customresourcedefinitions"}
 
-    @property
-    def remedy(self) -> str:
-        """What gives it to the operator."""
+    def remedy(self, operator: OperatorDeployment | None = None) -> str:
+        """Say what gives it to the operator."""
         writes = self.resource == "secrets" and self.verb in {"patch", "delete"}
-        return HOW_TO_GRANT_SECRETS if writes else HOW_TO_GRANT
+        return how_to_allow_secrets(operator) if writes else HOW_TO_GRANT
 
 
 def needed(config: Config) -> Iterator[Right]:
@@ -101,9 +98,16 @@ def needed_for_generated_secrets(
 ) -> Iterator[Right]:
     """To create Secrets is optional; where the caller may, it needs these. Raises ApiFailure."""
     for namespace in _watched_namespaces(config):
-        if is_allowed(rest, Right("create", "", "secrets", namespace=namespace), operator):
+        if may_create_secrets(rest, namespace, operator):
             for verb in ("patch", "delete"):
                 yield Right(verb, "", "secrets", namespace=namespace)
+
+
+def may_create_secrets(
+    rest: RestClient, namespace: str, operator: OperatorDeployment | None
+) -> bool:
+    """Tell whether the operator can generate passwords there. Raises ApiFailure."""
+    return is_allowed(rest, Right("create", "", "secrets", namespace=namespace), operator)
 
 
 def is_allowed(rest: RestClient, right: Right, operator: OperatorDeployment | None = None) -> bool:
@@ -151,7 +155,7 @@ class DeletionRightsCheck:
             _LOG.debug("the permissions for deletions cannot be checked now: %s", error)
             return RECHECK_SECONDS
         for right in sorted(missing - self._missing, key=str):
-            _LOG.error("the operator may not %s, which deletions need: %s", right, right.remedy)
+            _LOG.error("the operator may not %s, which deletions need: %s", right, right.remedy())
         if self._missing and not missing:
             _LOG.info("the operator has all permissions for deletions now")
         self._missing = missing

@@ -58,13 +58,14 @@ class Servers:
         environ: Mapping[str, str],
         clock: Clock,
         progress: Progress | None = None,
+        detected: Mapping[str, str] | None = None,
     ) -> None:
         self.flags = flags
         self.environ = environ
         self.clock = clock
         self.operator: OperatorDeployment | None = None
         self.before_lldap_write: Callable[[float], None] | None = None
-        self._detected = detect(environ, terminal=False)
+        self._detected = detect(environ, terminal=False) if detected is None else detected
         self._progress = progress
         self.reach: Reach = directly
         self._stack = ExitStack()

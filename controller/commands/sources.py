@@ -1,11 +1,14 @@
 """Both servers as `plan` and `access` get them: for reading only."""
 
 import datetime
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import cache, partial
 from typing import Final, NoReturn
 
+from controller.commands.connections import OperatorDeployment
+from controller.commands.rights import may_create_secrets
 from controller.commands.servers import Servers
 from controller.configuration.config import mistaken, require_own_namespace
 from controller.configuration.rules import Rules
@@ -29,6 +32,9 @@ class Sources:
     passwords: Passwords
     hash_key: bytes | None
     now: datetime.datetime
+    operator: OperatorDeployment | None = None
+    may_create_secrets: Callable[[str], bool] = lambda _namespace: True
+    """It is False only where the operator is known to lack that permission."""
 
 
 @contextmanager
@@ -50,7 +56,16 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
         passwords=servers.passwords,
         hash_key=None if key_file is None else read_hash_key(key_file),
         now=servers.clock.now(),
+        operator=servers.operator,
+        may_create_secrets=cache(partial(_may_create_secrets, servers)),
     )
+
+
+def _may_create_secrets(servers: Servers, namespace: str) -> bool:
+    try:
+        return not servers.operator or may_create_secrets(servers.rest, namespace, servers.operator)
+    except ApiFailure:
+        return True
 
 
 def refuse_write(_seconds: float) -> NoReturn:

@@ -10,6 +10,8 @@ from urllib.parse import urlsplit
 import sansldap
 
 from controller.commands.doctor.findings import Findings
+from controller.commands.installers import how_to_set
+from controller.commands.servers import Servers
 from controller.configuration.config import Config, ConfigError
 from informers.server import tls_context
 from lldap.connection import Reach
@@ -23,8 +25,9 @@ class _NoRootDseError(Exception):
     """The server did not answer the search as lldap does."""
 
 
-def check_base_dn(config: Config, reach: Reach, findings: Findings) -> None:
+def check_base_dn(servers: Servers, findings: Findings) -> None:
     """Compare LLDAP_BASE_DN, if it is set, with the base DN that lldap serves."""
+    config = servers.config
     wanted, url = config.lldap_base_dn, config.lldap_ldap_url
     if wanted is None:
         return
@@ -32,7 +35,7 @@ def check_base_dn(config: Config, reach: Reach, findings: Findings) -> None:
         findings.unknown(_SUBJECT, "only lldap's LDAP port shows it", "set LLDAP_LDAP_URL")
         return
     try:
-        served = _read_base_dn(url, config, reach)
+        served = _read_base_dn(url, config, servers.reach)
     except (OSError, UnicodeError, ConfigError) as error:
         fix = "check LLDAP_LDAP_URL; if only applications may reach that port, ignore this"
         findings.unknown(_SUBJECT, f"{url} gives no answer ({error})", fix)
@@ -44,7 +47,7 @@ def check_base_dn(config: Config, reach: Reach, findings: Findings) -> None:
             findings.ok(_SUBJECT, f"lldap serves {served} at {url}")
         else:
             found = f"it is {wanted}, but lldap serves {served}: no generated bind-dn works"
-            findings.wrong(_SUBJECT, found, f"set LLDAP_BASE_DN={served}")
+            findings.wrong(_SUBJECT, found, how_to_set(servers.operator, LLDAP_BASE_DN=served))
 
 
 def _normalize(name: str) -> list[str]:

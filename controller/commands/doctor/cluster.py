@@ -123,7 +123,7 @@ class ClusterChecks:
         missing = [right for right in rights if not is_allowed(self._rest, right, operator)]
         for right in missing:
             purpose = ", which deletions need" if right.for_deletions else ""
-            self._findings.wrong(subject, f"may not {right}{purpose}", right.remedy)
+            self._findings.wrong(subject, f"may not {right}{purpose}", right.remedy(operator))
         if not missing:
             self._findings.ok(subject, f"all {len(rights)} that are needed")
 

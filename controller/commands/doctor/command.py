@@ -3,12 +3,15 @@
 import argparse
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from contextlib import closing
+from typing import Any, overload
 
 from controller.commands import colour
 from controller.commands.advice import with_context
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
+from controller.commands.doctor.conditions import wait_for_objects
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.polling import check_polling
@@ -16,18 +19,49 @@ from controller.commands.doctor.server import check_lldap, check_passwords
 from controller.commands.output import say
 from controller.commands.servers import Servers
 from controller.configuration.values import Adoption
+from controller.process.clock import SystemClock
 
 
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command on standard output."""
     servers.use_operator()
+    wait_for_objects(servers, arguments.timeout)
     painted = colour.coloured(say, colour.DOCTOR, sys.stdout, os.environ)
     return run_doctor(servers, lambda line: painted(with_context(line, vars(arguments))))
 
 
-def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
-    """Run all checks and return the exit code, 1 for a fault. Raises ConfigError."""
-    config, findings = servers.config, Findings()
+@overload
+def run_doctor(servers: Servers, say: Callable[[str], None]) -> int: ...
+@overload
+def run_doctor(
+    arguments: argparse.Namespace,
+    environ: Mapping[str, str],
+    detected: Mapping[str, str],
+    say: Callable[[str], None],
+) -> int: ...
+def run_doctor(*args: Any, **kwargs: Any) -> int:
+    """Run all checks and return the exit code, 1 for a fault. Raises ConfigError.
+
+    The form with four arguments is that of the releases before 0.5.0.
+    """
+    if len(args) + len(kwargs) == 2:
+        return _check(*args, **kwargs)
+    return _connect_and_check(*args, **kwargs)
+
+
+def _connect_and_check(
+    arguments: argparse.Namespace,
+    environ: Mapping[str, str],
+    detected: Mapping[str, str],
+    say: Callable[[str], None],
+) -> int:
+    flags = {"verbose": True, **vars(arguments)}  # Those releases list the checks that pass.
+    with closing(Servers(flags, environ, SystemClock(), detected=detected)) as servers:
+        return _check(servers, say)
+
+
+def _check(servers: Servers, say: Callable[[str], None]) -> int:
+    config, findings = servers.config, Findings(servers.operator)
     if config.lldap_password_hash_key_file is None:
         found = "without it, the status of each LldapUser holds an unkeyed hash of its password"
         fix = "write 32 random bytes into a file and its path into this variable"
@@ -36,15 +70,12 @@ def run_doctor(servers: Servers, say: Callable[[str], None]) -> int:
         found = "it is Always, so any LldapUser can take over an account without an owner"
         fix = "remove the setting; an object that then says NotAdopted names a command for it"
         findings.note("LLDAP_ADOPTION", found, fix)
-    if config.lldap_recreate_deleted_accounts and not config.lldap_mass_deletion_threshold:
-        found = "`setup: one-admin` guards a single admin against slips: see docs/run/settings.md"
-        findings.note("setup", found)
     client, rest = servers.client, servers.rest
     directory = check_lldap(config, client, findings, servers.operator)
     if directory is not None:
         check_polling(config, client, directory, findings, servers.clock)
         check_passwords(servers.session, servers.credentials, findings)
-    check_base_dn(config, servers.reach, findings)
+    check_base_dn(servers, findings)
     if servers.operator:
         check_deployment(
             servers.operator, config, rest, findings, reaches_lldap=directory is not None

@@ -10,6 +10,7 @@ from controller.api import LLDAP_GROUP
 from controller.api.reasons import Reason
 from controller.commands.connections import OperatorDeployment, listed
 from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.server import OUTAGE
 from controller.configuration.config import Config
 from controller.dispatch.gate import OUTAGE_SECONDS
 from controller.harness import ready_of
@@ -36,10 +37,12 @@ def check_deployment(
         findings.note("version", found, "install the same version of both")
     if not operator.replicas:
         fix = f"{kubectl} scale deployment {operator.name} --replicas=1"
-        findings.wrong("operator", f"{operator} is scaled to 0", fix)
+        findings.wrong("operator", f"{operator} is scaled to 0", fix, explains=Reason.PENDING)
     elif not operator.ready_replicas:
         fix = f"{kubectl} get pods, and {kubectl} logs deployment/{operator.name}"
-        findings.wrong("operator", f"{operator} has no Pod that is ready", fix)
+        findings.wrong(
+            "operator", f"{operator} has no Pod that is ready", fix, explains=Reason.PENDING
+        )
     else:
         ready = f"{operator.ready_replicas} of {operator.replicas} Pods ready"
         findings.ok("operator", f"{operator} has {ready}")
@@ -60,11 +63,12 @@ def _check_connection(
         if kind is LLDAP_GROUP and instance_of(each.raw) == config.lldap_instance
         if (ready := ready_of(each.raw.get("status") or {}))
     ]
-    failed = [each for each in states if each.get("reason") == Reason.LLDAP_UNAVAILABLE]
-    if failed:
-        findings.wrong(_CONNECTION, f"its groups report: {failed[0].get('message')}", fix)
-    elif refused := [each for each in states if each.get("reason") == Reason.FORBIDDEN]:
-        findings.attention(_CONNECTION, f"its groups report: {refused[0].get('message')}", fix)
+    by_reason = {each.get("reason"): each for each in states}
+    if failed := by_reason.get(Reason.LLDAP_UNAVAILABLE) or by_reason.get(Reason.FORBIDDEN):
+        reason, message = failed["reason"], failed.get("message")
+        if not findings.add_to_cause(_CONNECTION, f"{reason}: {message}"):
+            report = findings.attention if reason == Reason.FORBIDDEN else findings.wrong
+            report(_CONNECTION, f"its groups report: {message}", fix, explains=OUTAGE)
     elif not reaches_lldap:
         found = f"its token may still work, and it reports a failure after {OUTAGE_SECONDS:g} s"
         findings.unknown(_CONNECTION, found, "run doctor again in a minute")

@@ -1,42 +1,52 @@
 """The lines that `doctor` prints."""
 
+import re
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 
-from controller.commands.words import counted, printable
+from controller.commands.connections import OperatorDeployment
+from controller.commands.installers import locate_settings
+from controller.commands.words import SHOWN, counted, list_names, printable
 
-_ORDER = ("WRONG", "attention", "unknown", "note", "ok")
+_ORDER = ("WRONG", "ACTION", "unknown", "note", "ok")
 _ALWAYS_SHOWN = frozenset({"lldap", "operator", "the operator's connection"})
 
 
-class Findings:
-    """Collects each finding with its remedy, and counts the faults."""
+@dataclass
+class _Finding:
+    label: str
+    subjects: list[str]
+    found: list[str]
+    fix: str
+    explains: str
+    affected: list[str] = field(default_factory=list)
 
-    def __init__(self) -> None:
-        self.wrongs = self.unknowns = 0
-        self.troubled = 0
-        """The objects that are not Ready or lack a group. Only --strict fails for them."""
-        self.alarms = 0
-        """The other findings that need attention."""
-        self._found: list[tuple[str, str, str, str]] = []
+
+class Findings:
+    """Collects each finding with its remedy, and joins those that have one cause.
+
+    `explains` is a pattern for the "Reason: message" of the objects that suffer from a finding.
+    """
+
+    def __init__(self, operator: OperatorDeployment | None = None) -> None:
+        self._operator = operator
+        self._all: list[_Finding] = []
 
     def ok(self, subject: str, found: str) -> None:
         """Report a check that passed."""
-        self._tell("ok", subject, found)
+        self._all.append(_Finding("ok", [subject], [found], "", ""))
 
     def note(self, subject: str, found: str, fix: str = "") -> None:
         """Report something that works, but that an administrator should know."""
-        self._tell("note", subject, found, fix)
+        self._add("note", subject, found, fix)
 
-    def attention(self, subject: str, found: str, fix: str = "", *, objects: int = 0) -> None:
-        """Report something that waits for an administrator, or so many `objects` that do."""
-        self.troubled += objects
-        self.alarms += not objects
-        self._tell("attention", subject, found, fix)
+    def attention(self, subject: str, found: str, fix: str = "", *, explains: str = "") -> None:
+        """Report something that waits for an administrator. Only --strict fails for it."""
+        self._add("ACTION", subject, found, fix, explains)
 
-    def wrong(self, subject: str, found: str, fix: str) -> None:
+    def wrong(self, subject: str, found: str, fix: str, *, explains: str = "") -> None:
         """Report a fault, which makes the exit code 1."""
-        self.wrongs += 1
-        self._tell("WRONG", subject, found, fix)
+        self._add("WRONG", subject, found, fix, explains)
 
     def unknown(
         self,
@@ -45,40 +55,65 @@ class Findings:
         fix: str = "run doctor as an administrator of the cluster to have this checked",
     ) -> None:
         """Report a check that could not be made, which is not a fault."""
-        self.unknowns += 1
-        self._tell("unknown", subject, found, fix)
+        self._add("unknown", subject, found, fix)
+
+    def add_to_cause(self, subject: str, symptom: str) -> bool:
+        """List the subject under the finding that explains it, and tell whether there is one."""
+        for each in self._all:
+            if each.explains and re.match(each.explains, symptom):
+                each.affected.append(subject)
+                return True
+        return False
+
+    @property
+    def wrongs(self) -> int:
+        """The number of faults."""
+        return self._count("WRONG")
 
     @property
     def needs_attention(self) -> bool:
         """Whether --strict fails."""
-        return bool(self.wrongs or self.troubled or self.alarms)
+        return bool(self.wrongs or self._count("ACTION"))
 
     def lines(self, *, verbose: bool) -> Iterator[str]:
         """Yield the worst findings first, and the summary last."""
-        for rank, subject, found, fix in sorted(self._found, key=lambda e: _ORDER.index(e[0])):
-            if verbose or rank != "ok" or subject in _ALWAYS_SHOWN:
-                yield printable(f"{'note' if rank == 'attention' else rank:8}{subject}: {found}")
-                if fix:
-                    yield printable(f"{'':8}-> {fix}")
+        for each in sorted(self._all, key=lambda each: _ORDER.index(each.label)):
+            if verbose or each.label != "ok" or each.subjects[0] in _ALWAYS_SHOWN:
+                yield printable(f"{each.label:8}{list_names(each.subjects)}: {each.found[0]}")
+                details = self._details(each, len(each.found) if verbose else SHOWN)
+                yield from (printable(f"{'':8}{line}") for line in details)
         yield self._summarize()
 
-    def _summarize(self) -> str:
-        counts = {"object": self.troubled, "finding": self.alarms}
-        what = " and ".join(counted(number, thing) for thing, number in counts.items() if number)
-        attention = what and f"{what} {'needs' if sum(counts.values()) == 1 else 'need'} attention"
-        if not (self.wrongs or self.unknowns):
-            # A finding may be about a setting, so only objects leave the setup in the clear.
-            return (
-                f"the setup is right, but {attention}"
-                if what and not self.alarms
-                else attention or "nothing is wrong"
-            )
-        parts = [
-            f"{self.wrongs} wrong",
-            self.unknowns and f"{self.unknowns} not checked",
-            attention,
-        ]
-        return ", ".join(map(str, filter(None, parts)))
+    def _details(self, finding: _Finding, most: int) -> Iterator[str]:
+        yield from finding.found[1:most]
+        if rest := finding.found[most:]:
+            yield f"and {len(rest)} more, which --verbose shows"
+        if finding.affected:
+            yield f"this affects {list_names(finding.affected)}"
+        if finding.label != "ok":
+            text = " ".join([*finding.subjects, *finding.found, finding.fix])
+            advice = finding.fix, locate_settings(self._operator, text)
+            yield from (f"-> {each}" for each in advice if each)
 
-    def _tell(self, rank: str, subject: str, found: str, fix: str = "") -> None:
-        self._found.append((rank, subject, found, fix))
+    def _summarize(self) -> str:
+        wrongs, actions, unknowns = map(self._count, _ORDER[:3])
+        parts = [f"{wrongs} wrong"] if wrongs or unknowns else []
+        if unknowns:
+            parts.append(f"{unknowns} not checked")
+        if actions:
+            verb = "needs" if actions == 1 else "need"
+            parts.append(f"{counted(actions, 'finding')} {verb} attention")
+        return ", ".join(parts) or "nothing is wrong"
+
+    def _count(self, label: str) -> int:
+        return sum(each.label == label for each in self._all)
+
+    def _add(self, label: str, subject: str, found: str, fix: str, explains: str = "") -> None:
+        for each in (each for each in self._all if (each.label, each.fix) == (label, fix)):
+            if each.subjects == [subject]:
+                each.found.append(found)
+                return
+            if each.found == [found]:
+                each.subjects.append(subject)
+                return
+        self._all.append(_Finding(label, [subject], [found], fix, explains))

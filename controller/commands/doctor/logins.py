@@ -1,36 +1,41 @@
 """Finds the people and applications whose access is not what their Ready objects suggest."""
 
 import datetime
-from collections.abc import Sequence
 
 from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK
+from controller.access.grants import parse_record, stored_values
 from controller.access.privileges import gives_rights
-from controller.access.specs import disabled_reason, has_disabled_address, named_groups
-from controller.api import LLDAP_USER, Origin, PasswordPolicy
-from controller.api.commands import command_line
+from controller.access.specs import (
+    disabled_reason,
+    has_disabled_address,
+    inherited_lock_out,
+    is_blank,
+    named_groups,
+)
+from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
+from controller.api.commands import command_line, folder_command
+from controller.api.shared import parse_expiry
+from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
+from controller.commands.people.applied import how_to_settle, is_unapplied_lock_out
+from controller.commands.plan.managers import find_appliers
 from controller.commands.words import list_names
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import is_suspended
 from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
 from controller.login.status import PasswordStatus
-from controller.ownership.entries import name_of
+from controller.ownership.entries import claim_of, name_of, virtual_groups
 from lldap import Directory, User
 from lldap.names import LLDAP_ADMIN
 
 _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)  # A later first password has replaced one.
 
 
-def check_logins(
-    directory: Directory,
-    objects: Sequence[Resource],
-    rules: Rules,
-    now: datetime.datetime,
-    findings: Findings,
-) -> None:
+def check_logins(site: Inventory, findings: Findings) -> None:
     """Check the admins, the lock-outs, the applications' groups and the people's passwords."""
-    owners = {each.recorded.get("uuid"): each for each in objects if each.kind == LLDAP_USER.kind}
+    directory, rules, now = site.directory, site.rules, site.now
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = {m for each in directory.groups if name_of(each) == LLDAP_ADMIN for m in each.members}
     if not admins.intersection(enabled) - {rules.own_user}:
@@ -41,12 +46,64 @@ def check_logins(
             NO_ADMIN_LEFT,
             f"add {LLDAP_ADMIN} to a person's spec.groups, or see {WAY_BACK}",
         )
-    accounts = [(user, owners.get(user.uuid)) for _, user in sorted(enabled.items())]
+    accounts = [(user, site.owner(user)) for _, user in sorted(enabled.items())]
     if held_up := [u.id for u, o in accounts if o and is_suspended(o) and disabled_reason(o, now)]:
         found = f"these are disabled or expired, but can still log in: {list_names(held_up)}"
         findings.attention("lock-outs", found, "remove their annotation paused or dry-run")
+    _check_unapplied_lock_outs(site, findings)
     _check_applications(directory, accounts, findings)
+    _check_guarded_members(site, findings)
     _check_passwords(accounts, rules, findings)
+    _check_lost_secrets(site, findings)
+
+
+def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
+    unapplied = (each for each in site.users if is_unapplied_lock_out(each, site.now))
+    # An object that no tool applies has no file that could disagree.
+    users = [each for each in unapplied if find_appliers(each.raw) or inherited_lock_out(each)]
+    for each in users:
+        by = "an earlier object" if inherited_lock_out(each) else "a command"
+        findings.attention(
+            "lock-outs",
+            f"{claim_of(each)} was disabled by {by}, and no applied file is known to say so",
+            how_to_settle("NAME" if users[1:] else claim_of(each), instance=site.rules.instance),
+        )
+
+
+def _check_guarded_members(site: Inventory, findings: Findings) -> None:
+    """Find the members that a built-in group keeps although its object was pruned."""
+    groups = {name_of(each): each for each in site.directory.groups}
+    built_in = virtual_groups(site.rules) if site.rules.mass_deletion_threshold else {}
+    for each in site.objects:
+        group = groups.get(built_in.get(each.key, ""))
+        if group is None or each.kind != LLDAP_GROUP.kind or not is_blank(each):
+            continue
+        kept = {
+            user.id: reason.namespace
+            for user in site.directory.users
+            if user.id in group.members and site.owner(user)
+            for reason in parse_record(stored_values(user)).reasons_for(group)
+            if reason.namespace != each.namespace
+        }
+        if kept:
+            findings.attention(
+                f"{each.kind} {each.key}",
+                f"it has lost its allowedNamespaces, so only the guard keeps "
+                f"{list_names(sorted(kept))} in {group.display_name}",
+                "apply its file again, with "
+                f"`allowedNamespaces: [{', '.join(sorted(set(kept.values())))}]`",
+            )
+
+
+def _check_lost_secrets(site: Inventory, findings: Findings) -> None:
+    times = ((e, parse_expiry(e.recorded.get("passwordReplacedAt"))) for e in site.users)
+    if names := [claim_of(each) for each, at in times if at and at > site.now - SHOWN_FOR]:
+        findings.note(
+            "new passwords",
+            f"these applications got one, because their Secret was lost: {list_names(names)}",
+            "if an application does not read the Secret, give it what "
+            f"{command_line('password', 'NAME', instance=site.rules.instance)} prints",
+        )
 
 
 def _check_applications(
@@ -56,7 +113,7 @@ def _check_applications(
     members = {member for each in directory.groups for member in each.members}
     found = []
     for user, owner in accounts:
-        if owner is None or policy_of(owner) not in ENFORCING:
+        if owner is None or policy_of(owner) not in ENFORCING or trouble_of(owner):
             continue
         lost = [n for n in named_groups(owner) if n in built_in and user.id not in built_in[n]]
         needs_group = policy_of(owner) == PasswordPolicy.GENERATE and owner.spec.get("groups") != []
@@ -97,7 +154,8 @@ def _check_passwords(
             "destroyed passwords",
             f"only a new first password opens these, as after they were enabled again: "
             f"{list_names(replaced)}",
-            "for a person who has left, commit `disabled: true`. Give the others what "
+            "for a person who has left, run "
+            f"{folder_command('disable', 'NAME', instance=rules.instance)}. Give the others what "
             f"{command_line('password', 'NAME', instance=rules.instance)} prints",
         )
 

@@ -1,50 +1,104 @@
-"""Lists what is in the recycle bin."""
+"""Lists what is in the recycle bin, and says what a mistaken prune has done or would do."""
 
+import datetime
+
+from controller.api import DeletionPolicy, Origin
+from controller.api.commands import command_line, purge_command
 from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.inventory import Inventory
+from controller.commands.installers import how_to_get_guards
+from controller.commands.marks import words_of
 from controller.commands.words import list_names
-from controller.configuration.rules import Rules
+from controller.login.record import read_record
 from controller.ownership.binned import (
+    Binned,
     binned,
     binned_entries,
     deletions_command,
     describe_binned,
     describe_stay,
     format_time,
-    purge_command,
 )
-from controller.ownership.entries import Entry
-from lldap import Directory, User
+from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
+from lldap import User
 
 _SUBJECT = "recycle bin"
+_ONE_PRUNE = datetime.timedelta(days=1)
 
 
-def check_recycle_bin(directory: Directory, rules: Rules, findings: Findings) -> None:
+def check_recycle_bin(site: Inventory, findings: Findings) -> None:
     """Name each entry with its times. One that is still in its delay needs attention."""
-    entries: list[Entry] = [*directory.users, *directory.groups]
-    found = sorted(binned_entries(entries, rules), key=lambda each: each[1].delete_at)
+    rules = site.rules
+    found = sorted(binned_entries(site.entries, rules), key=lambda each: each[1].delete_at)
     if held := [each for each in found if each[1].held]:
         names = list_names([describe_binned(*each) for each in held])
         fix = f"apply their objects again, or confirm with {deletions_command(held[0][1])}"
         findings.attention("held deletions", f"these still give access: {names}", fix)
-    for entry, state in (each for each in found if not each[1].held):
+    lost = [state.name for entry, state in found if _has_lost_password(entry, state, site.now)]
+    if 0 < rules.mass_deletion_threshold <= len(lost):
+        findings.attention(
+            "many deletions",
+            f"within a day, deletions that nobody confirmed have destroyed {len(lost)} passwords: "
+            + list_names(lost),
+            "if that was a mistake, apply their files again, and give them new passwords. "
+            "Otherwise this finding ends after a day",
+        )
+    going = [each for each in found if not each[1].held]
+    for entry, state in going:
         words = "disabled" if isinstance(entry, User) else "renamed"
         if not state.is_locked_out:
             words = f"to be {words} at {format_time(state.lock_out_at)}"
+        name = "NAME" if going[1:] else state.name
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
             f"{format_time(state.delete_at)}",
             "apply its object to restore it, or delete it at once with "
-            + purge_command(entry, state),
+            + purge_command(kind_of(entry), name, rules.instance),
         )
-    states = ((entry, binned(entry)) for entry in entries)
-    others = [(entry, state) for entry, state in states if state and not state.is_of(rules)]
-    for entry, state in others:
-        advice = "the operator there restores or deletes it"
-        if state.mark.instance == rules.instance:
-            advice += "; if that cluster is gone, add it to LLDAP_DEAD_CLUSTERS"
-        findings.note(_SUBJECT, describe_stay(entry, state), advice)
-    if found:
-        findings.note(_SUBJECT, f"entries: {len(found)}")
-    elif rules.recycle_bin_seconds and not others:
+    for entry in site.entries:
+        if (other := binned(entry)) and other.mark.instance != rules.instance:
+            fix = "the operator there restores or deletes it"
+            findings.note(_SUBJECT, describe_stay(entry, other), fix)
+    if rules.recycle_bin_seconds and not any(map(binned, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
+
+
+def _has_lost_password(entry: Entry, state: Binned, now: datetime.datetime) -> bool:
+    """Leave out the people who were disabled or expired before their object was deleted."""
+    if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
+        return False
+    record = read_record(entry)
+    had_expired = state.expires_at is not None and state.expires_at <= state.lock_out_at
+    was_out = had_expired or (record is not None and bool(record.disabled_by))
+    return not was_out and now - state.lock_out_at < _ONE_PRUNE
+
+
+def check_deletion_policies(site: Inventory, findings: Findings) -> None:
+    """Find files that say Delete without the guard, and files that are silent although it is on."""
+    rules, doomed, silent, risks_adopted = site.rules, [], [], False
+    for entry in (each for each in site.entries if not is_built_in(name_of(each))):
+        if owner := site.owner(entry):
+            policy = owner.spec.get("deletionPolicy")
+            is_adopted = owner.recorded.get("origin") == Origin.ADOPTED
+            if is_adopted and policy is None:
+                silent.append(words_of(entry))
+            elif policy != DeletionPolicy.RETAIN:
+                doomed.append(words_of(entry))
+                risks_adopted |= is_adopted
+    if not rules.mass_deletion_threshold:
+        found = "no guard holds a mass deletion"
+        if doomed:
+            harm = "destroy the passwords or memberships of"
+            harm = harm if rules.recycle_bin_seconds else "delete for good"
+            found += f", so a mistaken prune would {harm} {list_names(doomed)}"
+        # `adopt` writes Delete only while the guard is on, so these files have lost it.
+        report = findings.attention if risks_adopted else findings.note
+        report("setup", found, f"for the guards, {how_to_get_guards(site.operator)}")
+    elif silent:
+        words = "--add-policies", "--output", "accounts"
+        findings.note(
+            "deletionPolicy",
+            f"these have none, so deleting their files leaves them in lldap: {list_names(silent)}",
+            f"run {command_line('adopt', *words, instance=rules.instance)}, and apply the files",
+        )

@@ -3,8 +3,6 @@
 from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
-from controller.api import MARK_ATTRIBUTE
-from controller.api.names import GRANTS_ATTRIBUTE, PASSWORD_ATTRIBUTE
 from controller.commands.connections import (
     OperatorDeployment,
     opaque_clients,
@@ -33,6 +31,9 @@ from lldap import (
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
 from lldap.opaque import InvalidMessage
 from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
+
+OUTAGE = "LldapUnavailable|Forbidden: (?!.*may not write Secret)"
+"""What objects say while the operator cannot use lldap."""
 
 # When lldap cannot be read, the first row that fits the error gives the subject and the remedy.
 _AGREE = "make the Secret and lldap agree; no restart is needed"
@@ -77,7 +78,7 @@ def check_lldap(
         if fix is _AGREE and operator and operator.secrets:
             names = " or ".join(f"{operator.namespace}/{each}" for each in operator.secrets)
             fix = fix.replace("the Secret", f"the Secret {names}")
-        findings.wrong(subject, _describe(error), fix)
+        findings.wrong(subject, _describe(error), fix, explains=OUTAGE)
         return None
     found = f"{len(directory.users)} users and {len(directory.groups)} groups"
     findings.ok("lldap", f"{name} can log in at {config.lldap_url}, and reads {found}")
@@ -104,38 +105,18 @@ def check_passwords(session: Session, own: OwnCredentials, findings: Findings) -
 
 def _check_contents(directory: Directory, findings: Findings) -> None:
     """Check the operator's attributes and the built-in groups."""
+    shared = [("mark", SHAPE), ("deletions", FORMER_OWNER_SHAPE), ("deletions", BIN_SHAPE)]
+    of_users = [*shared, ("grants", GRANTS_SHAPE), ("password record", PASSWORD_SHAPE)]
     for target in Target:
-        if directory.schema.of(target).get(MARK_ATTRIBUTE, SHAPE) != SHAPE:
-            found = (
-                f"{MARK_ATTRIBUTE} of {target.name.lower()}s has another type or other flags than "
-                "the operator needs"
-            )
-            findings.wrong(
-                "mark", found, "delete that attribute in lldap; the operator creates it again"
-            )
-        for shape in (FORMER_OWNER_SHAPE, BIN_SHAPE):
+        for subject, shape in of_users if target is Target.USER else shared:
             if directory.schema.of(target).get(shape.name, shape) != shape:
-                found = (
-                    f"{shape.name} of {target.name.lower()}s has another type or other flags than "
-                    "the operator needs"
-                )
                 findings.wrong(
-                    "deletions",
-                    found,
+                    subject,
+                    f"{shape.name} of {target.name.lower()}s has another type or other flags than "
+                    "the operator needs",
                     "delete that attribute in lldap; the operator creates it again",
+                    explains=f"UnsupportedServer: .*{shape.name}",
                 )
-    if directory.schema.of(Target.USER).get(GRANTS_ATTRIBUTE, GRANTS_SHAPE) != GRANTS_SHAPE:
-        found = f"{GRANTS_ATTRIBUTE} of users must be a list of String, not visible or editable"
-        findings.wrong(
-            "grants", found, "delete that attribute in lldap; the operator creates it again"
-        )
-    if directory.schema.of(Target.USER).get(PASSWORD_ATTRIBUTE, PASSWORD_SHAPE) != PASSWORD_SHAPE:
-        found = f"{PASSWORD_ATTRIBUTE} of users must be a single String, not visible or editable"
-        findings.wrong(
-            "password record",
-            found,
-            "delete that attribute in lldap; the operator creates it again",
-        )
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
     if missing:
         found = f"lldap has no group {', '.join(sorted(missing))}"

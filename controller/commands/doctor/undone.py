@@ -1,54 +1,151 @@
-"""Lists the changes in lldap that the operator has undone lately."""
+"""Lists the changes in lldap that the operator has undone lately, by their cause."""
 
 import datetime
-from collections.abc import Sequence
+from typing import NamedTuple
 
-from controller.api import LLDAP_USER
-from controller.api.names import UndoneType
+from controller.access.lockout import seems_locked_out
+from controller.access.specs import disabled_reason
+from controller.api import LLDAP_USER, MARK_ATTRIBUTE
+from controller.api.commands import account_command, folder_command
+from controller.api.names import RESET_PASSWORD_ANNOTATION, UndoneType
 from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import Findings
-from controller.commands.words import counted
-from controller.harness import Object, Resource
+from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
+from controller.commands.words import counted, list_names
+from controller.harness import Resource
+from controller.login.record import ResetResult, password_date, read_record
+from controller.ownership.binned import binned, format_time
 from controller.ownership.entries import claim_of, name_of
-from controller.reconcilers.common.drift import describe_undone
-from lldap import Directory
+from controller.ownership.ownerstate import OwnerState
+from controller.reconcilers.common.drift import SESSION_ADVICE, SHARED_ID_COUNT, describe_undone
+from lldap import User
 from lldap.names import group_key
 
-SHOWN_FOR = datetime.timedelta(days=7)
+_ONE_RESTORE = datetime.timedelta(minutes=2)  # Its repairs lie so close together.
+_LONGEST_TRUCE = datetime.timedelta(minutes=30)  # Two operators back off for up to one resync.
+_LOCKED_OUT_AGAIN = UndoneType.ENABLED, ""
+_RETURNED = UndoneType.DELETED, "restored"
+_OWNER_CHANGED = UndoneType.EDITED, MARK_ATTRIBUTE
 
 
-def check_undone_changes(
-    objects: Sequence[Resource],
-    directory: Directory | None,
-    now: datetime.datetime,
-    findings: Findings,
-) -> None:
-    """Name each change with the edit that would make it stay, unless that edit was made."""
-    members = {name_of(each): each.members for each in directory.groups} if directory else None
-    for resource in objects:
-        for item in resource.recorded.get(UNDONE_CHANGES.name) or ():
-            what, name, at = item["type"], item.get("name", ""), parse_expiry(item["lastTime"])
-            if at is None or at < now - SHOWN_FOR:
-                continue
-            change, edit = describe_undone(resource, what, name)
-            subject = f"{resource.kind} {resource.key}"
-            found = (
-                f"{change} in lldap; the operator undid that {counted(item['count'], 'time')}, "
-                f"last at {item['lastTime']}"
-            )
-            if _is_settled(resource, item, members):
-                findings.note(subject, found)
-            else:
-                findings.attention(subject, found, f"to make the change stay, {edit}")
+class _Undone(NamedTuple):
+    resource: Resource
+    change: tuple[str, str]
+    """The item's type and name."""
+    at: datetime.datetime
+    times: int
+    is_edited_since: bool
 
 
-def _is_settled(
-    resource: Resource, item: Object, members: dict[str, frozenset[str]] | None
-) -> bool:
+def check_undone_changes(site: Inventory, findings: Findings) -> list[User]:
+    """Report the changes, and return the accounts that a restore has opened again."""
+    items = [
+        _Undone(
+            each,
+            (item["type"], item.get("name", "")),
+            at,
+            item["count"],
+            item.get("observedGeneration") != each.generation,
+        )
+        for each in site.objects
+        for item in each.recorded.get(UNDONE_CHANGES.name) or ()
+        if (at := parse_expiry(item["lastTime"])) and at >= site.now - SHOWN_FOR
+    ]
+    if fights := [e for e in items if e.change == _OWNER_CHANGED and e.times >= SHARED_ID_COUNT]:
+        last = max(each.at for each in fights)
+        found = (
+            f"a second operator with the id {site.rules.cluster} took these over again and again, "
+            f"last at {format_time(last)}: {_list_claims(fights)}"
+        )
+        if site.now - last < _LONGEST_TRUCE:
+            fix = "stop the operator of the old cluster. This finding ends 30 minutes later"
+            findings.attention("two operators", found, fix, explains="Drifted")
+        else:
+            findings.note("two operators", found)
+        items = [each for each in items if abs(each.at - last) > _LONGEST_TRUCE]
+    signs = {e.at for e in items if e.change in {_LOCKED_OUT_AGAIN, _RETURNED, _OWNER_CHANGED}}
+    members, repairs = {name_of(each): each.members for each in site.directory.groups}, []
+    for each in items:
+        if each.change[0] == UndoneType.ENABLED and each.change[1]:
+            _report_session(each, site, findings)
+        elif any(abs(each.at - at) < _ONE_RESTORE for at in signs):
+            repairs.append(each)
+        else:
+            _report_change(each, site, findings, is_settled=_is_settled(each, members))
+    return _report_restore(site, repairs, findings)
+
+
+def _report_session(item: _Undone, site: Inventory, findings: Findings) -> None:
+    name = claim_of(item.resource)
+    if disabled_reason(item.resource, site.now) and any(e.id == name for e in site.directory.users):
+        found = f"somebody set the {item.change[1]} of {name} in lldap; {_describe_undoing(item)}"
+        findings.attention("disabled accounts", found, SESSION_ADVICE)
+
+
+def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_settled: bool) -> None:
+    """A repair needs attention only if it gave back access that somebody had taken away."""
+    resource = item.resource
+    change, edit = describe_undone(resource, *item.change)
+    found = f"{resource.kind} {resource.key}: {change} in lldap; {_describe_undoing(item)}"
+    if is_settled or disabled_reason(resource, site.now):
+        findings.note("undone changes", found)
+        return
+    was_revoked = item.change[0] in {UndoneType.MEMBER_REMOVED, UndoneType.DELETED}
+    is_grave = was_revoked or item.change == (UndoneType.EDITED, "email")
+    report = findings.attention if is_grave else findings.note
+    report("undone changes", f"{found}; to make the change stay, {edit}")
+
+
+def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings) -> list[User]:
+    enabled = [e for e in site.directory.users if not seems_locked_out(e) and not binned(e)]
+    resets = sorted(each.id for each in enabled if _has_lost_reset(each, site.owner(each)))
+    if not (repairs or resets):
+        return []
+    names = {claim_of(each.resource) for each in repairs if each.change == _RETURNED}
+    returned = [e for e in enabled if e.id in names or site.state(e) is OwnerState.ABANDONED]
+    lines, fixes, instance = ["it looks restored from an older copy"], [], site.rules.instance
+    if returned:
+        lines.append(f"these can log in again: {list_names(sorted(e.id for e in returned))}")
+        fixes.append(
+            f"lock leavers out with {folder_command('disable', 'NAME', instance=instance)}"
+        )
+    if resets:
+        lines.append(f"a reset was undone, so the former password works: {list_names(resets)}")
+        name = "NAME" if resets[1:] else resets[0]
+        fixes.append(f"run {account_command('reset-password', name, instance=instance)} again")
+    if locked := [each for each in repairs if each.change == _LOCKED_OUT_AGAIN]:
+        lines.append(f"the operator has locked these out again: {_list_claims(locked)}")
+    names |= {claim_of(each.resource) for each in locked}
+    if others := [each for each in repairs if claim_of(each.resource) not in names]:
+        lines.append(f"the operator has repaired these: {_list_claims(others)}")
+    for line in lines:
+        (findings.attention if fixes else findings.note)("lldap's database", line, "; ".join(fixes))
+    return returned
+
+
+def _has_lost_reset(user: User, owner: Resource | None) -> bool:
+    """A password that was set after the reset was asked for has replaced the former one."""
+    record = read_record(user)
+    if owner is None or record is None or record.result is not ResetResult.UNDONE:
+        return False
+    # `reset-password` writes the time, a hyphen and a random suffix.
+    asked = parse_expiry(owner.annotations.get(RESET_PASSWORD_ANNOTATION, "").rpartition("-")[0])
+    return asked is None or datetime.datetime.fromisoformat(password_date(user)) < asked
+
+
+def _describe_undoing(item: _Undone) -> str:
+    return f"the operator undid that {counted(item.times, 'time')}, last at {format_time(item.at)}"
+
+
+def _list_claims(items: list[_Undone]) -> str:
+    return list_names(sorted({claim_of(each.resource) for each in items}))
+
+
+def _is_settled(item: _Undone, members: dict[str, frozenset[str]]) -> bool:
     """The status has no values, so apart from members any later edit counts as the answer."""
-    what, name = str(item["type"]), item.get("name", "")
-    if members is None or what not in {UndoneType.MEMBER_ADDED, UndoneType.MEMBER_REMOVED}:
-        return bool(item.get("observedGeneration") != resource.generation)
-    own = claim_of(resource)
-    user, group = (own, group_key(name)) if resource.kind == LLDAP_USER.kind else (name, own)
+    what, name = item.change
+    if what not in {UndoneType.MEMBER_ADDED, UndoneType.MEMBER_REMOVED}:
+        return item.is_edited_since
+    own = claim_of(item.resource)
+    user, group = (own, group_key(name)) if item.resource.kind == LLDAP_USER.kind else (name, own)
     return (user in members.get(group, ())) == (what == UndoneType.MEMBER_ADDED)

@@ -64,6 +64,13 @@ def add_doctor(parser: argparse.ArgumentParser) -> None:
         "--strict", action="store_true", help="Exit with 1 whenever something needs attention."
     )
     parser.add_argument("--verbose", action="store_true", help="Also list the checks that pass.")
+    parser.add_argument(
+        "--timeout",
+        type=values.seconds,
+        default=30.0,
+        metavar="TIME",
+        help="How long to wait for objects that are in progress. Default: 30s.",
+    )
 
 
 def add_deletions(parser: argparse.ArgumentParser) -> None:

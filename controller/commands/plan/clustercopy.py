@@ -30,6 +30,8 @@ class ClusterCopy:
         """`read_secret` gives the values of a Secret of which only metadata was loaded."""
         self.objects: dict[str, dict[str, Object]] = {kind: {} for kind in _KINDS.values()}
         self.writes = 0
+        self.may_create_secrets: Callable[[str], bool] = lambda _namespace: True
+        self.has_refused_secret = False
         self._clock = clock
         self._read_secret = read_secret
         self._dependents: dict[str, set[tuple[str, str]]] = defaultdict(set)  # by the owner's uid
@@ -133,6 +135,9 @@ class ClusterCopy:
         raise NotImplementedError(path)
 
     def _create(self, obj: Object, *, dry_run: bool = False) -> RawResponse:
+        if obj["kind"] == SECRET and not self.may_create_secrets(obj["metadata"]["namespace"]):
+            self.has_refused_secret = True
+            return _refusal(HTTPStatus.FORBIDDEN, "Forbidden", obj["metadata"]["name"])
         if self.get(obj["kind"], key_of(obj)) is not None:
             return _refusal(HTTPStatus.CONFLICT, "AlreadyExists", obj["metadata"]["name"])
         return _answer(obj if dry_run else self.put(obj))

@@ -97,8 +97,9 @@ def _check_and_plan(
     stdin: BinaryIO,
     findings: Findings,
 ) -> Plan | None:
-    scope = Scope(arguments.prune, arguments.selector, arguments.namespace)
     inputs = Inputs.of(arguments, "plan", arguments.context_namespace)
+    has_folder = bool(inputs.kustomize) or any(map(os.path.isdir, inputs.paths))
+    scope = Scope(arguments.prune, arguments.selector, arguments.namespace, has_folder)
     loaded = load_objects(inputs, stdin, findings, may_be_empty=scope.is_explicit)
     check_objects(loaded, findings)
     check_secrets(loaded, findings)

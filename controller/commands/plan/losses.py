@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from controller.access.specs import group_name_of, has_disabled_address, user_id_of
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER
+from controller.api.names import PasswordState
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.plan.clustercopy import SECRET
 from controller.commands.plan.result import Action, Entry
@@ -57,7 +58,9 @@ def _expiring(objects: Iterable[Object]) -> set[str]:
 
 def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
     """Name each generated Secret that goes. It gets its own line if its account stays."""
-    users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
+    users = list(map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()))
+    # A first password that the person has replaced is no loss, and goes whatever the files say.
+    used = {claim_of(e) for e in users if PasswordStatus(e.recorded).state == PasswordState.CHANGED}
     in_use = {
         claim_of(each): f"{each.namespace}/{password_secret_ref(each.raw).get('name')}"
         for each in users
@@ -67,7 +70,7 @@ def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
     for key, user in (staging.secrets.deleted() | dict(_renamed_unseen(staging, in_use))).items():
         if user in deleted:
             deleted[user].steps.append(f"delete the Secret {key}")
-        else:
+        elif user not in used:
             new = in_use.get(user, key)
             moved = [f"what mounts it needs {new}"] if new != key else []
             changes.append(Entry(SECRET, key, Action.DELETE, steps=["delete", *moved]))

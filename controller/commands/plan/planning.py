@@ -5,9 +5,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from controller.access.specs import inherited_lock_out
 from controller.api import KINDS, LLDAP_USER
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
+from controller.commands.installers import how_to_allow_secrets, locate_settings
+from controller.commands.people.applied import how_to_settle
 from controller.commands.plan.lldapdiff import HELD, diff_lldap
 from controller.commands.plan.losses import add_deleted_secrets, mark_last_admins
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
@@ -79,12 +82,30 @@ def _simulate(
             "held accounts can still log in, and held groups keep their members, until you confirm "
             f"with {command_line('deletions', instance=sources.rules.instance)}"
         )
+    plan.warnings.extend(_advice(sources, staging, plan))
     if is_outdated:
         plan.unknown.append(
             "which of these changes are yours: objects kept changing while they were read. Plan "
             "again when the sync is over"
         )
     return staging, _with_doubtful_dependencies(plan) if staging.left_out else plan
+
+
+def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:
+    for user in map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()):
+        if (user.kind, user.key) in staging.declared and inherited_lock_out(user):
+            yield (
+                f"{user.kind} {user.key} stays disabled: an earlier object locked the account out, "
+                "and the file does not say `disabled: false`. "
+                + how_to_settle(claim_of(user), instance=sources.rules.instance)
+            )
+    if staging.cluster.has_refused_secret:
+        yield (
+            "the operator may not write Secrets, so it can neither generate nor reset a password. "
+            f"To allow that, {how_to_allow_secrets(sources.operator)}"
+        )
+    if place := locate_settings(sources.operator, " ".join(e.message for e in plan.blocked)):
+        yield place
 
 
 def _find_changes(

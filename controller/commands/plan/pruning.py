@@ -31,6 +31,8 @@ class Scope:
     prune: bool = False
     selector: Selector | None = None
     namespace: str | None = None
+    has_folder: bool = False
+    """A folder is given, from which somebody may have removed a file."""
 
     @property
     def is_explicit(self) -> bool:

@@ -62,6 +62,11 @@ class _Warnings(EventRecorder):
         self.notes: set[str] = set()
 
     def record(self, _resource: Resource, kind: EventType, reason: str, note: str) -> None:
+        if reason == EventReason.RESTORED:
+            # The plan has a line for each restore, so only what stays lost is news.
+            note = note.partition(". If the name is meant")[0]
+            if "not put back" not in note.lower():
+                return
         if kind == "Warning" and reason in _TOLD:
             # An event tells of what has happened, and a plan has changed nothing.
             self.notes.add(f"the operator would report: {note}")
@@ -112,6 +117,7 @@ class Simulation:
         self._behind: dict[Registration, None] = {}
         self._without_resync: set[tuple[str, str]] = set()
         self._is_watching = False
+        cluster.may_create_secrets = sources.may_create_secrets
         cluster.watch(self._inform)
         self._is_watching = True
 

@@ -3,9 +3,11 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
+from urllib.parse import quote
 
 from controller.api import LLDAP_USER, InvalidSpec
 from controller.commands.connections import listed
+from controller.commands.people.applied import how_to_settle
 from controller.commands.plan.applying import Applied, apply_manifest, refused_changes
 from controller.commands.plan.managers import is_left_alone_by_flux
 from controller.commands.plan.namespaces import AssumedNamespace
@@ -18,9 +20,10 @@ from controller.configuration.rules import Rules
 from controller.harness import Object, Resource
 from controller.kubernetes.cache import stub_foreign
 from controller.kubernetes.resource import instance_of
+from controller.ownership.entries import claim_of
 from controller.process.clock import Clock
 from controller.reconcilers.common.publisher import list_names
-from informers import RestClient
+from informers import RestClient, StatusError, StatusKind
 
 ObjectId = tuple[str, str]  # The kind, and namespace/name.
 
@@ -69,6 +72,11 @@ class Staging:
             if found := live.get((file.resource.kind, file.resource.key)):
                 pruning.doubt(found, file.file, loaded.unapplied[file.file])
         self._prune(served, pruning)
+        if scope.has_folder and not (scope.prune or self.left_out):
+            self._warn_of_unpruned(
+                served, Pruning(replace(scope, prune=True), namespaces, declared)
+            )
+        self._warn_of_missing_namespaces()
         if scope.prune and scope.selector:
             unselected = Pruning(replace(scope, selector=None), namespaces, declared)
             self._doubt_selector(scope, declared, served.values(), unselected)
@@ -138,6 +146,26 @@ class Staging:
                 self.cluster.delete(self.before[object_id])
         self.may_be_deleted |= pruning.possible
         self._notes.update(pruning.unknowns())
+
+    def _warn_of_unpruned(self, others: dict[ObjectId, Resource], pruning: Pruning) -> None:
+        if names := [" ".join(key) for key, each in sorted(others.items()) if pruning.prunes(each)]:
+            self.warnings.add(
+                f"the files lack {list_names(names)}. Add --prune to see what deleting them does"
+            )
+
+    def _warn_of_missing_namespaces(self) -> None:
+        wanted, known = (
+            {key.partition("/")[0] for _, key in each} for each in (self.declared, self.before)
+        )
+        for name in wanted - known:
+            try:
+                self._rest.get(f"/api/v1/namespaces/{quote(name, safe='')}")
+            except StatusError as error:  # The roles for a plan do not allow this question.
+                if error.kind is StatusKind.NOT_FOUND:
+                    self.warnings.add(
+                        f"namespace {name} does not exist, so applying fails unless your files "
+                        f"create it. Correct the name, or run `kubectl create namespace {name}`"
+                    )
 
     def _doubt_selector(
         self,
@@ -224,9 +252,8 @@ class Staging:
             and "spec.disabled" not in file.unknown
         ):
             self.warnings.add(
-                f"{file} stays disabled by a command, but its file does not say so. Commit "
-                "`disabled: true`, or an object that is made anew enables the account. To enable "
-                "it now, remove spec.disabled with kubectl edit"
+                f"{file} stays disabled by a command, but its file does not say so. "
+                + how_to_settle(claim_of(new), instance=self._rules.instance)
             )
         if new.deleting:
             self._notes.add(f"whether {file}, which is being deleted, is applied again afterwards")

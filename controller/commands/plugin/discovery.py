@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from controller.api import DEFAULT_INSTANCE
 from controller.commands.connections import OperatorDeployment
+from controller.commands.installers import find_installer
 from controller.commands.plugin.container import Container
 from controller.commands.plugin.reader import DiscoveryError, NotAllowedError, Reader
 from controller.configuration.values import unwrapped
@@ -102,6 +103,7 @@ def _operators_in(reader: Reader, namespace: str, accounts: Collection[str]) -> 
                 image=container.image,
                 replicas=obj["spec"].get("replicas", 1),
                 ready_replicas=obj.get("status", {}).get("readyReplicas", 0),
+                installer=find_installer(obj),
                 secrets=tuple(
                     each["secret"]["secretName"]
                     for each in template["spec"].get("volumes") or ()

@@ -4,6 +4,7 @@ import random
 import socketserver
 import ssl
 import threading
+from argparse import Namespace
 from contextlib import ExitStack
 
 import pytest
@@ -15,6 +16,7 @@ from controller.commands.access.report import find_undeclared
 from controller.commands.access.snapshot import read_snapshot
 from controller.commands.cli import main
 from controller.commands.doctor import run_doctor
+from controller.configuration.config import detect
 from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
@@ -94,7 +96,7 @@ class Ward:
         """The exit code and what was said."""
         for name, value in {**self.environ, **environ}.items():
             self._monkeypatch.setenv(name, value)
-        code = main(["doctor", *flags])
+        code = main(["doctor", "--timeout=0.01", *flags])
         said = self._capsys.readouterr().out
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
         assert "doctor`" not in said
@@ -142,7 +144,18 @@ def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(ward
     assert (code, said.count("\nok "), said.count("setup: one-admin")) == (0, 1, 1)
     ward.user("unserved")
     assert [ward.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
-    assert ward.doctor([])[1].startswith("note    LldapUser team-a/unserved: ")
+    assert ward.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")
+
+
+def test_run_doctor_takes_the_calls_of_releases_before_0_5(ward):
+    said, environ = [], {k: v for k, v in ward.environ.items() if k != "POD_NAMESPACE"}
+    call = {"arguments": Namespace(), "environ": environ, "detected": detect({}, terminal=False)}
+    call["detected"]["pod_namespace"] = "detected"
+    assert run_doctor(*call.values(), said.append) == 0
+    assert "ok      passwords: lldap speaks OPAQUE 0.7" in said
+    assert "namespace detected" in said[0]
+    call["arguments"].lldap_url = "http://127.0.0.1:1"
+    assert run_doctor(**call, say=said.append) == 1
 
 
 # --- what can be wrong -------------------------------------------------------------------------
@@ -240,8 +253,9 @@ def test_another_password_protocol_is_named(ward):
 
 def test_missing_rights_are_named(ward):
     ward.ask_as("somebody")
-    right = f"rights in Kubernetes: may not operate lldapattributeschemas.{GROUP}"
-    assert f"WRONG   {right}" in ward.doctor()[1]
+    said = ward.doctor()[1]
+    assert f"may not operate lldapattributeschemas.{GROUP}" in said
+    assert said.count("WRONG   rights in Kubernetes") == said.count("WRONG") == 1
     ward.ask_as("nobody")
     assert "WRONG   API server: GET /version" in ward.doctor()[1]
 
@@ -287,7 +301,7 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
     assert code == 0, said
     assert "note    LLDAP_ADOPTION: it is Always" in said
     assert "note    LLDAP_PASSWORD_HASH_KEY_FILE" in said
-    assert "note    marks: owned by objects that no longer exist: user bob (team-a/bob)" in said
+    assert "was deleted: they can still log in: bob (team-a/bob)" in said
     assert "note    objects: no operator serves " in said
     assert "LldapUser team-a/carol (instance taem)" in said
 
@@ -328,8 +342,10 @@ def test_privileged_accounts_without_an_object_are_named(ward):
     assert code == 0
     assert (
         "note    privileged accounts: no object for by-hand (lldap_admin, lldap_strict_readonly), "
-        "invited (lldap_admin), orphan (lldap_admin)\n"
+        "invited (lldap_admin)\n"
     ) in said
+    assert "orphan (team-a/orphan, lldap_admin)" in said
+    assert "cluster other: it owns these, so no object here manages them: user elsewhere" in said
 
 
 # --- the base DN -------------------------------------------------------------------------------
@@ -406,17 +422,17 @@ def test_objects_that_are_not_ready_or_lack_a_group_are_listed():
     bed.user("theirs", labels={INSTANCE_LABEL: "other"})
     bed.run(3)
     said = examined(bed)
-    alice, bob = (line for line in said if line.startswith("note Lldap"))
-    assert alice.startswith("note LldapUser team-a/alice: GroupsReady is False (GroupsMissing)")
+    alice, bob = sorted(line for line in said if line.startswith("ACTION Lldap"))
+    assert alice.startswith("ACTION LldapUser team-a/alice: GroupsReady is False (GroupsMissing)")
     assert 'Write "family"' in alice
-    assert bob.startswith("note LldapUser team-a/bob: Ready is False (SecretNotFound)")
-    assert said[-1].endswith(", 2 objects need attention")
+    assert bob.startswith("ACTION LldapUser team-a/bob: Ready is False (SecretNotFound)")
+    assert said[-1].endswith(", 2 findings need attention")
 
 
 def test_an_object_in_trouble_changes_the_last_line_and_not_the_exit_code(ward):
     ward.user("alice")
     code, said = ward.doctor()
-    assert (code, said.splitlines()[-1]) == (0, "the setup is right, but 1 object needs attention")
+    assert (code, said.splitlines()[-1]) == (0, "1 finding needs attention")
 
 
 def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
@@ -432,7 +448,7 @@ def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
     bed.user("back")
     bed.run(3)
     assert (
-        "note accounts whose object was deleted: they can still log in: adopted (team-a/adopted)"
+        "ACTION accounts whose object was deleted: they can still log in: adopted (team-a/adopted)"
     ) in examined(bed)
     undeclared = find_undeclared(read_snapshot(sources_of(bed)[0]))
     assert [each.name for each in undeclared if "object was deleted" in each.state] == ["adopted"]
@@ -450,6 +466,9 @@ def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(ward):
             store.state.users.stored[name] = shape
         store.create_user("dana", "dana@example.org", "Dana", values)
     said = ward.doctor(LLDAP_RECYCLE_BIN_SECONDS="7d")[1]
-    assert "user dana is in the recycle bin of namespace people (cluster old) until 2030-" in said
-    assert "add it to LLDAP_DEAD_CLUSTERS" in said
+    assert (
+        "cluster old, as after a rebuild. Without an object here: user dana (in the recycle bin)"
+        in said
+    )
+    assert "set LLDAP_CLUSTER_ID=old" in said
     assert "it is empty" not in said

@@ -13,7 +13,7 @@ from tests.behaviour.access import groups_of
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import planning
 from tests.support.accounts import attributes
-from tests.support.commandline import BedServers
+from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.kubebed import status_answer
@@ -53,7 +53,7 @@ def bed():
 
 def doctor(bed):
     """What `doctor` says of the objects, if any of it needs attention."""
-    findings, servers = Findings(), BedServers(bed)
+    findings, servers = Findings(), BedServers(bed, environ=ONE_ADMIN | settings_of(bed))
     ObjectChecks(servers, servers.client.read_directory(), findings).run("objects")
     return "\n".join(findings.lines(verbose=False)) if findings.needs_attention else ""
 
@@ -67,7 +67,7 @@ def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):
     for each in OTHERS:
         bed.delete(each["kind"], each["metadata"]["name"])
     wait(bed, PAST_THE_DELAY)
-    assert doctor(bed).startswith("note    held deletions: these still give access: user ann")
+    assert doctor(bed).startswith("ACTION  held deletions: these still give access: user ann")
     assert "ann (its deletion is held" in command(bed, "access")[1]
     assert "user/ann     people/ann" in command(bed, "deletions")[1]
     assert command(bed, "deletions", "--confirm", "ann", "bem")[0] == 1
@@ -125,7 +125,7 @@ def test_recreate_brings_back_one_account_or_all_that_were_deleted_in_lldap(bed)
     assert (said[0], "still blocked: LldapUser people/ann: DeletedInLldap" in said[1]) == (0, True)
     assert said[1].endswith(" 3 blocked")
     assert "LldapUser people/ann says why" in command(bed, "access", "--user", "ann")[1]
-    assert "3 objects need attention" in doctor(bed)
+    assert doctor(bed).endswith("people/ben, LldapUser people/cem\n1 finding needs attention")
     assert command(bed, "recreate", "ann", "boss")[0] == 1
     assert command(bed, "recreate", "ben")[0] == 0
     assert Directory(bed).members("staff") == {"ben"}
@@ -171,7 +171,7 @@ def test_doctor_starts_with_the_setting_that_an_upgrade_has_lost(bed):
     bed.start()
     wait(bed)
     assert doctor(bed).startswith(
-        "note    LLDAP_VIRTUAL_GROUP_NAMESPACE: it is lldap-system, but it was people"
+        "ACTION  LLDAP_VIRTUAL_GROUP_NAMESPACE: it is lldap-system, but it was people"
     )
 
 

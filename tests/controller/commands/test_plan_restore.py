@@ -2,6 +2,7 @@
 
 import pytest
 
+from controller.configuration.values import Adoption
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.manifestfiles import group, membership, user
@@ -60,10 +61,15 @@ def test_it_names_the_fields_that_the_new_manifest_changes_or_lacks():
     )
 
 
-def test_the_plan_does_not_tell_of_a_restore_as_if_it_were_done():
+def test_the_plan_warns_of_a_restore_only_if_something_stays_lost():
     bed = Bed(recycle_bin_seconds=3600)
-    apply(bed, [user("alice")])
-    bed.delete("LldapUser", "alice")
-    bed.run(2)
-    [warning] = [each for each in report(bed, [user("alice")])["warnings"] if "restored" in each]
+    apply(bed, [user("alice"), user("bob")])
+    Directory(bed).add("alice", "lldap_strict_readonly")
+    bed.start(rules={"adoption": Adoption.ALWAYS})
+    bed.delete("LldapUser", "")
+    bed.run(20)
+    bed.start()
+    warnings = report(bed, [user("alice"), user("bob")])["warnings"]
+    [warning] = [each for each in warnings if "restored" in each]
+    assert warning.endswith("not put back into lldap_strict_readonly")
     assert warning.startswith("the operator would report: user alice was restored")

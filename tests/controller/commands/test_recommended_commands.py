@@ -139,13 +139,15 @@ def test_purge_deletes_the_one_entry_that_is_in_the_way(admin):
     bed.group("club")
     bed.run(3)
     assert admin.follow(bed.message("LldapUser", "dana", "team-b")) == {"dana"}
-    assert len(admin.follow(admin.doctor("group chess of team-a/chess"))) == 1
+    assert (
+        len(admin.follow(admin.doctor("group chess of team-a/chess").replace("NAME", "chess"))) == 1
+    )
     (restored,) = (note for _, _, reason, note in bed.events.seen if reason == "Restored")
     bed.delete("LldapGroup", "club")
     bed.run(3)
     assert len(admin.follow(restored)) == 1
     assert admin.doctor("group choir of team-a/choir")
-    assert "entries: 1" in admin.said
+    assert admin.said.count("to be deleted at") == 1
 
 
 def test_doctor_withdraws_invitations_and_releases_nothing(admin):

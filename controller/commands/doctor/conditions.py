@@ -1,0 +1,106 @@
+"""Waits for the objects that are in progress, and lists the others that are not Ready by cause."""
+
+import datetime
+import re
+import threading
+from collections import defaultdict
+from contextlib import suppress
+
+from controller.access.formergroups import is_former_object
+from controller.access.generated import is_generated
+from controller.access.specs import group_name_of, named_groups, user_id_of
+from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, READY
+from controller.api.names import GROUPS_READY
+from controller.api.reasons import Reason
+from controller.api.shared import parse_expiry
+from controller.commands.connections import listed
+from controller.commands.doctor.findings import Findings
+from controller.commands.servers import Servers
+from controller.commands.words import list_names
+from controller.configuration.rules import Rules
+from controller.harness import Object, Resource
+from controller.harness.conditions import find
+from controller.kubernetes.resource import instance_of, is_paused
+from controller.ownership.entries import claim_of
+from controller.reconcilers.user.status import MISSING
+from informers import ApiFailure
+from lldap.names import group_key
+
+_WAITS_FOR_OTHERS = (Reason.DEPENDENCY_NOT_READY, MISSING)
+_PATIENCE_SECONDS = 15  # An object that has waited longer for another one is stuck.
+_UNSEEN = {"type": READY, "status": "Unknown", "reason": Reason.PENDING, "message": "no status yet"}
+
+
+def wait_for_objects(servers: Servers, seconds: float) -> None:
+    """Return when the operator has finished with each object, or when the time is over."""
+    if servers.operator and not servers.operator.ready_replicas:
+        return
+    rules, clock, pause = Rules.of(servers.config, ""), servers.clock, threading.Condition()
+    end = clock.monotonic() + seconds
+    with suppress(ApiFailure), pause:  # The checks report the failure.
+        while clock.monotonic() < end and any(
+            instance_of(each.raw) == rules.instance and _is_in_progress(each, clock.now())
+            for scope in rules.namespaces or [""]
+            for _, each in listed(servers.rest, scope or None)
+        ):
+            clock.wait(pause, min(1.0, seconds))
+
+
+def _is_in_progress(resource: Resource, now: datetime.datetime) -> bool:
+    if is_paused(resource):
+        return False
+    if resource.recorded.get("observedGeneration") != resource.generation:
+        return True
+    trouble = trouble_of(resource)
+    if trouble.get("reason") in _WAITS_FOR_OTHERS:
+        since = parse_expiry(trouble.get("lastTransitionTime")) or now
+        return abs(now - since).total_seconds() < _PATIENCE_SECONDS
+    return trouble.get("reason") in {Reason.PENDING, Reason.PROGRESSING}
+
+
+def trouble_of(resource: Resource) -> Object:
+    """Return the first of Ready and GroupsReady that is not True, or an empty mapping."""
+    conditions = find(resource.recorded, READY) or _UNSEEN, find(resource.recorded, GROUPS_READY)
+    return next((each for each in conditions if each and each.get("status") != "True"), {})
+
+
+def check_conditions(objects: list[Resource], rules: Rules, findings: Findings) -> None:
+    """List the objects that are not Ready or lack a group. Call it after the causes' checks."""
+    troubled = [
+        each
+        for each in objects
+        if trouble_of(each) and not is_former_object(rules, each)
+        # The LldapUser speaks for the memberships of its spec.groups.
+        if not (each.kind == LLDAP_MEMBERSHIP.kind and is_generated(each))
+    ]
+    roots = {(e.kind, claim_of(e)): e for e in troubled if not _waits(e)}
+    by_cause = defaultdict(list)
+    for each in sorted(troubled, key=_waits):
+        root = next(filter(None, map(roots.get, _awaited(each))), each)
+        symptom = f"{trouble_of(root).get('reason')}: {trouble_of(root).get('message')}"
+        if not findings.add_to_cause(f"{each.kind} {each.key}", symptom):
+            own_names = "|".join(map(re.escape, filter(None, (root.name, claim_of(root)))))
+            by_cause[re.sub(rf"\b({own_names})\b", "", symptom)].append(each)
+    for first, *others in by_cause.values():
+        subject, trouble = f"{first.kind} {first.key}", trouble_of(first)
+        said = f"({trouble.get('reason')}): {trouble.get('message')}"
+        findings.attention(subject, f"{trouble['type']} is {trouble.get('status')} {said}")
+        if others:
+            names = list_names([f"{each.kind} {each.key}" for each in others])
+            findings.attention(subject, f"the same cause affects {names}")
+    if not troubled:
+        findings.ok("objects", "each is Ready, and no user lacks a group")
+
+
+def _waits(resource: Resource) -> bool:
+    return trouble_of(resource).get("reason") in _WAITS_FOR_OTHERS
+
+
+def _awaited(resource: Resource) -> list[tuple[str, str]]:
+    """List the users and groups that the object needs, and that its message names."""
+    needed = [(LLDAP_GROUP.kind, each) for each in named_groups(resource)]
+    if resource.kind == LLDAP_MEMBERSHIP.kind:
+        group = group_key(group_name_of(resource))
+        needed = [(LLDAP_USER.kind, user_id_of(resource)), (LLDAP_GROUP.kind, group)]
+    message = group_key(str(trouble_of(resource).get("message")))
+    return [each for each in needed if each[1] in message] if _waits(resource) else []

@@ -1,0 +1,61 @@
+"""What lldap and the cluster hold, as the checks that compare the two need it."""
+
+import datetime
+from dataclasses import dataclass
+from functools import cached_property
+
+from controller.api import LLDAP_USER
+from controller.commands.connections import OperatorDeployment
+from controller.configuration.rules import Rules
+from controller.harness import Resource
+from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.mark import owner_uid
+from controller.ownership.ownerstate import OwnerState, owner_state
+from lldap import Directory
+
+SHOWN_FOR = datetime.timedelta(days=7)
+"""For so long `doctor` reports something that has happened."""
+
+
+@dataclass(frozen=True)
+class Inventory:
+    """Holds the entries of lldap, and the objects that this operator serves."""
+
+    directory: Directory
+    objects: list[Resource]
+    rules: Rules
+    operator: OperatorDeployment | None
+    now: datetime.datetime
+
+    @property
+    def entries(self) -> list[Entry]:
+        """The accounts and then the groups, each sorted by name."""
+        users, groups = self.directory.users, self.directory.groups
+        return [*sorted(users, key=name_of), *sorted(groups, key=name_of)]
+
+    @property
+    def users(self) -> list[Resource]:
+        """The LldapUsers."""
+        return [each for each in self.objects if each.kind == LLDAP_USER.kind]
+
+    def owner(self, entry: Entry) -> Resource | None:
+        """Return the object whose status names the entry."""
+        return self._by_uuid.get((kind_of(entry).kind, entry.uuid))
+
+    def claimant(self, entry: Entry) -> Resource | None:
+        """Return an object that asks for the entry's name."""
+        return self._by_claim.get((kind_of(entry).kind, name_of(entry)))
+
+    def state(self, entry: Entry) -> OwnerState:
+        """Return who has the entry."""
+        owner, claimant = self.owner(entry), self.claimant(entry)
+        is_owned = bool(owner or (claimant and claimant.uid == owner_uid(entry.attributes)))
+        return owner_state(entry, self.rules, is_owned=is_owned, is_named=bool(claimant))
+
+    @cached_property
+    def _by_uuid(self) -> dict[tuple[str, object], Resource]:
+        return {(each.kind, each.recorded.get("uuid")): each for each in self.objects}
+
+    @cached_property
+    def _by_claim(self) -> dict[tuple[str, str], Resource]:
+        return {(each.kind, claim_of(each)): each for each in self.objects}

@@ -1,0 +1,69 @@
+"""Finds the accounts and groups that no object manages, where that matters."""
+
+from collections import defaultdict
+
+from controller.access.lockout import seems_locked_out
+from controller.access.privileges import gives_rights
+from controller.api import MARK_ATTRIBUTE
+from controller.api.commands import command_line, folder_command
+from controller.api.names import FORMER_OWNER_ATTRIBUTE
+from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.inventory import Inventory
+from controller.commands.marks import invited, words_of
+from controller.commands.words import list_names
+from controller.ownership.adoption import last_owner
+from controller.ownership.binned import binned
+from controller.ownership.ownerstate import OwnerState
+from lldap import User
+
+_WITHOUT_OBJECT = {OwnerState.FREE, OwnerState.ABANDONED, OwnerState.UNREADABLE}
+
+
+def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -> None:
+    """Name each entry once, unless another check has `reported` it."""
+    built_in = [each for each in site.directory.groups if gives_rights(each)]
+    left, dead, privileged, instance = [], [], [], site.rules.instance
+    for entry in (each for each in site.entries if not binned(each) and each not in reported):
+        state, former = site.state(entry), last_owner(entry)
+        rights = sorted(each.display_name for each in built_in if entry.id in each.members)
+        is_open = isinstance(entry, User) and not seems_locked_out(entry)
+        if former and is_open and state in {*_WITHOUT_OBJECT, OwnerState.NAMED}:
+            left.append(f"{entry.id} ({', '.join([former.key, *rights])})")
+        elif former and state is OwnerState.ABANDONED:
+            dead.append(f"{words_of(entry)} ({former.key})")
+        elif rights and state in _WITHOUT_OBJECT and entry.id != site.rules.own_user:
+            privileged.append(f"{entry.id} ({', '.join(rights)})")
+    if left:
+        findings.attention(
+            "accounts whose object was deleted",
+            f"they can still log in: {list_names(left)}",
+            "apply their files, or lock one out with "
+            f"{folder_command('disable', 'NAME', instance=instance)}. To keep one without an "
+            f"object, remove its attribute {FORMER_OWNER_ATTRIBUTE} or {MARK_ATTRIBUTE} in lldap",
+        )
+    if dead:
+        fix = f"apply their files. Otherwise remove the attribute {MARK_ATTRIBUTE} in lldap"
+        findings.note("marks", f"owned by objects that no longer exist: {list_names(dead)}", fix)
+    if privileged:
+        findings.note(
+            "privileged accounts",
+            f"no object for {list_names(privileged)}",
+            f"run {folder_command('adopt', 'NAME', instance=instance)} and apply the file, or "
+            "remove in lldap a right that the account should lack",
+        )
+    else:
+        findings.ok("privileged accounts", "no further one lacks an object")
+
+
+def check_invitations(site: Inventory, findings: Findings) -> None:
+    """Name the invitations that no object has used."""
+    by_namespace, instance = defaultdict(list), site.rules.instance
+    for entry, invitation in invited(site.directory, instance):
+        by_namespace[invitation.namespace].append(f"{words_of(entry)} ({invitation.key})")
+    for namespace, names in sorted(by_namespace.items()):
+        findings.note(
+            "unused invitations",
+            f"no other object can adopt {list_names(names)}",
+            "apply the invited objects, or withdraw the invitations with "
+            + command_line("release", "--namespace", namespace, "--invitations", instance=instance),
+        )

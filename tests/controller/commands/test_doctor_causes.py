@@ -1,0 +1,261 @@
+"""`doctor` and `plan` name a cause once, and their advice removes it."""
+
+import re
+from dataclasses import asdict, replace
+
+import pytest
+
+from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.objects import ObjectChecks
+from tests.controller.commands.test_guards import BOSS, OTHERS, PEOPLE, bed, person  # noqa: F401 - a fixture
+from tests.support import planning
+from tests.support.backups import rebuild_cluster
+from tests.support.bed import CLUSTER
+from tests.support.beds import BesideBed
+from tests.support.commandline import BedServers, settings_of
+from tests.support.directory import Directory
+from tests.support.docsetups import ONE_ADMIN
+from tests.support.kubebed import status_answer
+from tests.support.manifestfiles import group, stream_of, user
+from tests.support.oneadmin import (
+    GROUP,
+    PAST_THE_DELAY,
+    USER,
+    command,
+    confirm,
+    has_own_password,
+    wait,
+)
+
+# ruff: noqa: F811
+
+FILES = [BOSS, *OTHERS]
+
+
+def doctor(bed, **settings):
+    """The findings about objects, without the last line, which must count them."""
+    findings, servers = Findings(), BedServers(bed, environ=ONE_ADMIN | settings_of(bed) | settings)
+    ObjectChecks(servers, servers.client.read_directory(), findings).run("objects")
+    *found, last = re.split(r"\n(?! )", "\n".join(findings.lines(verbose=False)))
+    assert sum(map(int, re.findall(r"\d+", last))) == sum(e[0] in "WA" for e in found)
+    return found
+
+
+def uid_of_cluster(bed):
+    return bed.admin.get("/api/v1/namespaces/kube-system")["metadata"]["uid"]
+
+
+def start(bed, **rules):
+    bed.start(rules=asdict(bed.operator.rules) | rules)
+    wait(bed, 100)
+
+
+def test_a_healthy_setup_has_only_the_line_that_pins_the_id(bed):
+    assert doctor(bed) == []
+    start(bed, cluster=uid_of_cluster(bed), dead_clusters={CLUSTER})
+    (found,) = doctor(bed, LLDAP_CLUSTER_ID="")
+    assert found.startswith("note ")
+    assert f"set LLDAP_CLUSTER_ID={uid_of_cluster(bed)}" in found
+
+
+def test_a_rebuild_is_one_fault_before_and_after_the_files_are_applied(bed):
+    rebuild_cluster(bed)
+    start(bed, cluster=uid_of_cluster(bed))
+    for files in ([], FILES, [person("new")]):
+        planning.apply(bed, files)
+        (found,) = doctor(bed, LLDAP_CLUSTER_ID="")
+        assert found.startswith("WRONG   cluster id")
+    advised = dict(re.findall(r"(LLDAP_\w+)=(\S+)", found))
+    start(bed, cluster=advised["LLDAP_CLUSTER_ID"], dead_clusters={advised["LLDAP_DEAD_CLUSTERS"]})
+    assert doctor(bed, **advised) == []
+
+
+def test_what_another_cluster_owns_or_holds_stays_in_sight(bed):
+    for name in PEOPLE:
+        bed.delete(USER, name)
+    wait(bed)
+    rebuild_cluster(bed, cluster="second")
+    planning.apply(bed, [user("own")])
+    (found,) = doctor(bed)
+    assert found.startswith(f"note    cluster {CLUSTER}")
+    assert "cem (its deletion is held, and it still gives access), user boss" in found
+
+
+def test_a_rebuild_names_lost_secrets_and_whoever_stays_out_or_has_no_file(bed):
+    app = user("app", passwordPolicy="Generate", groups=[])
+    planning.apply(bed, [app])
+    command(bed, "disable", "ann", "--yes")
+    assert "ann was disabled by a command" in doctor(bed)[0]
+    Directory(bed).delete_user("ben")
+    wait(bed)
+    rebuild_cluster(bed)
+    files = [*FILES[:-1], app]
+    said = planning.plan(bed, files)[1]
+    assert re.search("people/ann stays disabled: an earlier.*lldap enable ann", said)
+    assert re.search("people/ben: DeletedInLldap.*lldap recreate ben", said)
+    planning.apply(bed, files)
+    ann, cem, ben, application = doctor(bed)
+    assert re.search("(?s)an earlier object.*lldap disable ann.*lldap enable ann", ann)
+    assert "can still log in: cem" in cem
+    assert "lldap recreate ben" in ben
+    assert "their Secret was lost: app" in application
+    planning.apply(bed, [person("ann", disabled=True)])
+    assert doctor(bed) == [cem, ben, application]
+
+
+def test_two_operators_with_one_id_are_one_finding_until_one_stops(bed):
+    other = BesideBed(bed, "other", **asdict(bed.operator.rules))
+    other.home = bed.home
+    rebuild_cluster(other)
+    planning.apply(other, FILES)
+    for _ in range(12):
+        wait(bed, 10)
+        wait(other, 10)
+    (found,) = doctor(bed)
+    assert found.startswith("ACTION  two operators")
+    wait(bed, 3000)
+    (found,) = doctor(bed)
+    assert found.startswith("note    two operators")
+
+
+@pytest.mark.parametrize("how", ["slowly", "disabled", "confirmed"])
+def test_only_unconfirmed_deletions_that_destroy_passwords_count_for_a_day(bed, how):
+    if how == "disabled":
+        planning.apply(bed, [person("ann", disabled=True)])
+    for name in PEOPLE:
+        bed.delete(USER, name)
+        wait(bed, 10 if how == "confirmed" else PAST_THE_DELAY)
+    if how == "confirmed":
+        confirm(bed, *PEOPLE)
+        wait(bed, PAST_THE_DELAY)
+    *alarms, listing = doctor(bed)
+    assert ["3 passwords: ann, ben, cem" in each for each in alarms] == [True] * (how == "slowly")
+    wait(bed, 86_400)
+    assert doctor(bed) == [listing]
+
+
+def test_policies_are_compared_with_the_guards(bed):
+    planning.apply(
+        bed, [user("ann"), person("boss", groups=["lldap_admin"], deletionPolicy="Retain")]
+    )
+    (found,) = doctor(bed)
+    assert re.search("^note .*: user ann\n.*adopt --add-policies", found)
+    for seconds, harm in (("7d", "memberships of"), ("0", "delete for good")):
+        (found,) = doctor(bed, LLDAP_MASS_DELETION_THRESHOLD="0", LLDAP_RECYCLE_BIN_SECONDS=seconds)
+        assert re.search(f"^ACTION .*{harm} user ben, user cem, group staff\n", found)
+
+
+def test_members_whom_only_the_guard_keeps_are_named(bed):
+    name, readers = "default--lldap-strict-readonly", "lldap_strict_readonly"
+    file = group(name, displayName=readers, allowedNamespaces=["auth"])
+    planning.apply(bed, [file, user("app", "auth", passwordPolicy="Generate", groups=[readers])])
+    bed.delete(GROUP, name)
+    wait(bed, 100)
+    (found,) = doctor(bed)
+    assert re.search(r"only the guard keeps app.*\n.*allowedNamespaces: \[auth\]", found)
+    planning.apply(bed, [file])
+    assert doctor(bed) == []
+
+
+def test_a_password_on_a_disabled_account_needs_attention_and_a_repaired_name_does_not(bed):
+    planning.apply(bed, [person("ann", disabled=True), person("ben", displayName="Ben")])
+    bed.lldap.set_password("ann", "from an open browser")
+    wait(bed)
+    Directory(bed).add("ann", "staff")
+    Directory(bed).edit("ben", display_name="Benny")
+    wait(bed)
+    session, repairs = doctor(bed)
+    assert session.startswith("ACTION  disabled accounts: somebody set the password of ann")
+    assert (repairs[:4], repairs.count("undid"), repairs.count("change stay")) == ("note", 2, 1)
+    assert "expiresAt" not in session + repairs
+
+
+def test_a_restore_is_one_finding_that_says_who_is_back_and_whose_reset_is_lost(bed):
+    Directory(bed).make_user("dan")
+    planning.apply(bed, [person("ben", passwordPolicy="GenerateOnce"), person("dan")])
+    backup = bed.lldap.snapshot()
+    wait(bed)
+    planning.apply(
+        bed, [person("ann", disabled=True), person("boss", groups=["lldap_admin", "staff"])]
+    )
+    command(bed, "reset-password", "ben", "--yes")
+    Directory(bed).delete_user("dan")
+    bed.delete(USER, "cem")
+    wait(bed, PAST_THE_DELAY)
+    command(bed, "purge", "--user", "cem")
+    wait(bed)
+    bed.lldap.restore(backup)
+    wait(bed, 100)
+    assert [each for each in (*PEOPLE, "dan") if not has_own_password(bed, each)] == ["ann"]
+    (found,) = doctor(bed)
+    for words in (
+        "ACTION",
+        "log in again: cem, dan\n",
+        "password works: ben\n",
+        "out again: ann\n",
+    ):
+        assert words in found
+    planning.apply(bed, [person(each, disabled=True) for each in ("cem", "dan")])
+    bed.lldap.set_password("ben", "a new one of his own")
+    wait(bed)
+    (found,) = doctor(bed)
+    assert found.startswith("note ")
+
+
+def test_objects_are_listed_by_cause(bed):
+    planning.apply(bed, [person(each, email=f"{each}@", groups=["staf"]) for each in PEOPLE])
+    planning.apply(bed, [person("dan", groups=["other"])])
+    addresses, misspelt, missing = doctor(bed)
+    assert all(f"people/{name}" in each for name in PEOPLE for each in (addresses, misspelt))
+    assert "people/dan" in missing
+
+
+def test_doctor_waits_for_objects_in_progress_but_not_for_ever(bed):
+    def seconds_and_mentions(name):
+        began, said = bed.clock.monotonic(), command(bed, "doctor")[1]
+        return round(bed.clock.monotonic() - began), name in said
+
+    bed.user("dan", groups=["staff"])
+    assert seconds_and_mentions("dan") == (1, False)
+    planning.apply(bed, [person("eve", groups=["none"])])
+    wait(bed)
+    assert seconds_and_mentions("eve") == (0, True)
+    bed.user("fay")
+    bed.settle = lambda: None
+    assert seconds_and_mentions("fay") == (30, True)
+
+
+def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monkeypatch):
+    files = [
+        user(name, ns, passwordPolicy="Generate") for name, ns in (("a", "auth"), ("b", "apps"))
+    ]
+    sources = replace(planning.sources_of(bed)[0], may_create_secrets=lambda _: False)
+    monkeypatch.setattr(planning, "sources_of", lambda *_: (sources, []))
+    said = planning.plan(bed, files)[1]
+    assert (said.count(": Forbidden: "), "set the password" in said) == (2, False)
+
+    def refuse(call):
+        is_refused = call.method == "POST" and call.path.endswith("/secrets")
+        return status_answer(403, "Forbidden") if is_refused else None
+
+    bed.api_transport.before = refuse
+    monkeypatch.setattr("controller.commands.rights.is_allowed", lambda *_: False)
+    planning.apply(bed, files)
+    (found,) = doctor(bed)
+    assert re.search("^WRONG .* in apps, auth.*\n.*LldapUser apps/b, LldapUser auth/a", found)
+
+
+def test_plan_passes_over_a_used_first_password(bed):
+    planning.apply(bed, files := [person("dan", passwordPolicy="GenerateOnce")])
+    bed.lldap.set_password("dan", "a new one of his own")
+    assert planning.lines(bed, files) == ["nothing to do"]
+
+
+def test_plan_names_a_removed_file_and_a_missing_namespace(bed, tmp_path):
+    file = tmp_path / "all.yaml"
+    file.write_bytes(stream_of(FILES[:-1]).read())
+    assert planning.lines(bed, None, file, "-n=people") == ["nothing to do"]
+    code, said = planning.plan(bed, None, tmp_path, "-n=people")
+    assert (code, "the files lack LldapUser people/cem. Add --prune" in said) == (0, True)
+    said = planning.plan(bed, [user("a", "poeple"), user("b", "apps")])[1]
+    assert re.findall(r"namespace (\w+) does not exist", said) == ["poeple"]

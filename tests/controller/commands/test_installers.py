@@ -1,0 +1,48 @@
+"""Each installer is recognised, and the line that a message gives for it sets the setting."""
+
+import re
+
+import pytest
+import yaml
+
+from controller.commands.installers import CHART_VALUES, how_to_set, locate_settings
+from controller.commands.plugin.discovery import find_operator
+from tests.controller.commands.plugin.installs import Cluster
+from tests.support.helm import render
+from tests.support.kustomize import DEPLOY, build
+
+URL = {"lldap": {"url": "http://lldap:17170"}}
+
+
+def operator_in(objects):
+    return find_operator(Cluster(*filter(None, objects), folder=None).reader(), None, None)
+
+
+def test_the_lines_for_helm_set_the_settings():
+    operator = operator_in(render(**URL)).deployment
+    wanted = {"LLDAP_CLUSTER_ID": "007", "LLDAP_DEAD_CLUSTERS": "a,b", "LLDAP_BASE_DN": "dc=a"}
+    values = {}
+    for line, above in re.findall(r"`(.*?)`(?: under `(\w+)`)?", how_to_set(operator, **wanted)):
+        values |= {above: yaml.safe_load(line)} if above else yaml.safe_load(line)
+    container = operator_in(render(**URL, **values, setup="one-admin")).container
+    assert {name: container.setting(name.lower()) for name in wanted} == wanted
+    assert (
+        locate_settings(operator, "check LLDAP_URL") == "in values.yaml, LLDAP_URL is `lldap.url`"
+    )
+    assert not locate_settings(operator, how_to_set(operator, **wanted))
+
+
+def test_the_chart_has_each_value_that_a_message_names():
+    values = yaml.safe_load((DEPLOY / "chart/values.yaml").read_text())
+    for above, _, name in (each.rpartition(".") for each in CHART_VALUES.values()):
+        assert name in values.get(above, values)
+
+
+@pytest.mark.parametrize(
+    "path", ["operator", "setups/one-admin", "install.yaml", "install-one-admin.yaml"]
+)
+def test_kustomize_is_told_from_a_raw_manifest(path):
+    is_raw = path.endswith(".yaml")
+    found = operator_in(yaml.safe_load_all((DEPLOY / path).read_text()) if is_raw else build(path))
+    line = '`LLDAP_CLUSTER_ID: "a"` into the' if is_raw else "`- LLDAP_CLUSTER_ID=a` under"
+    assert line in how_to_set(found.deployment, LLDAP_CLUSTER_ID="a")
