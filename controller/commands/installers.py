@@ -74,7 +74,7 @@ def _choose(operator: OperatorDeployment | None, value: str, folder: str) -> str
     ways = {
         Installer.HELM: f"set {value} in values.yaml",
         Installer.KUSTOMIZE: f"use {folder} in kustomization.yaml",
-        Installer.MANIFEST: f"use {_RAW_SETUP} as the operator's manifest",
+        Installer.MANIFEST: f"use {_RAW_SETUP} as the operator's manifest, with your cluster id",
     }
     return f"{ways[operator.installer] if operator else ', or '.join(ways.values())}: see {_PAGE}"
 

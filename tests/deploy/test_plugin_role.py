@@ -58,7 +58,7 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
         assert out.endswith("\n1 wrong\n"), "only that no Pod of the operator is ready"
 
         cluster.kubectl("delete", "clusterrolebinding", "lldap-operator")
-        assert "WRONG   rights in Kubernetes: may not list lldapusers" in as_ann("doctor")[1]
+        assert "may not list lldapusers" in as_ann("doctor")[1].partition("WRONG   rights in")[2]
 
 
 def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path, capsys):

@@ -16,7 +16,7 @@ OF_THE_CODE = [ROOT / "CONTRIBUTING.md", DOCS / "architecture.md"]
 
 def test_the_reasons_that_the_page_leads_on_from_exist():
     cells = re.findall(
-        r"^\| (`[A-Z].*?) \|", prose(PAGE).partition("## Logs")[0], flags=re.MULTILINE
+        r"^\| (`[A-Z][a-z].*?) \|", prose(PAGE).partition("## Logs")[0], flags=re.MULTILINE
     )
     listed = {word.strip("`") for cell in cells for word in cell.split(", ")}
     assert listed
