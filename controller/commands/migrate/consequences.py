@@ -68,7 +68,7 @@ def _note_admins(users: dict[str, Any], content: Content, report: Report) -> Non
             "admins get deletionPolicy: Retain, so that deleting their files cannot lock you out: "
             f"{list_names(admins)}. To end an admin's access, disable the account"
         )
-    elif admins:
+    elif admins and (content.admins & users.keys()) == set(admins):
         report.note(
             "these admins have deletionPolicy: Delete, so deleting their files by mistake can "
             f"leave nobody to manage lldap: {list_names(admins)}. Write Retain in their files"

@@ -127,7 +127,8 @@ def test_no_later_export_makes_an_admin_for_an_afternoon_one_for_ever(bed, flags
     apply(bed)
     bed.membership("bob", "lldap_admin", expiresAt="2030-01-01T00:15:00Z")
     wait(bed)
-    assert export(bed, "--output=accounts", *flags, **seen).code == 0
+    found = export(bed, "--output=accounts", *flags, **seen)
+    assert (found.code, "Write Retain" in found.said) == (0, False)
     apply(bed)
     assert "bob" in Directory(bed).members("lldap_admin")
     wait(bed, 900)
