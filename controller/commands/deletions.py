@@ -9,6 +9,7 @@ from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.formats import table
+from controller.commands.installers import how_to_set
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
 from controller.commands.words import printable, quoted
@@ -19,7 +20,6 @@ from controller.kubernetes.client import Kube
 from controller.ownership.binned import Binned, binned, describe_binned, format_time
 from controller.ownership.entries import Entry, admin_group_key, name_of
 from controller.ownership.formerowner import noted_owner
-from controller.ownership.returning import pin_advice
 from controller.reconcilers.recyclebin.massdeletion import deleted_near
 from informers import ApiFailure, PatchType
 from lldap import Directory, LldapError, User
@@ -75,7 +75,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
                 f"their passwords whether or not you confirm. To lock one out, run {disable}."
             )
         )
-    _list_foreign(foreign, rules)
+    _list_foreign(foreign, servers)
     return 0 if names == (arguments.confirm or []) else NOT_HELD
 
 
@@ -86,13 +86,16 @@ def _retained_with(held: Sequence[Held], directory: Directory, rules: Rules) -> 
     return sorted({name_of(e) for at in moments for _, e in deleted_near(rules, users, at)})
 
 
-def _list_foreign(foreign: Sequence[Held], rules: Rules) -> None:
+def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:
     holders: dict[tuple[str, str], list[Held]] = {}
     for entry, state in foreign:
         holders.setdefault((state.mark.cluster, state.mark.instance), []).append((entry, state))
     for (cluster, instance), held in holders.items():
         names = ", ".join(map(_full_name, held))
-        advice = f" {pin_advice(held[0][1].mark)}." if instance == rules.instance else ""
+        pin = how_to_set(servers.operator, LLDAP_CLUSTER_ID=cluster)
+        advice = f" If this cluster replaces that one, {pin}." * (
+            instance == servers.rules.instance
+        )
         complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
 
 

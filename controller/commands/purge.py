@@ -28,7 +28,7 @@ from controller.ownership.binned import (
     purge_command,
 )
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
-from controller.ownership.returning import is_other_person
+from controller.ownership.returning import is_other_person, pin_advice
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.sessions import describe_deleted
 from informers import ApiFailure, RestClient
@@ -126,10 +126,7 @@ class Purge:
         if mark.instance != self._rules.instance:
             return f"{stay}. For that instance, run {purge_command(entry, state)}"
         if not state.is_of(self._rules):
-            return (
-                f"{stay}, which is another cluster. Run this command there; if that cluster is "
-                "gone, add it to LLDAP_DEAD_CLUSTERS"
-            )
+            return f"{stay}, which is another cluster: run this command there. {pin_advice(mark)}"
         try:
             claimant = next(self._claimants(entry, state), None)
         except ApiFailure as error:

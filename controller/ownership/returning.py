@@ -109,7 +109,10 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
             "that object once it is Ready"
         )
         if mark.instance == rules.instance:
-            keep = f"{pin_advice(mark)}. {keep}"
+            words = f"{describe_stay(entry, state)}: {resource.key} changes nothing"
+            is_freed = not isinstance(entry, User) and not state.is_locked_out
+            after = NAME_FREED_SECONDS if is_freed else None
+            return fail(Reason.CONFLICT, f"{words}. {pin_advice(mark)}. {keep}", after=after)
         there = " there"
     where, after = describe_stay(entry, state), None
     other = f"For a new person, choose another username, or delete it for good{there}: "

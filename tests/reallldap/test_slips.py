@@ -21,7 +21,6 @@ from tests.support.bed import ADMIN_PASSWORD
 from tests.support.oneadmin import PAST_THE_DELAY, held, in_bin
 
 pytestmark = MARKS
-DELETE = "--deletion-policy Delete"
 FOLDERS = (
     "accounts",
     "accounts/auth",  # It has nothing but accounts/auth/users.
@@ -38,22 +37,6 @@ def site(tmp_path):
         yield site
 
 
-def export_with(site, option):
-    if option:
-        assert f"`{option}` in place of `--undeclared`" in START.read_text()
-        site.type(line_of_page("export").replace("--undeclared", option))
-        site.type(APPLY)
-        kept = {
-            "people/users/admin",
-            "people/users/alice",
-            "people/users/person3",
-            "auth/users/svc-authelia",
-        }
-        assert set(site.type("grep -rl Retain accounts/*/users").split()) == {
-            f"accounts/{each}.yaml" for each in kept
-        }
-
-
 @contextmanager
 def nothing_is_lost(site):
     """Compare lldap before a slip and after its revert. The page itself has disabled bob."""
@@ -66,14 +49,17 @@ def nothing_is_lost(site):
     assert not in_bin(site)
 
 
-def delete_and_revert(site, deletion, revert, *losing):
-    """Only the accounts in `losing` lack something between the slip and its revert."""
+def delete_and_revert(site, deletion, revert):
+    """Nobody lacks a group or an address even between the slip and its revert."""
+    site.edit("accounts/people/users/person20.yaml", groups=["wiki"])
+    site.type(APPLY)
     with nothing_is_lost(site):
         before = site.accounts()
-        site.type(deletion)
+        assert "wiki" in site.groups("person20")
+        for line in deletion:
+            site.type(line)
         site.wait(PAST_THE_DELAY)
-        changed = {user for user, account in site.accounts().items() if account != before[user]}
-        assert changed == set(losing)
+        assert site.accounts() == before
         assert site.authelia_finds("alice")
         if held(site):
             assert "kubectl lldap deletions" in site.type(DOCTOR, 1)
@@ -81,34 +67,27 @@ def delete_and_revert(site, deletion, revert, *losing):
     site.type(DOCTOR)
 
 
-@pytest.mark.parametrize(
-    ("folder", "option"),
-    [
-        *((folder, "") for folder in FOLDERS),
-        ("accounts/people/users", DELETE),
-        ("accounts/people/groups", DELETE),
-    ],
-)
-def test_a_folder_is_deleted(site, folder, option):
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_a_folder_is_deleted(site, folder):
     assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
-    export_with(site, option)
-    delete_and_revert(site, f"kubectl delete -R -f {folder} --wait=false", APPLY)
+    delete_and_revert(site, [f"kubectl delete -R -f {folder} --wait=false"], APPLY)
 
 
-def test_a_group_that_git_gave_an_adopted_person_goes_with_the_file_and_comes_back_with_it(site):
-    site.edit("accounts/people/users/person20.yaml", groups=["wiki"])
-    site.type(APPLY)
-    delete_and_revert(site, "kubectl delete -R -f accounts --wait=false", APPLY, "person20")
+def test_a_commit_gives_the_people_a_wrong_namespace(site):
+    commit = (
+        "cp -R accounts/people/users wrong",
+        "sed -i.old 's/namespace: people/namespace: apps/' wrong/*.yaml",
+        "kubectl apply --server-side -f wrong",
+        "kubectl delete -f accounts/people/users --wait=false",
+    )
+    delete_and_revert(site, commit, f"{APPLY} && kubectl delete -f wrong --wait=false")
 
 
-@pytest.mark.parametrize("option", ["", DELETE])
-def test_the_namespace_people_is_deleted(site, option):
-    export_with(site, option)
-    delete_and_revert(site, "kubectl delete namespace people --wait=false", line_of_page("&&"))
+def test_the_namespace_people_is_deleted(site):
+    delete_and_revert(site, ["kubectl delete namespace people --wait=false"], line_of_page("&&"))
 
 
 def test_the_operators_namespace_is_deleted_with_the_only_copy_of_the_hash_key(site):
-    export_with(site, DELETE)
     with nothing_is_lost(site):
         key = site.stored(HOME, HOME, "hash-key")
         site.type(f"kubectl delete namespace {HOME} --wait=false", operator=False)
@@ -123,7 +102,7 @@ def test_the_operators_namespace_is_deleted_with_the_only_copy_of_the_hash_key(s
 
 def test_the_last_admin_is_disabled_as_authelias_former_account(site):
     """`disabled` is never held, so the page, plan, a Warning and doctor have to speak."""
-    assert "former account, **unless it is lldap's `admin`**" in START.read_text()
+    assert "former account, unless it is lldap's `admin`" in START.read_text()
     site.web_ui = LldapAdmin(site, OPERATOR, site.stored(HOME, HOME))
     for user in ("alice", "person3"):
         site.edit(f"accounts/people/users/{user}.yaml", groups=["family"])
@@ -157,7 +136,6 @@ def test_authelias_file_is_copied_for_a_second_application(site):
 
 
 def test_helm_is_upgraded_without_the_setup(site):
-    export_with(site, DELETE)
     with nothing_is_lost(site):
         before = site.accounts()
         site.upgrade(VALUES.replace("setup: one-admin\n", ""))

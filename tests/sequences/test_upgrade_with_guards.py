@@ -89,7 +89,7 @@ def test_all_that_the_release_stored_is_unchanged_and_works(release, last):
     before = stored(bed)
     bed.clear_logs()
     upgrade(bed, **GUARDS)
-    assert bed.mutations() == []
+    assert bed.mutations() == ["updateUser"], "only the disabled account gets its note"
     if last != "upgrade":
         with rolled_back(bed, release) as old:
             work(old)

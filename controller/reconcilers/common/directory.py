@@ -143,12 +143,14 @@ class LiveDirectory:
         if (admins := self.mirror.group_by_name(LLDAP_ADMIN)) is None:
             return
         with self.locks.hold([group_lock(admins.id)]):
-            live = self.read_group(admins.id)
-            if live is not None and (notes := edit(live)) != notes_of(live):
+            live = self.client.group(admins.id)
+            if live.uuid != admins.uuid:
+                return  # This is a new lldap, in which nobody was deleted.
+            if (notes := edit(live)) != notes_of(live):
                 name = FORMER_OWNER_SHAPE.name
                 update = Update(insert={name: notes}) if notes else Update(remove=(name,))
                 self.write_own(live, FORMER_OWNER_SHAPE, update)
-                self.reread(live)
+            self.read_group(admins.id)
 
     def ensure_own(self, target: Target, shape: AttributeSchema) -> None:
         """Add an attribute of the operator's to lldap's schema unless it is there."""

@@ -119,6 +119,8 @@ STATUS = {
         "passwordResets": {"observed": "00ff", "done": "00ff"},
         "lostGroups": ["book-club"],
         "takenFrom": "team-a",
+        "disabledBy": "an-earlier-uid",
+        "passwordReplacedAt": "2030-01-01T00:00:00Z",
         "binding": {"name": "login"},
         "grants": ["a grant"],
         "grantsSeal": "aa",

@@ -47,7 +47,7 @@ CHANGES = {
     ("app", "Deleted", None): lambda ui, _: ui.delete_user("app"),
     ("board", "MemberAdded", "ann"): lambda ui, _: ui.add("ann", "board"),
     ("old", "MemberAdded", "club"): lambda ui, _: ui.add("old", "club"),
-    ("old", "Enabled", None): lambda _, lldap: lldap.set_password("old", "a private one"),
+    ("old", "Enabled", "password"): lambda _, lldap: lldap.set_password("old", "a private one"),
     ("app", "PasswordSet", None): lambda _, lldap: lldap.set_password("app", "a private one"),
 }
 
