@@ -5,7 +5,7 @@ There is no model. These properties hold whatever the order of events:
 1. After the polls, a resync changes nothing.
 2. A locked-out account is in no group.
 3. During its delay, an entry of the recycle bin loses nothing.
-4. Applying does what `plan` said, also to Secrets.
+4. Applying does what `plan` said, also to Secrets. It does not list used first passwords.
 5. No password of a leaver opens a new person's account.
 6. No edit of a person's own profile is undone or erased.
 7. Neither a rebuilt cluster nor a reverted prune changes who has which access.
@@ -100,7 +100,12 @@ class Day:
         self.files = files
         if is_comparable and self.is_calm and self.random.random() < 0.7:
             wait(bed, PAST_THE_DELAY)
-            assert happened(before, self.observe()) == foreseen(said), "property 4"
+            used = {
+                (f"people/{name}-password", "delete")
+                for name in files.keys() & set(PEOPLE)
+                if bed.get(USER, name)["status"].get("passwordState") == "Changed"
+            }
+            assert happened(before, self.observe()) - used == foreseen(said), "property 4"
         else:
             self.calm_at = bed.clock.monotonic() + PAST_THE_DELAY
 
