@@ -1,7 +1,7 @@
 """Writes a lock-out, or its end, into the folder of --output.
 
-Flux and Argo CD skip an object that equals its file, as it does after `disable`. The object would
-then never show that Git has the lock-out, so an edit also changes an annotation in the file.
+Flux and Argo CD skip an object that its file would not change. After `disable`, neither adding
+nor removing the field changes it, so an edit also changes an annotation to make them apply it.
 """
 
 import sys
@@ -44,11 +44,13 @@ class Files:
         """Take `disabled` out of the user's file. Return whether a sync has yet to apply that."""
         written = self._find(user)
         spec, cause = dict(written.body["spec"]), _cause_of(written.body)
-        if not spec.pop("disabled", None):
-            return cause != _cause_of(user.raw)
+        is_applied = user.spec.get("disabled") and applies_disabled(user)
+        is_synced = cause == _cause_of(user.raw)
+        if not (spec.pop("disabled", None) or is_applied):
+            return not is_synced
         if cause.startswith("disabled at "):
             cause = ""
-        elif may_be_skipped(user):
+        elif is_synced and application_of(user.raw):
             cause = self.cause
         self._edit(user, written, spec, cause)
         return True

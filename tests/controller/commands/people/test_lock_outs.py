@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from controller.api import PAUSED_ANNOTATION
 from controller.commands.people.applied import is_unapplied_lock_out
 from controller.harness import Resource
 from sandbox.lldap.faults import refuse
@@ -129,6 +130,17 @@ def test_enable_waits_until_flux_has_the_edit(flux_home, by_hand):
     assert by_hand or home.file("bob").read_text() == text
 
 
+def test_enable_gets_flux_to_apply_a_removal_that_it_has_skipped(flux_home):
+    home = flux_home
+    home.must(f"{DISABLE} bob")
+    sync_with_flux(home)
+    home.file("bob").write_text(home.file("bob").read_text().replace("  disabled: true\n", ""))
+    sync_with_flux(home)
+    assert "Edited" in home.must(f"{ENABLE} bob", code=1)
+    sync_with_flux(home)
+    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
+
+
 def test_under_flux_no_password_is_printed_until_the_file_was_seen(flux_home):
     home = flux_home
     home.must("disable bob --yes")
@@ -159,6 +171,9 @@ def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
             home.file("carol").write_text(f"{home.file('carol').read_text()}  disabled: false\n")
             apply()
             home.web_ui.make_user("walt", "family")
+            bed.annotate(USER, "bob", PAUSED_ANNOTATION, "true")
+            advised = home.must(f"{DISABLE} bob", code=1).split("`")[1]
+            appliers.run(cluster, KUBECTL, *advised.split()[1:])
             names = ("bob", "carol", "walt")
             home.must(f"{DISABLE} bob carol walt")
             assert is_unapplied(home, "bob")
