@@ -1,7 +1,8 @@
-"""`make gitops-test`: plays the GitOps guide with a real Argo CD, API server and lldap.
+"""`make gitops-test`: plays the GitOps guide with real Argo CD, Flux, API server and lldap.
 
-Arguments name the cases to play. No Pod runs: Argo CD installs the chart, and the operator is a
-process with the chart's settings and service account. Every run begins with the start page.
+Arguments name Argo CD's cases to play, or `flux`. KUSTOMIZE_CONTROLLER is the path of Flux's
+program. No Pod runs: the operator is a process with the chart's settings and service account.
+Each tool gets a cluster of its own, and begins with the start page.
 """
 
 import os
@@ -14,13 +15,15 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 
 from controller.api import KINDS
 from controller.process.clock import SystemClock
 from sandbox.controlplane import ASSETS_VARIABLE
-from tests.gitops import argocd
+from tests.gitops import argocd, flux
 from tests.gitops.argocd import Application
 from tests.gitops.cases import CASES, DELAY_SECONDS
+from tests.gitops.repository import SECONDS
 from tests.gitops.startpage import Admin
 from tests.gitops.team import Team
 from tests.reallldap.bed import RealLldap
@@ -44,48 +47,90 @@ def main(names):
     if not (manager and KUBECTL and (assets / "kube-apiserver").exists() and LLDAP in VERSIONS):
         return f"needs kubectl, {ASSETS_VARIABLE} (make envtest) and lldap {LLDAP} in LLDAP_SERVERS"
     cases = {case.__name__: case for case in CASES}
-    if unknown := set(names) - cases.keys():
-        return f"no case {', '.join(sorted(unknown))}; there are {', '.join(cases)}"
+    if unknown := set(names) - {*cases, "flux"}:
+        return f"no case {', '.join(sorted(unknown))}; there are flux, {', '.join(cases)}"
+    program = os.environ.get(flux.VARIABLE, "")
+    if (program or "flux" in names) and not shutil.which(program):
+        return f"{flux.VARIABLE} must be the path of Flux's kustomize-controller"
     if Path("/proc/self/net/route").read_text().splitlines()[1:]:
         return "Argo CD listens on all addresses: use make gitops-test, which isolates it"
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     remove_proxy_variables()
 
+    passed, site = [], partial(after_the_start_page, assets, manager)
+    if program and (not names or "flux" in names):
+        passed += play_flux(site, program)
+    if chosen := [case for name, case in cases.items() if not names or name in names]:
+        passed += play_argo_cd(site, chosen)
+    if not program:
+        say(f"\nFlux was NOT tested: set {flux.VARIABLE} to the path of kustomize-controller")
+    return 0 if all(passed) else 1
+
+
+def after_the_start_page(assets, manager, stack, tool, new_app):
+    """Return servers that end with `stack`, and an admin who has moved in with kubectl."""
+    folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="gitops-")))
+    stack.callback(keep_logs, folder)
+    cluster = stack.enter_context(Cluster(assets, start_seconds=SECONDS))
+    cluster.install(ROOT / "tests" / "data" / "gitops")
+    url, _ = stack.enter_context(running_lldap(LLDAP))
+    api = stack.enter_context(cluster.api())
+    kubeconfig = shutil.copy(cluster.write_kubeconfig(cluster.admin), folder / "admin")
+    lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
+    admin = Admin(new_app(api, folder / "people"), lldap, url, folder, kubeconfig)
+    admin.install()
+    cluster.start_garbage_collector(manager)
+    start = partial(running_operator, cluster, api, folder, url)
+    with start("helm"):
+        admin.move_in()
+    say(f"\n{tool}, lldap {LLDAP}, deletion delay {DELAY_SECONDS} s\n")
+    say("| case | result | seen |\n|---|---|---|")
+    return SimpleNamespace(
+        folder=folder,
+        cluster=cluster,
+        url=url,
+        api=api,
+        kubeconfig=kubeconfig,
+        admin=admin,
+        start=start,
+    )
+
+
+def play_flux(new_site, program):
     with ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="gitops-")))
-        stack.callback(keep_logs, folder)
-        cluster = stack.enter_context(Cluster(assets, start_seconds=argocd.SECONDS))
-        cluster.install(ROOT / "tests" / "data" / "gitops")
-        url, _ = stack.enter_context(running_lldap(LLDAP))
+        site = new_site(stack, "Flux", partial(flux.Kustomization, stack))
+        flux.start(stack, site.cluster, site.folder, program)
+        with site.start("flux"):
+            return [play_in_order(site.admin.steps_with_flux())]
+
+
+def play_argo_cd(new_site, cases):
+    with ExitStack() as stack:
+        site = new_site(stack, f"Argo CD {VERSION}", partial(Application, sample="people"))
+        cluster, folder = site.cluster, site.folder
         argocd.start(stack, cluster, folder)
-        api = stack.enter_context(cluster.api())
-        kubeconfig = shutil.copy(cluster.write_kubeconfig(cluster.admin), folder / "admin")
-        lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
-        admin = Admin(api, lldap, url, folder, kubeconfig)
-        admin.install()
-        cluster.start_garbage_collector(manager)
-        start = partial(running_operator, cluster, api, folder, url)
-        with start("helm"):
-            admin.move_in()
-        admin.type(f"helm uninstall {NAME} -n {NAME}")
-        operator = install_the_operator(api, folder)
+        site.admin.type(f"helm uninstall {NAME} -n {NAME}")
+        operator = install_the_operator(site.api, folder)
 
         def play(case):
-            with cluster.api() as own, closing(RealLldap(url, SystemClock())) as lldap:
-                return case(Team(own, lldap, folder / case.__name__.replace("_", "-"), kubeconfig))
+            name = case.__name__.replace("_", "-")
+            with cluster.api() as own, closing(RealLldap(site.url, SystemClock())) as lldap:
+                return case(Team(own, lldap, folder / name, site.kubeconfig))
 
-        say(f"Argo CD {VERSION}, lldap {LLDAP}, deletion delay {DELAY_SECONDS} s\n")
-        say("| case | result | seen |\n|---|---|---|")
-        with start("argocd"):
-            passed = [row(step.__name__, step) for step in admin.steps()]
+        with site.start("argocd"):
+            passed = [play_in_order(site.admin.steps_with_argo_cd())]
         # These cases run side by side, so their single deletions would add up to a mass deletion.
-        stack.enter_context(start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
-        chosen = names or list(cases)
+        stack.enter_context(site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
         # Most of a case is waiting for the deletion delay.
         with ThreadPoolExecutor(max_workers=4) as pool:
-            passed += list(pool.map(lambda name: row(name, partial(play, cases[name])), chosen))
+            passed += pool.map(lambda case: row(case.__name__, partial(play, case)), cases)
         passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
-    return 0 if all(passed) else 1
+    return passed
+
+
+def play_in_order(steps):
+    """Stop at the first step that fails, because each builds on the one before."""
+    return all(row(step.__name__, step) for step in steps)
 
 
 def install_the_operator(api, folder):
@@ -113,7 +158,7 @@ def running_operator(cluster, api, folder, url, name, **changed):
     replica.log = folder / f"operator-{name}.log"
     try:
         replica.start()
-        replica.wait_working(argocd.SECONDS)
+        replica.wait_working(SECONDS)
         yield
         replica.stop()
     finally:

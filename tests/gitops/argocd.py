@@ -4,13 +4,12 @@ import itertools
 import json
 import os
 import secrets
-import shutil
 import subprocess
-import time
 
 import yaml
 
 from sandbox.controlplane import free_ports
+from tests.gitops.repository import Repository, wait
 from tests.support.cluster import documents
 from tests.support.envtest import APPLY, MERGE
 from tests.support.kustomize import DEPLOY
@@ -18,7 +17,6 @@ from tests.tools.argocd import PROGRAMS
 
 SAMPLES = DEPLOY / "gitops" / "argocd"
 APPLICATIONS = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications"
-SECONDS = 240.0
 PROJECT = {
     "apiVersion": "argoproj.io/v1alpha1",
     "kind": "AppProject",
@@ -29,14 +27,6 @@ PROJECT = {
         "clusterResourceWhitelist": [{"group": "*", "kind": "*"}],
     },
 }
-
-
-def wait(look, expected=True, seconds=SECONDS):
-    """Wait until `look()` returns `expected`. The failure shows what it returned last."""
-    deadline = time.monotonic() + seconds
-    while (seen := look()) != expected:
-        assert time.monotonic() < deadline, f"after {seconds:g} s: {seen!r}, not {expected!r}"
-        time.sleep(1)
 
 
 def start(stack, cluster, folder):
@@ -97,30 +87,15 @@ def start(stack, cluster, folder):
     )
 
 
-class Application:
+class Application(Repository):
     """One of the shipped Applications, with a Git repository of its own in `folder`."""
 
     def __init__(self, api, folder, sample):
-        self.api, self.folder, self.name = api, folder, folder.name
+        super().__init__(api, folder)
         (self.manifest,) = documents(SAMPLES / f"{sample}.yaml")
         self.manifest["metadata"]["name"] = self.name
         self.manifest["spec"]["source"]["repoURL"] = folder.as_uri()
         self._path = f"{APPLICATIONS}/{self.name}"
-        folder.mkdir()
-        self._git("init", "--initial-branch=main")
-
-    def copy(self, source, name):
-        shutil.copytree(source, self.folder / name)
-
-    def commit(self):
-        """Commit the working tree, and tell Argo CD as a webhook would."""
-        self._git("add", "--all")
-        self._git("commit", "--allow-empty", "--message=change")
-        self.refresh()
-
-    def revert(self):
-        self._git("revert", "--no-edit", "HEAD")
-        self.refresh()
 
     def refresh(self):
         if not self.api.call("GET", self._path).ok:
@@ -177,14 +152,3 @@ class Application:
 
     def _merge(self, metadata):
         assert self.api.call("PATCH", self._path, {"metadata": metadata}, content_type=MERGE).ok
-
-    def _git(self, *arguments):
-        identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
-        return subprocess.run(
-            ["git", *identity, *arguments],
-            cwd=self.folder,
-            env={"PATH": os.environ["PATH"]},
-            capture_output=True,
-            text=True,
-            check=True,
-        ).stdout.strip()

@@ -5,8 +5,9 @@ import time
 import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL
-from tests.gitops.argocd import Application, wait
+from tests.gitops.argocd import Application
 from tests.gitops.guide import run_block
+from tests.gitops.repository import wait
 
 DELAY_SECONDS = 60
 AFTER_THE_DELAY = DELAY_SECONDS + 15

@@ -7,7 +7,8 @@ import yaml
 
 from controller.api import API_VERSION
 from lldap.opaque import Argon2, Version
-from tests.gitops.argocd import Application, wait
+from tests.gitops.argocd import Application
+from tests.gitops.repository import wait
 from tests.reallldap.bed import LldapAdmin
 from tests.support.docpages import DOCS
 from tests.support.lldap_session import simple_login
