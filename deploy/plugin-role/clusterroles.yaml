@@ -16,10 +16,10 @@ rules:
   - apiGroups: [lldap-operator.lukidoescode.com]
     resources: [lldapusers, lldapgroups, lldapmemberships, lldapattributeschemas]
     verbs: [list]
-  # The uid of kube-system identifies the cluster that owns an account in lldap.
+  # The uid of kube-system identifies the cluster that owns an account in lldap. `plan` also asks
+  # whether the manifests' namespaces exist.
   - apiGroups: [""]
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # The rest is for `doctor`, which checks the install and the operator's permissions.
   - apiGroups: [apiextensions.k8s.io]

@@ -53,6 +53,8 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
         (tmp_path / "new.yaml").write_text(yaml.safe_dump(person("new")))
         code, out, err = as_ann("plan", str(tmp_path / "new.yaml"))
         assert (code, out.startswith("+ new")) == (1, True), out + err
+        assert "namespace plugin does not exist" in out
+        assert as_ann("adopt")[0] == 0
         out = as_ann("doctor", "--verbose")[1]
         assert "ok      rights in Kubernetes" in out
         assert out.endswith("\n1 wrong\n"), "only that no Pod of the operator is ready"

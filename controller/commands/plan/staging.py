@@ -160,7 +160,9 @@ class Staging:
         for name in wanted - known:
             try:
                 self._rest.get(f"/api/v1/namespaces/{quote(name, safe='')}")
-            except StatusError as error:  # The roles for a plan do not allow this question.
+            except (
+                StatusError
+            ) as error:  # The roles of earlier releases do not allow this question.
                 if error.kind is StatusKind.NOT_FOUND:
                     self.warnings.add(
                         f"namespace {name} does not exist, so applying fails unless your files "
