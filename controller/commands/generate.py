@@ -25,7 +25,7 @@ from controller.telemetry.metrics import Metrics
 REASONS_HEAD = """# Conditions and reasons
 
 Every object has the condition `Ready`. `kubectl get` shows its reason, and with `-o wide` also a
-message that says what to do. [Troubleshooting](../run/troubleshooting.md) goes through an example.
+message that says what to do. See also [Troubleshooting](../run/troubleshooting.md).
 
 ## Reasons of Ready
 

@@ -156,7 +156,7 @@ def run_what_sentences_name(reader):
     commands = sorted(kubectl_commands())
     assert len(commands) > 10
     text = "\n".join(f"echo {quote(f'$ {each}')}; {each} || [ $? = 1 ]" for each in commands)
-    _, output = reader.shell.run(text, lambda: None)
+    _, output = reader.shell.run(text, reader._meanwhile)
     assert not re.search("^(error|unable)", output, re.MULTILINE | re.IGNORECASE), output
     assert output.count("$ kubectl") == len(commands), output
 

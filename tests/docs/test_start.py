@@ -41,7 +41,7 @@ MOVE_IN = DOCS / "move/from-lldap.md"
 STEPS = {
     "start": lambda reader: reader.go(START, start=ADOPT, stop=BACK_OUT),
     "applications": lambda reader: reader.go(GUIDE, stop=after_the_steps(GUIDE)),
-    "move-in": lambda reader: reader.go(MOVE_IN, stop=after_the_steps(MOVE_IN)),
+    "move-in": lambda reader: reader.go(MOVE_IN, stop="## Export"),
 }
 needs_kubectl = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 

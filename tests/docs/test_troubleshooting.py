@@ -49,6 +49,8 @@ LISTS = [DOCS / "reference" / name for name in ("configuration.md", "metrics.md"
 OF_LLDAP_AND_TESTS = {
     "LLDAP_FORCE_LDAP_USER_PASS_RESET",
     "LLDAP_FORCE_UPDATE_PRIVATE_KEY",
+    "LLDAP_HTTP_URL",
+    "LLDAP_LDAP_BASE_DN",
     "LLDAP_LDAP_USER_DN",
     "LLDAP_LDAP_USER_EMAIL",
     "LLDAP_LDAP_USER_PASS",
@@ -64,6 +66,6 @@ def test_pages_name_variables_and_metrics_that_there_are():
     named = {name for page in others for name in NAMES.findall(page.read_text())}
     # The secrets of a CI job are not variables of the operator.
     named -= {name for page in others for name in re.findall(r"secrets\.(\w+)", page.read_text())}
-    named -= OF_LLDAP_AND_TESTS
+    named -= OF_LLDAP_AND_TESTS | {name for name in named if name.startswith("LLDAP_SMTP_")}
     assert len(named) > 25
     assert not {name for name in named if name not in known and SUFFIX.sub("", name) not in known}
