@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from controller.api.fields import Array, Boolean, Field, Integer, Kind, Map, Object, String, Type
 from controller.api.names import API_VERSION, CATEGORY, METADATA
 from controller.api.usage import USAGE
+from controller.api.user import LLDAP_USER
 
 
 def kind_page(kind: Kind) -> str:
@@ -19,13 +20,7 @@ def kind_page(kind: Kind) -> str:
         *_rules(kind.spec),
         "## status",
         "The operator writes the status. Scripts should rely on the [conditions](reasons.md).",
-        table(
-            ("field", "description"),
-            [
-                (f"`{path}`<br>{_type(field.type)}", field.description)
-                for path, field in _walk(kind.status)
-            ],
-        ),
+        *_status(kind),
         "## Columns of `kubectl get`",
         table(
             ("column", "shows"),
@@ -89,13 +84,26 @@ Guides: {guides}. More examples: {files}."""
 
 def _names(kind: Kind) -> str:
     rows = [
-        ("apiVersion", f"`{API_VERSION}`"),
-        ("kind", f"`{kind.kind}`"),
         ("names for kubectl", f"`{kind.plural}`, `{kind.singular}`, `{kind.short}`, `{CATEGORY}`"),
         ("finalizer", f"`{kind.finalizer}`"),
         ("labels and annotations", "[Labels and annotations](metadata.md)"),
     ]
     return table(("", ""), rows)
+
+
+def _status(kind: Kind) -> Iterator[str]:
+    """Describe each field on one page only. The page of reasons has the fields of a condition."""
+    of_user = () if kind is LLDAP_USER else LLDAP_USER.status.fields
+    if shared := [f"`{each.name}`" for each in kind.status.fields if each in of_user]:
+        yield f"These fields are as in an [LldapUser](lldapuser.md#status): {', '.join(shared)}."
+    own = Object(fields=tuple(each for each in kind.status.fields if each not in of_user))
+    rows = [
+        (f"`{path}`<br>{_type(field.type)}", field.description)
+        for path, field in _walk(own)
+        if not path.startswith("conditions[]")
+    ]
+    if rows:
+        yield table(("field", "description"), rows)
 
 
 def _walk(kind: Type, path: str = "") -> Iterator[tuple[str, Field]]:
