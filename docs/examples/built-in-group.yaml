@@ -1,7 +1,6 @@
 # Permissions in lldap come from its built-in groups: lldap_admin, lldap_password_manager and
-# lldap_strict_readonly. The operator keeps an LldapGroup for each in its own namespace:
-#
-#   kubectl --namespace lldap-operator get lldapgroups
+# lldap_strict_readonly. The operator keeps an LldapGroup for each, by default in its own namespace.
+# With the setup for one admin, write people in place of the namespace lldap-operator below.
 #
 # A user can join a built-in group once that LldapGroup allows the user's namespace: see
 # docs/guides/admins.md. Apply this file with `kubectl apply --server-side`.

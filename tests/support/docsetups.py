@@ -57,10 +57,17 @@ def one_admin(bed):
 
 
 def moved_in(bed):
+    """The family has objects with the policies that `adopt` writes."""
     one_admin(bed)
-    _declare(bed, "LldapGroup", "family", displayName="family")
+    _declare(bed, "LldapGroup", "family", displayName="family", deletionPolicy="Delete")
     for user, groups in FAMILY.items():
-        spec = {"username": user, "email": f"{user}@example.org", "passwordPolicy": "Ignore"}
+        spec = {
+            "username": user,
+            "email": f"{user}@example.org",
+            "passwordPolicy": "GenerateOnce",
+            "profilePolicy": "InitialOnly",
+            "deletionPolicy": "Retain" if "lldap_admin" in groups else "Delete",
+        }
         _declare(bed, "LldapUser", user, groups=groups, **spec)
     bed.run(3)
 
