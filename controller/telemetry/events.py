@@ -63,7 +63,10 @@ class EventReason(enum.StrEnum):
     )
     NOT_RESTORED = (
         "NotRestored",
-        "An object adopted a new group, while the former one of that name is in the recycle bin.",
+        (
+            "A restore left out memberships, or an object adopted a new group while the former "
+            "one of that name is in the recycle bin."
+        ),
         "Warning",
     )
     DELETION_HELD = (
