@@ -6,6 +6,7 @@ from collections import Counter
 
 import pytest
 
+from controller.harness import Resource
 from controller.harness.handler import DONE, LATER, Result
 from controller.process.loop import Loop
 from controller.watching.queues import (
@@ -54,6 +55,20 @@ def one():
 
 
 # --- what becomes of a key -----------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("order", "seconds"), [("back-off", 30), ("back-off edit", 0), ("edit back-off", 0)]
+)
+def test_an_edit_does_not_wait_for_a_back_off_that_is_queued_with_it(one, order, seconds):
+    for cause in order.split():
+        if cause == "edit":
+            one.queues.add(USER, "people/bob", PRIORITY_CHANGED)
+        else:
+            one.queues.defer(USER, "people/bob", 30, PRIORITY_CHANGED)
+    assert one.queues.get(wait=False).key == "people/bob"
+    bob = Resource({"kind": USER, "metadata": {"namespace": "people", "name": "bob"}})
+    assert one.queues.deferred_seconds(bob) == seconds
 
 
 @pytest.mark.parametrize(
