@@ -18,10 +18,11 @@ from typing import Any
 
 from lldap import answers, documents
 from lldap.answers import ListedUser, understood
+from lldap.briefs import BriefReader
 from lldap.classify import Asked
 from lldap.errors import AnswerTooLarge, BadAnswer, OutcomeUnknown, Unavailable
 from lldap.lists import Columns, confirms
-from lldap.models import Directory, Group, User, digested_size
+from lldap.models import Directory, Group, User, digested, digested_size
 from lldap.session import Session
 
 PAGED_READ = 500
@@ -68,6 +69,7 @@ class BulkReader:
         self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
         self._large_read = threading.Lock()
         self._columns = Columns()
+        self._briefs = BriefReader(session)
         self._page = _PAGE  # a hint too
         self._ids_first = ids_first
         self._was_cut_off = False
@@ -86,11 +88,12 @@ class BulkReader:
     def directory(self, known: set[str], cached: Cached | None = None) -> Directory:
         """Read all users, groups and attributes. `known` are users that probably exist.
 
-        With `cached`, an account with a photo is read whole only if its fields or groups differ.
+        With `cached`, an account with a photo is read whole only if it is seen to have changed.
         """
         found = None
         if not (self._ids_first or self._was_cut_off):
-            found = self._read_as_planned(known, list(self._unchanged(cached)) if cached else [])
+            with_photos = list(self._refreshed(self.photo_sizes(), cached)) if cached else []
+            found = self._read_as_planned(known, with_photos)
         data, users = found or self._read_by_ids(known)
         # MariaDB finds josé by the id jose too, so two pages can have the same user.
         users = list({listed[0].id: listed for listed in users}.values())
@@ -103,18 +106,33 @@ class BulkReader:
         data["groups"] = self._complete_groups(data)
         return understood("directory", lambda raw: answers.directory(raw, users), data)
 
-    def _unchanged(self, cached: Cached) -> Iterator[ListedUser]:
-        """Yield the cached accounts with photos that a list without attributes agrees with."""
-        read = partial(answers.listed_users, lists=["users"])
-        for batch in self._batches(sorted(self.photo_sizes())):
-            for page in _pages(batch, self._page).values():
-                document = documents.USERS_WITHOUT_ATTRIBUTES
-                data = self._session.graphql(document, {"filters": page}, Asked("directory"))
-                for listed, groups in understood("directory", read, data):
-                    user, cached_groups = cached(listed.id)
-                    is_same = user and user == replace(listed, attributes=user.attributes)
-                    if user and is_same and cached_groups == set(groups):
-                        yield user, groups
+    def users_with_dates(self, ids: set[str], cached: Cached | None) -> Iterator[ListedUser]:
+        """List users with their passwords' present dates. Other attributes may be `cached` ones."""
+        if cached and self._briefs.compares_dates:
+            found = list(self._refreshed(ids & self.photo_sizes().keys(), cached))
+            if self._briefs.compares_dates:  # That read may have been the first to try.
+                yield from found
+                ids = ids - {user.id for user, _ in found}
+        yield from self.users(sorted(ids))
+
+    def needs_photo_for_date(self, user: User) -> bool:
+        """Tell whether `users_with_dates` has to download a photo of this user each time."""
+        has_photo = digested_size(digested(user.attributes)) > PHOTO_BYTES
+        return has_photo and not (self._briefs.read([user]) and self._briefs.compares_dates)
+
+    def _refreshed(self, ids: Iterable[str], cached: Cached) -> Iterator[ListedUser]:
+        """Yield the cached accounts, and read whole only those that are seen to have changed."""
+        for batch in self._batches(sorted(ids), self._page):
+            before = {user.id: (user, groups) for user, groups in map(cached, batch) if user}
+            briefs = self._briefs.read([user for user, _ in before.values()]) if before else []
+            same = {user.id: (user, groups) for user, groups in _unchanged(briefs, before)}
+            yield from same.values()
+            changed = list(self.users(sorted(before.keys() - same.keys())))
+            yield from changed
+            unlisted = before.keys() - {user.id for user, _ in briefs}
+            if any(user.id in unlisted and user == before[user.id][0] for user, _ in changed):
+                # The database spells a date in another way, so each poll would read this photo.
+                self._briefs.compares_dates = False
 
     def _complete_groups(self, data: dict[str, Any]) -> list[Group]:
         """Return the groups of an answer, or of a later one if they may lack attributes.
@@ -136,11 +154,9 @@ class BulkReader:
         sampled = sum(digested_size(user.attributes) for user, _ in self.users(ids[::step]))
         return step * sampled > _limit(len(ids))
 
-    def _read_as_planned(
-        self, known: set[str], unchanged: Sequence[ListedUser] = ()
-    ) -> _Listed | None:
+    def _read_as_planned(self, known: set[str], read: Sequence[ListedUser] = ()) -> _Listed | None:
         """Read in as few requests as the known sizes allow. Return None if that was too much."""
-        skipped = {user.id for user, _ in unchanged[:NAMED_IDS]}
+        skipped = {user.id for user, _ in read[:NAMED_IDS]}
         sizes = {user: size for user, size in self._sizes.copy().items() if user not in skipped}
         known = known - skipped
         large = set(sizes) if sum(sizes.values()) > BATCH_BYTES else set()
@@ -148,7 +164,7 @@ class BulkReader:
         others = known - large if len(known) * _PAGE >= PAGED_READ * page else set()
         named = [*sorted(large), *sorted(others)][: NAMED_IDS - len(skipped)]
         apart, along = (named, []) if large or len(named) > USERS_TOGETHER else ([], named)
-        users = [*unchanged, *self.users(apart)]
+        users = [*read, *self.users(apart)]
         lists = {**_pages(along, page), "rest": _all_but([*sorted(skipped), *named])}
         try:
             data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
@@ -178,16 +194,16 @@ class BulkReader:
 
     def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
         """List those of the users that exist."""
-        for batch in self._batches(ids):
+        for batch in self._batches(ids, USERS_TOGETHER):
             found = self._list_if_small(batch)
             yield from self._list_in_growing_batches(batch) if found is None else found
 
-    def _batches(self, ids: Iterable[str]) -> Iterator[list[str]]:
+    def _batches(self, ids: Iterable[str], most: int) -> Iterator[list[str]]:
         batch: list[str] = []
         total = 0
         for user_id in ids:
             size = self._sizes.get(user_id, 0)
-            if batch and (total + size > BATCH_BYTES or len(batch) == USERS_TOGETHER):
+            if batch and (total + size > BATCH_BYTES or len(batch) == most):
                 yield batch
                 batch, total = [], 0
             batch.append(user_id)
@@ -256,6 +272,17 @@ class BulkReader:
             else:
                 self._sizes.pop(user.id, None)
         return data, found
+
+
+def _unchanged(
+    briefs: Iterable[ListedUser], before: dict[str, tuple[User, frozenset[int]]]
+) -> Iterator[ListedUser]:
+    """Yield the cached accounts that a list without attributes agrees with."""
+    for listed, groups in briefs:
+        user, cached_groups = before.get(listed.id, (None, None))
+        is_same = user and user == replace(listed, attributes=user.attributes)
+        if user and is_same and cached_groups == frozenset(groups):
+            yield user, groups
 
 
 def _limit(users: int) -> int:

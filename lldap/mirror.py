@@ -120,8 +120,8 @@ class Mirror:
     ) -> Differences:
         """Do what `refresh` does without a new generation, and return what others have changed.
 
-        Without `photos`, an account with a photo keeps its cached attributes, the password's date
-        among them, unless its names, address or groups have changed.
+        Without `photos`, an account with a photo keeps its cached attributes, unless
+        `Client.read_directory_without_photos` sees a change.
         """
         return self._read(reader, expected, is_poll=True, photos=photos).differences
 
@@ -138,7 +138,7 @@ class Mirror:
                 if photos or self._shown_since is None:
                     directory, since = reader.read_directory(known), began
                 else:
-                    directory = reader.read_directory_without_photos(known, self._with_groups)
+                    directory = reader.read_directory_without_photos(known, self.user_with_groups)
                     since = self._shown_since
                 self._require_admin(directory)
                 return self._take_over(Picture.of(directory, self._index), since, is_poll=is_poll)
@@ -146,9 +146,6 @@ class Mirror:
                 with self._lock:
                     self._changes = None
                     self._slow |= self._clock.monotonic() - began > SLOW_READ_SECONDS
-
-    def _with_groups(self, user_id: str) -> tuple[User | None, frozenset[int]]:
-        return self.user(user_id), self.groups_of(user_id)
 
     def _require_admin(self, directory: Directory) -> None:
         for group in directory.groups:
@@ -202,6 +199,10 @@ class Mirror:
         """Return the user of that id."""
         with self._lock:
             return self._picture.users.get(user_key(user_id))
+
+    def user_with_groups(self, user_id: str) -> tuple[User | None, frozenset[int]]:
+        """Return the user of that id, and the ids of its groups."""
+        return self.user(user_id), self.groups_of(user_id)
 
     def group(self, group_id: int) -> Group | None:
         """Return the group of that id."""

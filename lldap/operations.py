@@ -84,7 +84,8 @@ class Client:
     def read_directory_without_photos(self, known: Iterable[str], cached: Cached) -> Directory:
         """Do the same, but take the attributes of accounts with photos from `cached`.
 
-        Such an account is read whole if its names, address, uuid or groups have changed.
+        Such an account is read whole if its names, address, uuid or groups have changed. So it is
+        after a new password, unless lldap runs on PostgreSQL.
         """
         return self._bulk.directory({user_key(user) for user in known}, cached)
 
@@ -93,18 +94,25 @@ class Client:
         """Return how many bytes `read_directory_without_photos` saves, as of the last read."""
         return sum(self._bulk.photo_sizes().values())
 
-    def account_states(self, user_ids: Iterable[str]) -> dict[str, AccountState]:
+    def account_states(
+        self, user_ids: Iterable[str], cached: Cached | None = None
+    ) -> dict[str, AccountState]:
         """Return the states of those users that exist, by their ids as lldap stores them.
 
-        One request for 10,000 users, and one more for every 6 MiB of their photos.
+        One request for 10,000 users, and one more for every 6 MiB of their photos. With `cached`,
+        an unchanged account's photo is not downloaded, unless `needs_photo_for_state`.
         """
-        found = self._bulk.users(sorted({user_key(user) for user in user_ids}))
+        found = self._bulk.users_with_dates({user_key(user) for user in user_ids}, cached)
         return {
             user.id: AccountState(
                 user.uuid, user.email, user.password_modified_date, frozenset(group_ids)
             )
             for user, group_ids in found
         }
+
+    def needs_photo_for_state(self, user: User) -> bool:
+        """Tell whether each `account_states` downloads this user's photo, as on PostgreSQL."""
+        return self._bulk.needs_photo_for_date(user)
 
     def user(self, user_id: str) -> User:
         """Read one user. Raises NotFound if there is none of that id."""

@@ -11,6 +11,10 @@ SECONDS_PER_READ_SECOND = 100  # Polling takes at most 1 % of the time.
 SECONDS_PER_READ_SECOND_WITH_PHOTOS = 33
 PHOTO_BYTES_A_SECOND = 8_000  # That is 0.7 GB a day.
 
+# Commands say this of a disabled account that is checked outside that budget.
+PHOTO_COST = "the operator downloads its photo every minute, to see whether a password was set"
+PHOTO_FIX = "remove the photo in lldap's web UI"
+
 
 def poll_interval(
     read_seconds: float, *, shortest: float, resync_seconds: float, has_photos: bool = False

@@ -64,6 +64,12 @@ def _selected(wanted: Arguments, users: Table) -> set[Key]:
     match wanted:
         case {"any": list(filters)}:
             return set[Key]().union(*(_selected(each, users) for each in filters))
+        case {"all": [first, *others]}:
+            return _selected(first, users).intersection(*(_selected(f, users) for f in others))
+        case {"eq": {"field": "password_modified_date" as column, "value": str(date)}}:
+            # SQLite compares the text that it stores, which has no T and no time zone.
+            dates = {key: str(row.columns.get(column)) for key, row in users.rows.items()}
+            return {key for key, each in dates.items() if each.replace("T", " ") == f"{date}+00:00"}
         case {"not": dict(negated)}:
             return users.rows.keys() - _selected(negated, users)
         case {"eq": {"field": "id", "value": str(user_id)}}:

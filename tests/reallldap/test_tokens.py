@@ -16,6 +16,7 @@ from tests.reallldap.bed import RealLldap
 from tests.reallldap.servers import SERVERS, LldapProcess
 from tests.support import lldap_session
 from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
+from tests.support.pictures import picture
 
 PASSWORD = "grüne Wiese 42"
 
@@ -87,6 +88,20 @@ def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(s
         "bob": AccountState(user.uuid, "bob@example.org", date, frozenset())
     }
     assert (date == before["bob"].password_modified_date) == (server.version == "0.6.2")
+
+
+def test_a_new_password_is_seen_without_the_photo_except_on_postgresql(server):
+    client = server.client
+    client.create_user("bob", "bob@example.org")
+    client.update_user("bob", insert={"avatar": [picture(20_000)]})
+    (bob,) = (user for user in client.read_directory().users if user.id == "bob")
+    if server.database == "mariadb":
+        time.sleep(1)
+    server.passwords.set_password("bob", PASSWORD.encode())
+    now = client.user("bob")
+    states = client.account_states(["bob"], lambda _: (bob, frozenset()))
+    assert states["bob"].password_modified_date == now.password_modified_date
+    assert client.needs_photo_for_state(now) == (server.database == "postgresql")
 
 
 def test_a_restart_forgets_the_logout_of_a_user_that_was_deleted(server):

@@ -1,10 +1,13 @@
-"""Says how soon the operator notices a change made in lldap."""
+"""Says how soon the operator notices a change made in lldap, and what makes that costly."""
 
+from contextlib import suppress
+
+from controller.access.lockout import seems_locked_out
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config
 from controller.dispatch.errors import explain_probe
 from controller.process.clock import Clock
-from controller.watching.polling import poll_interval
+from controller.watching.polling import PHOTO_COST, PHOTO_FIX, poll_interval
 from lldap import Client, Directory, LldapError
 
 
@@ -12,6 +15,9 @@ def check_polling(
     config: Config, client: Client, directory: Directory, findings: Findings, clock: Clock
 ) -> None:
     """Time one poll, and report the interval that the operator computes from such a time."""
+    with suppress(LldapError):
+        for user in filter(client.needs_photo_for_state, filter(seems_locked_out, directory.users)):
+            findings.note(f"account {user.id}", f"it is disabled, and {PHOTO_COST}", PHOTO_FIX)
     shortest, resync = config.lldap_poll_seconds, config.resync_seconds
     if not resync:
         found = "RESYNC_SECONDS is 0, so the operator does not look for changes made in lldap"

@@ -56,7 +56,7 @@ class Recheck:
     def _check_disabled_accounts(self, declared: Declarations) -> None:
         mirror = declared.mirror
         names = {user.id for user in accounts_to_lock_out(declared)}
-        states = self._directory.client.account_states(sorted(names)) if names else {}
+        states = self._directory.client.account_states(names, mirror.user_with_groups)
         for user_id, now in states.items():
             user = mirror.user(user_id)
             if user is None:

@@ -1,5 +1,7 @@
 """Polls leave photos off the wire, and still notice what decides access."""
 
+from dataclasses import replace
+
 import pytest
 
 from tests.controller.watching.test_polling import POLL, Office
@@ -8,9 +10,23 @@ from tests.support.pictures import picture
 DAY, RESYNC = 86_400, 600
 
 
-def office(photo_bytes=480_000):
+def without_date_filter(call, forward):
+    """lldap on PostgreSQL answers a filter for a date with an error."""
+    return forward(replace(call, data=call.data.replace(b'"password_modified_date"', b'"none"')))
+
+
+def with_other_spelling(call, forward):
+    field = b'"password_modified_date","value":"'
+    return forward(replace(call, data=call.data.replace(field, field + b"0")))
+
+
+DATABASES = pytest.mark.parametrize("hooks", [[], [without_date_filter], [with_other_spelling]])
+
+
+def office(photo_bytes=480_000, hooks=()):
     """Six accounts have a photo, the operator's own among them."""
     bed = Office()
+    bed.lldap.hooks.extend(hooks)
     for name in ("carol", "dave", "erin"):
         bed.directory.make_user(name)
     for name in ("admin", "alice", "bob", "carol", "dave", "erin"):
@@ -19,9 +35,20 @@ def office(photo_bytes=480_000):
     return bed
 
 
-@pytest.mark.parametrize("photo_bytes", [14_000, 290_000, 480_000])
-def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes):
-    bed, sizes = office(photo_bytes), []
+@pytest.mark.parametrize(
+    ("photo_bytes", "hooks", "is_disabled"),
+    [
+        (14_000, [], False),
+        (290_000, [], False),
+        (480_000, [], True),
+        (480_000, [without_date_filter], False),
+        (480_000, [with_other_spelling], False),
+    ],
+)
+def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes, hooks, is_disabled):
+    bed, sizes = office(photo_bytes, hooks), []
+    bed.user("bob", disabled=is_disabled)
+    bed.rest()
 
     def count(call, forward):
         response = forward(call)
@@ -61,8 +88,31 @@ def test_only_an_account_with_a_photo_waits_for_its_attributes():
     assert bed.directory.mark("bob")
 
 
-def test_a_disabled_account_with_a_photo_loses_a_new_password_within_a_minute():
+def test_a_replaced_first_password_is_noticed_by_the_next_poll():
     bed = office()
+    bed.user("finn", passwordPolicy="GenerateOnce")
+    bed.settle()
+    bed.directory.set_attribute("finn", "avatar", picture(480_000))
+    bed.rest()
+    bed.lldap.set_password("finn", "his own password")
+    bed.run(POLL + 1)
+    assert bed.get("LldapUser", "finn")["status"]["passwordState"] == "Changed"
+
+
+def test_an_account_whose_groups_have_changed_is_read_with_its_attributes():
+    bed = office()
+    bed.directory.add("carol", "sales")
+    bed.directory.set_attribute("carol", "avatar", picture())
+    before = bed.operator.mirror.user("carol").attributes["avatar"]
+    bed.run(POLL + 1)
+    assert bed.operator.mirror.user("carol").attributes["avatar"] != before
+
+
+@DATABASES
+@pytest.mark.parametrize("poll_seconds", [POLL, 0])
+def test_a_disabled_account_with_a_photo_loses_a_new_password_within_a_minute(hooks, poll_seconds):
+    bed = office(hooks=hooks)
+    bed.start(poll_seconds=poll_seconds)
     bed.user("bob", disabled=True)
     bed.rest()
     bed.lldap.set_password("bob", "from an open session")
