@@ -209,7 +209,7 @@ bench-targets: $(BENCH)/.set-up ## only the tables of docs/benchmarks.md and doc
 bench-polling: $(BENCH)/.set-up ## polling, also in large directories; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks polling $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
-bench-costs: $(BENCH)/.set-up ## a user's cost against version 0.3 and kopf; COUNT=, ONLY=
+bench-costs: $(BENCH)/.set-up ## a user's cost against the last release and kopf; COUNT=, ONLY=
 	$(BENCH)/bin/python -m benchmarks costs $(if $(COUNT),--count $(COUNT)) $(if $(ONLY),--only '$(ONLY)')
 
 bench-validate: $(READY_TO_RUN) ## how fast validate is, in a minute

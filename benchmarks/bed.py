@@ -21,6 +21,8 @@ from sandbox.controlplane import ASSETS_VARIABLE, OPERATOR_NAMESPACE, ControlPla
 THREADS = 16
 BATCH = 100  # mutations in one request of a set-up
 MARK = "kubernetes-owner"
+GENERATED_PASSWORDS = "deploy/components/generated-passwords/right.yaml"
+CLUSTER_ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/lldap-operator"
 BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
 
 
@@ -149,6 +151,18 @@ def bed() -> Iterator[Bed]:
         yield made
 
 
+@contextmanager
+def another_cluster(first: Bed, namespace: str) -> Iterator[Bed]:
+    """Start an API server that has only this namespace, for the same lldap."""
+    folder = Path(tempfile.mkdtemp(dir=first.folder))
+    with ControlPlane(Path(os.environ[ASSETS_VARIABLE])) as plane:
+        made = Bed(plane, first.server, folder)
+        _install(made, folder / "roles")
+        with made.api() as api:
+            api.call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
+        yield made
+
+
 def _tidy(folder: Path, *, failed: bool) -> None:
     """Remove the folder; after a failure all but the logs, which say why."""
     if not failed:
@@ -169,6 +183,8 @@ def _install(made: Bed, roles: Path) -> None:
     made.plane.install(roles)
     with made.api() as api:
         api.call("POST", "/api/v1/namespaces", {"metadata": {"name": OPERATOR_NAMESPACE}})
+        secrets = yaml.safe_load((ROOT / GENERATED_PASSWORDS).read_text())
+        api.call("PATCH", CLUSTER_ROLE, secrets, "application/json-patch+json")
         for name in ("role", "rolebinding"):
             document: Any = yaml.safe_load((shipped / f"{name}.yaml").read_text())
             path = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{OPERATOR_NAMESPACE}/{name}s"

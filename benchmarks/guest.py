@@ -9,17 +9,24 @@ from contextlib import closing, contextmanager
 from typing import Any
 
 from benchmarks import photos
+from benchmarks.bare import LldapConnection
 from benchmarks.bed import Bed
+from benchmarks.floor import ADD_MEMBER
 from benchmarks.lldap_server import start_logging_lldap
 from benchmarks.results import Run
+from benchmarks.settled import UPDATE_USER
+from controller.commands.connections import opaque_clients
 from lldap import Answer, Credentials, HttpTransport, Session, SystemClock
 from lldap.classify import LOGIN
+from lldap.passwords import OwnCredentials, Passwords
 from tests.support.bed import Bed as SteppedBed
 
 BYTES = "idle, six photos of 480 kB"
+DISABLED = "idle, five disabled people with photos of 480 kB"
 REFUSED = "a wrong password of the operator"
 LOG = "idle, 82 users in 64 groups"
 SENT, LOGINS, LOGGED = "MB from lldap a day", "refused logins a day", "MB of lldap's log a day"
+UNDONE = "seconds until a new group or address is undone"
 
 DAY_SECONDS, SAMPLE_SECONDS = 86_400, 1_200  # The sample has two resyncs.
 LOG_USERS, LOG_GROUPS, GROUPS_OF_USER = 82, 64, 5
@@ -42,10 +49,11 @@ class CountingTransport(HttpTransport):
 def _operator(
     url: str, password: str, **options: float
 ) -> Iterator[tuple[SteppedBed, CountingTransport]]:
-    stepped, own = SteppedBed(), Credentials("admin", password)
+    stepped, own = SteppedBed(), OwnCredentials(lambda: Credentials("admin", password))
     with closing(CountingTransport(url, clock=SystemClock())) as transport:
-        session = Session(transport, lambda: own, clock=stepped.clock, call_seconds=60.0)
-        stepped.start(session=session, **options)
+        session = Session(transport, own, clock=stepped.clock, call_seconds=60.0)
+        passwords = Passwords(session, own, opaque_clients(1))
+        stepped.start(session=session, passwords=passwords, **options)
         stepped.group("family")
         stepped.user("bob", groups=["family"])
         stepped.run(30)
@@ -71,6 +79,43 @@ def sent_bytes(bed: Bed, size: int) -> Iterator[Run]:
         transport.received = 0
         _rest(stepped)
     yield Run(BYTES, "operator", size, {SENT: _daily_megabytes(transport.received)})
+
+
+def disabled_people(bed: Bed, size: int) -> Iterator[Run]:
+    """Rest beside `size` disabled people with photos, then change two of them in lldap."""
+    bed.clean_lldap()
+    bed.create_accounts(names := bed.names(size))
+    photos.upload(bed, names, 480_000)
+    with _operator(bed.lldap, bed.password) as (stepped, transport):
+        for name in names:
+            stepped.user(name, disabled=True)
+        stepped.run(60)
+        if any(stepped.ready("LldapUser", name)[1] != "Disabled" for name in names):
+            raise RuntimeError("the people were not disabled")
+        transport.received = 0
+        _rest(stepped)
+        sent = _daily_megabytes(transport.received)
+        with bed.directory() as lldap:
+            seconds = _time_repairs(stepped, lldap, names)
+    yield Run(DISABLED, "operator", size, {SENT: sent, UNDONE: seconds})
+
+
+def _time_repairs(stepped: SteppedBed, lldap: LldapConnection, names: list[str]) -> int:
+    """Return the slower one. The second change comes just after the poll that found the first."""
+    query, seconds = "{ users { email groups { id } } }", []
+    wanted = lldap.graphql(query)
+    family = stepped.operator.mirror.group_by_name("family").id
+    changes: dict[str, dict[str, Any]] = {
+        ADD_MEMBER: {"user": names[0], "group": family},
+        UPDATE_USER: {"user": {"id": names[-1], "email": "back@example.org"}},
+    }
+    for mutation, variables in changes.items():
+        lldap.graphql(mutation, variables)
+        seconds.append(0)
+        while lldap.graphql(query) != wanted and seconds[-1] < SAMPLE_SECONDS:
+            stepped.run(1)
+            seconds[-1] += 1
+    return max(seconds)
 
 
 def refused_logins(bed: Bed, size: int) -> Iterator[Run]:

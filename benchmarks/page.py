@@ -5,18 +5,18 @@ from pathlib import Path
 
 from benchmarks import (
     access,
-    calls,
     growth,
     guest,
     photos,
     planning,
     polling,
+    rebuild,
     settled,
     targets,
     validating,
 )
 from benchmarks.results import Kept, Run, medians
-from benchmarks.throughput import DELETED_USERS, NEW_USERS, WITH_GROUPS, WITH_PASSWORDS
+from benchmarks.throughput import DELETED_USERS, NEW_USERS, SWITCHES, WITH_GROUPS, WITH_PASSWORDS
 
 BEGIN = "<!-- {}: begin (written by make bench-targets) -->"
 END = "<!-- {}: end -->"
@@ -26,18 +26,20 @@ _COMPARED = (NEW_USERS.name, DELETED_USERS.name, WITH_GROUPS.name)
 _TIMED = (
     *_COMPARED,
     WITH_PASSWORDS.name,
+    rebuild.SCENARIO,
     growth.RESTART,
     photos.SCENARIO,
     access.SCENARIO,
     validating.SCENARIO,
     planning.SCENARIO,
 )
-_PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object")
+_PER_USER = ("reconciles per object", "lldap calls per object", "API calls per object", SWITCHES)
 _IDLE = {
     polling.ANSWER: ("seconds until it is undone",),
     polling.ANSWER_WITH_PHOTOS: ("seconds until it is undone",),
     polling.IDLE: ("lldap calls a minute", "millicores"),
     guest.BYTES: (guest.SENT,),
+    guest.DISABLED: (guest.SENT, guest.UNDONE),
     guest.REFUSED: (guest.LOGINS,),
     guest.LOG: (guest.LOGGED,),
 }
@@ -59,9 +61,8 @@ def write_pages(docs: Path, kept: Kept) -> None:
     )
     _replace_tables(
         docs / "benchmarks.md",
-        baselines=_table(baselines, _COSTS),
-        requests=_table(of(*_COMPARED), _PER_USER),
-        calls=_table(of(calls.SCENARIO), list(calls.GROUPS)),
+        baselines=_table(baselines, (*_COSTS, SWITCHES)),
+        requests=_table([row for row in of(*_COMPARED) if row not in baselines], _PER_USER),
         change=_table(changes, ("p50 ms", "p99 ms")),
         machine=["; ".join(f"{name}: {value}" for name, value in kept.about.items())],
     )

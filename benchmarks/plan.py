@@ -13,6 +13,7 @@ from benchmarks import (
     photos,
     planning,
     polling,
+    rebuild,
     release,
     settled,
     throughput,
@@ -59,11 +60,11 @@ def _growth(count: int) -> list[Contest]:
 def _targets(count: int) -> list[Contest]:
     """Return what the pages show."""
     return [
-        _contest(throughput.NEW_USERS, count, 3, "operator", release.NAME, "kopf", "bare calls"),
+        _contest(throughput.NEW_USERS, count, 3, "operator", "kopf", "bare calls"),
         _contest(throughput.DELETED_USERS, count, 3, "operator", "kopf"),
-        _contest(throughput.WITH_GROUPS, count, 3, "operator", release.NAME, "bare calls"),
+        _contest(throughput.WITH_GROUPS, count, 3, "operator", "bare calls"),
         _contest(throughput.WITH_PASSWORDS, max(1, count // 5), 1, "operator"),
-        Contest({calls.SCENARIO: calls.count}, min(count, calls.USERS)),
+        Contest({rebuild.REBUILT: rebuild.run}, max(1, count // 5)),
         Contest({"one change": settled.one_change}, count),
         Contest({growth.RESTART: growth.restart}, 10 * count),
         Contest({"photos": partial(photos.photos, commands=False)}, max(2, count // 10)),
@@ -75,6 +76,7 @@ def _targets(count: int) -> list[Contest]:
         Contest({polling.ANSWER_WITH_PHOTOS: polling.answer_with_photos}, 20),
         Contest({polling.IDLE: partial(polling.idle, polling.IDLE)}, 20),
         Contest({guest.BYTES: guest.sent_bytes, guest.REFUSED: guest.refused_logins}, 6),
+        Contest({guest.DISABLED: guest.disabled_people}, 5),
         Contest({guest.LOG: guest.log_growth}, guest.LOG_USERS),
     ]
 
@@ -101,6 +103,7 @@ def _costs(count: int) -> list[Contest]:
         _contest(throughput.NEW_USERS, count, 3, "operator", release.NAME, "kopf"),
         _contest(throughput.DELETED_USERS, count, 3, "operator", release.NAME, "kopf"),
         _contest(throughput.WITH_GROUPS, count, 3, "operator", release.NAME),
+        Contest({calls.SCENARIO: calls.count}, min(count, calls.USERS)),
     ]
 
 

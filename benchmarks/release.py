@@ -11,8 +11,8 @@ from pathlib import Path
 from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
 
-COMMIT = "44dfce0"
-NAME = "version 0.3"
+COMMIT = "8840caab"
+NAME = "version 0.5"
 OPTIONS_COMMIT = "84e69db"  # The last release that imported everything for an option.
 OPTIONS_NAME = "version 0.2"
 OPTIONS = ("--version", "--help")

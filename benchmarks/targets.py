@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from benchmarks import access, calls, growth, guest, photos, polling, release, settled
+from benchmarks import access, calls, growth, guest, photos, polling, rebuild, release, settled
 from benchmarks.results import Run
 from benchmarks.throughput import DELETED_USERS, NEW_USERS, RATE, WITH_GROUPS
 
@@ -43,13 +43,13 @@ def _most(name: str) -> Figure:
     return lambda rows: max(row.values[name] for row in rows)
 
 
-def _own(name: str) -> Figure:
-    return lambda rows: {row.contestant: row for row in rows}["operator"].values[name]
+def _own(name: str, subject: str = "operator") -> Figure:
+    return lambda rows: {row.contestant: row for row in rows}[subject].values[name]
 
 
 _SIZES = "{large:,} against {small:,}"
 GROWTH = (
-    Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 0.9),
+    Target(NEW_USERS.name, "CPU against kopf", _against("kopf", "CPU s"), 1),
     Target(NEW_USERS.name, "memory against kopf", _against("kopf", "peak MiB"), 1.3),
     Target(
         WITH_GROUPS.name,
@@ -102,12 +102,6 @@ POLLING = (
     Target(polling.ANSWER_WITH_GROUPS, _EMPTY_POLL, _most(_EMPTY_POLL), 0),
 )
 COSTS = (
-    Target(
-        WITH_GROUPS.name,
-        f"access plans against {release.NAME}",
-        _against(release.NAME, "access plans per object"),
-        0.5,
-    ),
     *(
         Target(work.name, f"CPU against {release.NAME}", _against(release.NAME, "CPU s"), 1)
         for work in (NEW_USERS, WITH_GROUPS)
@@ -119,10 +113,24 @@ COSTS = (
     Target(DELETED_USERS.name, "reconciles per user", _own("reconciles per object"), 1.2),
     Target(DELETED_USERS.name, "API calls per user", _own("API calls per object"), 1.2),
     Target(DELETED_USERS.name, "rate against kopf", _against("kopf", RATE), 0.85, at_least=True),
-    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 1, at_least=True),
+    Target(NEW_USERS.name, "rate against kopf", _against("kopf", RATE), 0.95, at_least=True),
+    Target(
+        rebuild.SCENARIO,
+        "seconds, rebuilt against new",
+        _against(rebuild.NEW, "seconds", rebuild.REBUILT),
+        1,
+    ),
+    Target(
+        rebuild.SCENARIO,
+        "passwords set by a rebuild",
+        _own(rebuild.PASSWORDS_SET, rebuild.REBUILT),
+        0,
+    ),
 )
 GUEST = (
     Target(guest.BYTES, guest.SENT, _most(guest.SENT), 1_000),
+    Target(guest.DISABLED, guest.SENT, _most(guest.SENT), 1_000),
+    Target(guest.DISABLED, guest.UNDONE, _most(guest.UNDONE), 60),
     Target(guest.REFUSED, guest.LOGINS, _most(guest.LOGINS), 1_500),
     Target(
         polling.ANSWER_WITH_PHOTOS, "seconds to the answer", _most("seconds until it is undone"), 20

@@ -1,6 +1,7 @@
 """Many new or deleted objects: how many a second, at what cost."""
 
 import re
+import resource
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from benchmarks.seeding import seed_users
 SECONDS_PER_OBJECT = 0.3  # several times what the slowest takes
 PATIENCE = 60.0
 RATE = "objects per second"
+SWITCHES, VOLUNTARY = "context switches per object", "of these, voluntary"
 _WRITE = re.compile(CALLS + r'\{operation="(create|update|delete|add|remove)\w+",outcome="ok"')
 _PLANS = re.compile(r"^access plans: (\d+)$", re.MULTILINE)
 
@@ -115,22 +117,40 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
     bed.clean_lldap()
     namespace = bed.namespace()
     counts = work.prepare(bed, namespace, size)
+    start = partial(work.contestants[contestant], bed, namespace, work.job)
+    is_ours = contestant in {"operator", release.NAME}
+    values = measure(bed, namespace, counts, start, size=size, done=work.done, is_ours=is_ours)
+    return Run(work.name, contestant, size, values)
+
+
+def measure(
+    bed: Bed,
+    namespace: str,
+    counts: Counts,
+    start: Callable[[], Process],
+    *,
+    size: int,
+    done: watch.Judge = watch.ready,
+    is_ours: bool = True,
+) -> dict[str, float]:
+    """Start a process, and return its costs until so many objects are done."""
     with ExitStack() as stack:
         watches = [
-            stack.enter_context(
-                watch.Watch(bed.api, namespace, kind, done=work.done, expected=count)
-            )
+            stack.enter_context(watch.Watch(bed.api, namespace, kind, done=done, expected=count))
             for kind, count in counts.items()
         ]
         servers_began = _servers_cpu(bed)
-        process = stack.enter_context(work.contestants[contestant](bed, namespace, work.job))
+        process = stack.enter_context(start())
+        # The kernel adds a child when it has ended, with those threads that ended before it.
+        before = resource.getrusage(resource.RUSAGE_CHILDREN)
         values = _measured(process, watches, size)
         values |= {name: cpu - servers_began[name] for name, cpu in _servers_cpu(bed).items()}
-        is_ours = contestant in {"operator", release.NAME}
         values |= _calls(bed, size) if is_ours else {}
     if is_ours and (plans := _PLANS.search(process.log.read_text())):
         values["access plans per object"] = int(plans[1]) / size
-    return Run(work.name, contestant, size, values)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    voluntary, forced = after.ru_nvcsw - before.ru_nvcsw, after.ru_nivcsw - before.ru_nivcsw
+    return values | {SWITCHES: (voluntary + forced) / size, VOLUNTARY: voluntary / size}
 
 
 def _servers_cpu(bed: Bed) -> dict[str, float]:

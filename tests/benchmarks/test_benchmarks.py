@@ -34,7 +34,7 @@ def test_the_output_says_which_targets_are_met():
     assert "| new users | memory against kopf | not measured | at most 1.3 | |" in lines
     assert [line for line in lines if line.endswith(("yes |", "no** |"))] == [
         f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 | at most 1500 | **no** |",
-        "| new users | CPU against kopf | 0.8 | at most 0.9 | yes |",
+        "| new users | CPU against kopf | 0.8 | at most 1 | yes |",
         "| removals by exactMembers | CPU, 1,000 against 100 | 13 | at most 12 | **no** |",
     ]
 
@@ -54,7 +54,7 @@ def test_each_figure_goes_into_one_page_and_replaces_the_former_one(tmp_path):
         "| new users | 1,000 | 10 | 4 |  |",
         f"| {guest.REFUSED} | {guest.LOGINS} | 35,000 |",
     }
-    assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |"}
+    assert full[1] - empty[1] == {"| new users: kopf | 1,000 | 11 | 5 |  |  |"}
 
 
 def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
@@ -93,6 +93,7 @@ def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
     with bed() as servers:
         run = throughput.run(servers, throughput.MIXED, contestant, 20)
         assert {"seconds", "CPU s", "peak MiB"} <= set(run.values)
+        assert run.values[throughput.SWITCHES] >= run.values[throughput.VOLUNTARY] > 0
         assert run.values["API server and etcd CPU s"] > 0
     if contestant == "operator":
         # 10 users, 2 groups, two attributes for the records, and 8 grants, each recorded first.

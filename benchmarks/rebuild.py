@@ -1,0 +1,48 @@
+"""People are created, and then their manifests are applied to a new cluster with the same lldap."""
+
+from collections.abc import Iterator
+from functools import partial
+
+from benchmarks import contestants, objects, throughput
+from benchmarks.bed import Bed, another_cluster
+from benchmarks.results import Run
+from controller.api import PasswordPolicy
+
+SCENARIO = "people with first passwords and three groups"
+NEW, REBUILT = "new", "a rebuilt cluster"
+PASSWORDS_SET = "passwords set"
+
+_OPERATOR = partial(contestants.operator, options=["--lldap-recreate-deleted-accounts=false"])
+
+
+def run(bed: Bed, size: int) -> Iterator[Run]:
+    """Both clusters have the same id. The second one gets no status and no Secret."""
+    bed.clean_lldap()
+    namespace, names, groups = bed.namespace(), bed.names(size), bed.names(3, "g")
+    users = objects.users_in_groups(names, groups)
+    for user in users:
+        user["spec"]["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE
+    counts = {"LldapUser": size, "LldapGroup": 3, "LldapMembership": 3 * size}
+
+    def apply(cluster: Bed) -> dict[str, float]:
+        cluster.create(namespace, objects.groups(groups) + users)
+        before = _passwords(cluster)
+        start = partial(_OPERATOR, cluster, namespace, "")
+        values = throughput.measure(cluster, namespace, counts, start, size=size)
+        return values | {PASSWORDS_SET: len(_passwords(cluster) - before)}
+
+    yield Run(SCENARIO, NEW, size, apply(bed))
+    with another_cluster(bed, namespace) as rebuilt:
+        yield Run(SCENARIO, REBUILT, size, apply(rebuilt))
+
+
+def _passwords(bed: Bed) -> set[tuple[str, str]]:
+    """Return each account that has a password, with the date of that password."""
+    with bed.directory() as lldap:
+        users = lldap.graphql("{ users { id attributes { name value } } }")["users"]
+    found = set()
+    for user in users:
+        values = {each["name"]: each["value"] for each in user["attributes"]}
+        if values["password_modified_date"] != values["creation_date"]:
+            found.add((user["id"], values["password_modified_date"][0]))
+    return found
