@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from urllib.parse import quote
 
-from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.commands.connections import listed
@@ -174,12 +174,7 @@ class Release:
         If lldap cannot be worked with they stay, and that holds up nothing. Raises what the REST
         client raises.
         """
-        objects = listed(self._rest, self._namespace) if self._moved else ()
-        moved = {
-            (kind.kind, resource.key)
-            for kind, resource in objects
-            if instance_of(resource.raw) != self._instance
-        }
+        moved = {(kind.kind, each.key) for kind, each in self._moved_objects()}
         try:
             directory = client.read_directory()
             for target, mark in marked(directory, self._instance, {cluster} if cluster else ()):
@@ -275,11 +270,23 @@ class Release:
     def _held(self) -> Iterator[tuple[Kind, Resource]]:
         """Yield the objects of this instance that have our finalizer or our status."""
         ours = {Service.TO_RELEASE} if self._moved else set(Service) - {Service.FOREIGN}
+        moved = {each.uid for _, each in self._moved_objects()}
         for kind, resource in listed(self._rest, self._namespace):
             held = kind.finalizer in resource.finalizers or resource.recorded
-            is_selected = self._selects(kind, resource.namespace, resource.name)
-            if held and is_selected and service(resource, self._instance) in ours:
+            standing = service(resource, self._instance)
+            is_selected = (
+                self._selects(kind, resource.namespace, resource.name) and standing in ours
+            )
+            # The memberships for spec.groups keep the former label, and their user waits for them.
+            is_left = standing is Service.SERVED and any(e["uid"] in moved for e in resource.owners)
+            if held and (is_selected or (is_left and kind is LLDAP_MEMBERSHIP)):
                 yield kind, resource
+
+    def _moved_objects(self) -> Iterator[tuple[Kind, Resource]]:
+        for kind, each in listed(self._rest, self._namespace) if self._moved else ():
+            is_selected = self._selects(kind, each.namespace, each.name)
+            if is_selected and instance_of(each.raw) != self._instance:
+                yield kind, each
 
 
 def _unmarked(client: Client, target: User | Group, mark: Mark | Invitation) -> bool:
