@@ -1,10 +1,13 @@
 """Writes the commands that messages recommend, so that people can run them as printed."""
 
 import shlex
+from typing import Final
 
 from controller.api.fields import Kind
 from controller.api.names import DEFAULT_INSTANCE
 from controller.api.user import LLDAP_USER
+
+FOLDER: Final = "--output", "accounts"
 
 
 def command_line(command: str, *words: str, instance: str = DEFAULT_INSTANCE) -> str:
@@ -23,9 +26,14 @@ def account_command(
     return command_line(command, *usernames, *options, instance=instance)
 
 
+def user_command(command: str, username: str, namespace: str, instance: str) -> str:
+    """Return such a command for one LldapUser. It needs no rights in other namespaces."""
+    return account_command(command, username, options=("-n", namespace), instance=instance)
+
+
 def folder_command(command: str, *usernames: str, instance: str = DEFAULT_INSTANCE) -> str:
     """Return such a command that also writes into the folder of the manual."""
-    return account_command(command, *usernames, options=("--output", "accounts"), instance=instance)
+    return account_command(command, *usernames, options=FOLDER, instance=instance)
 
 
 def entry_option(kind: Kind, name: str) -> tuple[str, ...]:

@@ -3,6 +3,7 @@
 import re
 import shlex
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any, TextIO
 
 from controller.commands.output import Stream
@@ -15,10 +16,13 @@ _VERBS = "get|describe|delete|patch|annotate|label|create|logs|version"
 _COMMAND = re.compile(
     rf"""(?<!['"])\bkubectl( lldap (?:{_WITH_CLUSTER})\b|(?= -n | apply -| (?:{_VERBS})\b))"""
 )
+_FOLDER = re.compile(r"(`kubectl lldap [^`]* --output )accounts(?=[ `])")
 
 
 def with_context(text: str, flags: Mapping[str, Any]) -> str:
-    """Add the --kubeconfig and --context of `flags` to each kubectl command in the text."""
+    """Give each kubectl command in the text the --kubeconfig, --context and folder of `flags`."""
+    if isinstance(folder := flags.get("output"), Path):
+        text = _FOLDER.sub(lambda found: found[1] + printable(shlex.quote(str(folder))), text)
     given = [name for name in ("kubeconfig", "context") if flags.get(name)]
     options = "".join(f" --{name} {printable(shlex.quote(flags[name]))}" for name in given)
     return _COMMAND.sub(lambda found: found[0] + options, text) if options else text

@@ -9,10 +9,10 @@ from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.formats import table
-from controller.commands.installers import how_to_set
+from controller.commands.installers import how_to_replace
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
-from controller.commands.words import printable, quoted
+from controller.commands.words import name_or_placeholder, printable, quoted
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe
@@ -68,7 +68,7 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     else:
         _list(held, directory, rules.instance)
     if retained:
-        disable = folder_command("disable", "NAME", instance=rules.instance)
+        disable = folder_command("disable", name_or_placeholder(retained), instance=rules.instance)
         complain(
             printable(
                 f"Deleted with them, but retained: {', '.join(retained)}. These accounts keep "
@@ -92,10 +92,8 @@ def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:
         holders.setdefault((state.mark.cluster, state.mark.instance), []).append((entry, state))
     for (cluster, instance), held in holders.items():
         names = ", ".join(map(_full_name, held))
-        pin = how_to_set(servers.operator, LLDAP_CLUSTER_ID=cluster)
-        advice = f" If this cluster replaces that one, {pin}." * (
-            instance == servers.rules.instance
-        )
+        is_same = instance == servers.rules.instance
+        advice = f" {how_to_replace(servers.operator, cluster)}." if is_same else ""
         complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
 
 

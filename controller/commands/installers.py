@@ -47,6 +47,11 @@ def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
     return f"write {' and '.join(form.format(*each) for each in pairs)} {_place(operator)}"
 
 
+def how_to_replace(operator: OperatorDeployment | None, cluster: str) -> str:
+    """Say how a rebuilt cluster gets what its predecessor owned."""
+    return f"If this cluster replaces that one, {how_to_set(operator, LLDAP_CLUSTER_ID=cluster)}"
+
+
 def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
     """Say where the settings go that a message names, unless it says so itself."""
     # The installers mount the passwords and keys, and the kubeconfig is the user's own.

@@ -4,9 +4,10 @@ import argparse
 from collections.abc import Callable, Iterator
 
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA
-from controller.api.commands import command_line
+from controller.api.commands import command_line, entry_option
 from controller.api.names import ACCOUNT_ANNOTATION
-from controller.commands.connections import listed
+from controller.commands.connections import OperatorDeployment, listed
+from controller.commands.installers import how_to_replace
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
 from controller.configuration.config import CredentialsError
@@ -25,10 +26,9 @@ from controller.ownership.binned import (
     describe_stay,
     is_past_delay,
     leftover_attributes,
-    purge_command,
 )
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
-from controller.ownership.returning import is_other_person, pin_advice
+from controller.ownership.returning import is_other_person
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.sessions import describe_deleted
 from informers import ApiFailure, RestClient
@@ -49,7 +49,15 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         complain(f"nothing was deleted: {cluster.mistake or cluster.check()}")
         return FAILED
     client = Client(servers.session)
-    purge = Purge(servers.rules, servers.rest, client, servers.passwords, say, complain=complain)
+    purge = Purge(
+        servers.rules,
+        servers.rest,
+        client,
+        servers.passwords,
+        say,
+        complain=complain,
+        operator=servers.operator,
+    )
     return purge.run(user=arguments.user, group=arguments.group, dry_run=arguments.dry_run)
 
 
@@ -65,7 +73,9 @@ class Purge:
         say: Say,
         *,
         complain: Say | None = None,
+        operator: OperatorDeployment | None = None,
     ) -> None:
+        self._operator = operator
         self._rules = rules
         self._rest = rest
         self._kube = Kube(rest)
@@ -124,9 +134,12 @@ class Purge:
         """Say why the entry must stay, or return an empty text."""
         stay, mark = describe_stay(entry, state), state.mark
         if mark.instance != self._rules.instance:
-            return f"{stay}. For that instance, run {purge_command(entry, state)}"
+            # The flag also names the default instance, because LLDAP_INSTANCE may say another.
+            words = *entry_option(kind_of(entry), state.name), "--lldap-instance", mark.instance
+            return f"{stay}. For that instance, run {command_line('purge', *words)}"
         if not state.is_of(self._rules):
-            return f"{stay}, which is another cluster: run this command there. {pin_advice(mark)}"
+            advice = how_to_replace(self._operator, mark.cluster)
+            return f"{stay}, which is another cluster: run this command there. {advice}"
         try:
             claimant = next(self._claimants(entry, state), None)
         except ApiFailure as error:

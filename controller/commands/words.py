@@ -48,6 +48,11 @@ def list_names(names: Sequence[str]) -> str:
     return f"{', '.join(names[:SHOWN])}{more}"
 
 
+def name_or_placeholder(names: Sequence[str]) -> str:
+    """Return the only name. Among several, the reader has to choose whom a command is to hit."""
+    return "NAME" if names[1:] else names[0]
+
+
 def _escaped(character: str) -> str:
     if character.isprintable():
         return character

@@ -66,9 +66,10 @@ class Kubeconfig:
             current = (each.get("current-context") for each in merger.config_files.values())
             name = self._context = self._context or next(filter(None, current), None)
         if not name:
-            advice = "Set one: kubectl config use-context NAME"
+            advice = "Set one: `kubectl config use-context NAME`"
             raise _unusable(f"{self._paths} has no current context. {advice}")
-        with _blame(f"{self._paths} has no context {name!r:.200}. See kubectl config get-contexts"):
+        advice = "See `kubectl config get-contexts`"
+        with _blame(f"{self._paths} has no context {name!r:.200}. {advice}"):
             context = merger.config["contexts"].get_with_name(name)["context"]
             if not isinstance(context.value, dict):
                 raise TypeError

@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 from controller.api import PasswordPolicy
 from controller.login.facts import DESCRIBING_ONE_DATE, LoginFacts
 from controller.login.record import PasswordRecord, ResetResult, Stage, has_exact_date
-from controller.login.resets import NEW_VALUE, UNDONE, decide_result, describe_result, with_result
+from controller.login.resets import decide_result, describe_result, with_result
 from controller.login.transitions import Transition, advance
 from controller.telemetry.events import EventReason
 
@@ -29,11 +29,17 @@ class Amend:
     warnings: tuple[Notice, ...] = ()
 
 
-_NOT_SET: Final = Notice(
-    EventReason.PASSWORD_NOT_SET,
-    "its first password could not be set in time, and lldap cannot show whether somebody has set "
-    f"one since, so it is left alone. If it needs one, {NEW_VALUE}",
-)
+def undone_notice(facts: LoginFacts) -> Notice:
+    """Return the Warning that a restore of lldap has undone the last reset."""
+    return Notice(EventReason.RESET_UNDONE, describe_result(facts, ResetResult.UNDONE))
+
+
+def _not_set_notice(facts: LoginFacts) -> Notice:
+    return Notice(
+        EventReason.PASSWORD_NOT_SET,
+        "its first password could not be set in time, and lldap cannot show whether somebody has "
+        f"set one since, so it is left alone. If it needs one, run {facts.reset_command()}",
+    )
 
 
 def decide_amendment(facts: LoginFacts) -> Amend | None:
@@ -58,7 +64,8 @@ def _follow_dates(facts: LoginFacts) -> Amend | None:
         return Amend(record)
     was = Stage.FIRST if record.stage is Stage.FIRST else ""
     was_due = facts.sets_once and record.stage in {Stage.DUE, Stage.RESET}
-    return Amend(advance(record, Transition.LOSE_TRACK, was=was), (_NOT_SET,) if was_due else ())
+    warnings = (_not_set_notice(facts),) if was_due else ()
+    return Amend(advance(record, Transition.LOSE_TRACK, was=was), warnings)
 
 
 def _withdraw(facts: LoginFacts) -> Amend | None:
@@ -79,7 +86,7 @@ def _withdraw(facts: LoginFacts) -> Amend | None:
     is_late = not facts.has_dates and abs(facts.now - record.since) > LAPSE_SECONDS
     if not (facts.sets_once and is_late) or facts.is_reset_asked:
         return None
-    return Amend(withdrawn, (_NOT_SET,))
+    return Amend(withdrawn, (_not_set_notice(facts),))
 
 
 def _is_reset_unsent(facts: LoginFacts, record: PasswordRecord) -> bool:
@@ -99,7 +106,7 @@ def _answer_reset(facts: LoginFacts) -> Amend | None:
     warnings: tuple[Notice, ...] = ()
     if facts.is_reset_undone:
         if not is_due:
-            warnings = (Notice(EventReason.RESET_UNDONE, UNDONE),)
+            warnings = (undone_notice(facts),)
     elif (words := describe_result(facts, result)) and facts.reset_value != facts.status.reset_at:
         warnings = (Notice(EventReason.RESET_IGNORED, words),)
     return Amend(with_result(facts.implied_record, facts, result), warnings)

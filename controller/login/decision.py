@@ -5,18 +5,16 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy
-from controller.login.amendments import Amend, Notice, decide_amendment
+from controller.login.amendments import Amend, Notice, decide_amendment, undone_notice
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
 from controller.login.record import GENERATING, PasswordRecord, Stage
-from controller.login.resets import UNDONE
-from controller.telemetry.events import EventReason
 
 
 @dataclass(frozen=True, slots=True)
 class ReportUndone:
     """Warn once of an undone reset that no annotation asks for. Only the status knows of it."""
 
-    warnings: tuple[Notice, ...] = (Notice(EventReason.RESET_UNDONE, UNDONE),)
+    warnings: tuple[Notice, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +84,11 @@ def plan_password(facts: LoginFacts) -> PasswordPlan:
 
 def decide_undone(facts: LoginFacts) -> ReportUndone | None:
     """Return what remains of an undone reset once the record is amended."""
-    return ReportUndone() if facts.is_reset_undone and not facts.reset_value else None
+    return (
+        ReportUndone((undone_notice(facts),))
+        if facts.is_reset_undone and not facts.reset_value
+        else None
+    )
 
 
 def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:

@@ -5,7 +5,8 @@ from functools import cached_property
 from typing import Final
 
 from controller.api import PasswordPolicy
-from controller.api.names import PASSWORD_ATTRIBUTE
+from controller.api.commands import user_command
+from controller.api.names import DEFAULT_INSTANCE, PASSWORD_ATTRIBUTE
 from controller.harness import Object
 from controller.login.record import (
     ENFORCING,
@@ -33,6 +34,7 @@ class LoginFacts:
 
     uid: str
     namespace: str
+    instance: str = DEFAULT_INSTANCE
     policy: PasswordPolicy
     is_disabled: bool = False
     disabled_by: str = ""
@@ -91,6 +93,10 @@ class LoginFacts:
             PASSWORD_ATTRIBUTE: (str(record.for_account(self.user)),),
         }
         return replace(self, user=replace(self.user, attributes=attributes))
+
+    def reset_command(self) -> str:
+        """Return the command that gives the account a new first password."""
+        return user_command("reset-password", self.user.id, self.namespace, self.instance)
 
     @property
     def sets_once(self) -> bool:

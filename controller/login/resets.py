@@ -7,16 +7,14 @@ from dataclasses import replace
 from typing import Final
 
 from controller.api import PasswordPolicy
-from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.login.facts import LoginFacts
 from controller.login.record import PasswordRecord, ResetResult, reset_digest
 
 REMEMBERED_RESETS: Final = 8
 
-NEW_VALUE: Final = f"give the annotation {RESET_PASSWORD_ANNOTATION} a new value"
 UNDONE: Final = (
     "lldap no longer has the record of the last reset, as after a restore of an older database, "
-    f"so the password from before may work again: {NEW_VALUE}"
+    "so the password from before may work again"
 )
 _CAUSES: Final = {
     ResetResult.DISABLED: "the account was disabled",
@@ -74,13 +72,15 @@ def with_result(
 
 def describe_result(facts: LoginFacts, result: ResetResult | None) -> str:
     """Return why the annotation's value has reset nothing, or nothing if that is not so."""
+    if result is ResetResult.UNDONE:
+        return f"{UNDONE}: run {facts.reset_command()}"
     if result is None or result not in _CAUSES:
-        return UNDONE if result is ResetResult.UNDONE else ""
+        return ""
     # The advice follows from the account as it is now, so that it works whatever the cause was.
     if facts.is_disabled:
         why = "the account is disabled. Enable the account first"
     elif facts.policy in _OTHER_WAYS:
         why = _OTHER_WAYS[facts.policy]
     else:
-        why = f"{_CAUSES[result]}. If a reset is still needed, give the annotation a new value"
+        why = f"{_CAUSES[result]}. If a reset is still needed, run {facts.reset_command()}"
     return f"The annotation reset-password-at has reset nothing: {why}"

@@ -4,10 +4,11 @@ import enum
 from typing import Final, NamedTuple
 
 from controller.api import PasswordPolicy
+from controller.api.commands import user_command
 from controller.api.names import PasswordState
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
 from controller.login.record import SETTING_ONCE, ResetResult, Stage, reset_digest
-from controller.login.resets import NEW_VALUE, describe_result
+from controller.login.resets import describe_result
 from controller.login.status import PasswordStatus
 
 SESSIONS_REMAIN: Final = {
@@ -38,7 +39,7 @@ class PasswordVerdict(NamedTuple):
     standing: PasswordStanding
     note: str = ""
     command: str = ""
-    """A sentence that ends in a shell command, so that no text may follow it."""
+    """A sentence with a command, which is left out if it would crowd out a note."""
 
 
 def derive_status(facts: LoginFacts) -> PasswordStatus:
@@ -139,25 +140,26 @@ def _describe_password(facts: LoginFacts) -> str:
         return words if stage in WITHOUT_PASSWORD else ""
     if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or facts.implied_record.was == Stage.FIRST:
         return ""
+    if not facts.is_created and stage not in WITHOUT_PASSWORD:
+        return f"It keeps its old password. If its owner forgot that, {advice}"
     words = f"The account may have a password of its own, so {policy} sets none"
     return f"{words}. If it needs one, {advice}"
 
 
 def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:
-    name = facts.status.generated_secret
-    if not name:
-        note = f"The Secret with its first password is gone. If it needs a new one, {NEW_VALUE}"
+    if not facts.status.generated_secret:
+        advice = _how_to_get_password(facts)
+        note = f"The Secret with its first password is gone. If it needs a new one, {advice}"
         return PasswordVerdict(PasswordStanding.AS_DECLARED, note)
-    command = (
-        f"To show its first password, run: kubectl -n {facts.namespace} get secret {name} "
-        "-o jsonpath='{.data.password}' | base64 -d"
+    show = user_command("password", facts.user.id, facts.namespace, facts.instance)
+    return PasswordVerdict(
+        PasswordStanding.AS_DECLARED, command=f"For its first password, run {show}"
     )
-    return PasswordVerdict(PasswordStanding.AS_DECLARED, command=command)
 
 
 def _how_to_get_password(facts: LoginFacts) -> str:
     if facts.policy in SETTING_ONCE:
-        return NEW_VALUE
+        return f"run {facts.reset_command()}"
     return (
         f'use "Forgot password" in lldap, have an lldap admin set it, or {how_to_generate(facts)}'
     )
@@ -168,4 +170,4 @@ def how_to_generate(facts: LoginFacts) -> str:
     words = "set passwordPolicy to GenerateOnce"
     is_imagined = not facts.user.uuid  # A dry run has not created the account.
     is_enough = is_imagined or (facts.has_dates and facts.stage in WITHOUT_PASSWORD)
-    return words if is_enough else f"{words} and {NEW_VALUE}"
+    return words if is_enough else f"{words} and run {facts.reset_command()}"

@@ -121,8 +121,7 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
         where, after = describe_delay(entry, "its name"), NAME_FREED_SECONDS
         other = "For a new group, wait"
     elif not isinstance(entry, User):
-        other = f"For a new group, rename that one in lldap, or delete it for good{there}: "
-        other += purge_command(entry, state)
+        other = "For a new group, rename that one in lldap"
     words = f"{where}: {resource.key} changes nothing. {keep}. {other}"
     return fail(Reason.CONFLICT, words, after=after)
 

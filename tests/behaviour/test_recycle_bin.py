@@ -74,7 +74,8 @@ def test_after_the_delay_an_account_is_disabled_and_comes_back_with_its_groups(b
     assert directory.user("dana").attributes["first_name"] == ["Dana"]
     assert bed.login("dana", OWN) == 401
     (warning,) = set(warnings(bed, "Restored"))
-    assert "back in book-club. It was not put back into lldap_admin" in warning
+    assert "back in book-club" in warning
+    assert "not put back into lldap_admin" in warnings(bed, "NotRestored")[0]
 
 
 def test_after_the_delay_a_group_is_emptied_and_comes_back_with_its_members(bed, directory):

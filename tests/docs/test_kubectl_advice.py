@@ -8,6 +8,7 @@ import re
 
 import pytest
 
+from controller.commands.table import COMMANDS
 from tests.gitops.guide import GUIDE
 from tests.support.docpages import ROOT, pages
 
@@ -50,7 +51,9 @@ def messages(source):
 
 def message_faults(source):
     for text in messages(source):
-        yield from (f"add {KEEP} to: {each[0]}" for each in commands(text) if KEEP not in each[0])
+        # `kubectl scale` has no such flag, and starting the operator needs none.
+        edits = (each for each in commands(text) if each[1] != "scale" or "=0" in each[0])
+        yield from (f"add {KEEP} to: {each[0]}" for each in edits if KEEP not in each[0])
         if SCALE_IN_WORDS.search(text) and "suspend Argo CD or Flux" not in text:
             yield f"say to suspend Argo CD or Flux first: {text}"
 
@@ -95,3 +98,15 @@ def test_the_check_finds_advice_that_a_tool_would_undo(text, count):
 def test_the_check_reads_a_message_across_lines_and_fields():
     source = 'fail(f"run kubectl -n {namespace} "\n f"label lldapuser {name} a=b")'
     assert len(list(message_faults(source))) == 1
+
+
+def test_no_message_recommends_a_command_without_the_plugin():
+    old = re.compile(rf"(?:[Rr]un|with|;|,) `?lldap-operator (?:{'|'.join(COMMANDS)})\b")
+    found = [
+        f"{file.relative_to(ROOT)}: {text}"
+        for file in (ROOT / "controller").rglob("*.py")
+        for text in messages(file.read_text())
+        if old.search(text) and "\n" not in text
+        if "To free only the objects" not in text  # That is what the plugin cannot do.
+    ]
+    assert not found

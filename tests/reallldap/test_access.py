@@ -269,7 +269,7 @@ def test_initial_only_sets_the_first_password_after_ignore_or_says_that_it_has_n
     site.edit(USER, "late", **login("late", "InitialOnly"))
     if site.server.version == "0.6.2":  # It does not tell whether somebody has set one meanwhile.
         assert not site.binds("late", FIRST)
-        assert RESET in site.message(USER, "late")
+        assert "lldap reset-password late" in site.message(USER, "late")
         site.annotate(USER, "late", RESET, "1")
         wait_until(lambda: site.binds("late", FIRST), "the reset")
     assert site.binds("late", FIRST)

@@ -64,7 +64,7 @@ def run_access(
         return ERROR
     except (ApiFailure, LldapError, ReasonedError) as error:
         server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
-        complain(printable(f"{server} cannot be read: {error}. Run kubectl lldap doctor"))
+        complain(printable(f"{server} cannot be read: {error}. Run `kubectl lldap doctor`"))
         return ERROR
     return 0
 

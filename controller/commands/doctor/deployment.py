@@ -30,23 +30,25 @@ def check_deployment(
     reaches_lldap: bool,
 ) -> None:
     """Check that the operator runs, in this version, and that it reaches lldap."""
-    kubectl = f"kubectl -n {operator.namespace}"
+    namespace, deployment = operator.namespace, f"deployment/{operator.name}"
     tag = re.search(r":v?(\d+\.\d+\.\d+)(@|$)", operator.image)
     if tag and tag[1] != VERSION:
         found = f"the operator is {tag[1]} and this command is {VERSION}, so a plan may be wrong"
         findings.note("version", found, "install the same version of both")
     if not operator.replicas:
-        fix = f"{kubectl} scale deployment {operator.name} --replicas=1"
+        fix = f"run `kubectl -n {namespace} scale {deployment} --replicas=1`"
         findings.wrong("operator", f"{operator} is scaled to 0", fix, explains=Reason.PENDING)
     elif not operator.ready_replicas:
-        fix = f"{kubectl} get pods, and {kubectl} logs deployment/{operator.name}"
+        fix = (
+            f"see `kubectl -n {namespace} get pods` and `kubectl -n {namespace} logs {deployment}`"
+        )
         findings.wrong(
             "operator", f"{operator} has no Pod that is ready", fix, explains=Reason.PENDING
         )
     else:
         ready = f"{operator.ready_replicas} of {operator.replicas} Pods ready"
         findings.ok("operator", f"{operator} has {ready}")
-        in_the_pod = f"{kubectl} exec deployment/{operator.name} -- lldap-operator doctor"
+        in_the_pod = f"run `kubectl -n {namespace} exec {deployment} -- lldap-operator doctor`"
         try:
             _check_connection(config, rest, findings, in_the_pod, reaches_lldap=reaches_lldap)
         except ApiFailure as error:

@@ -13,14 +13,15 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
-from controller.api.commands import command_line, folder_command
+from controller.api.commands import folder_command
 from controller.api.shared import parse_expiry
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
 from controller.commands.people.applied import how_to_settle, is_unapplied_lock_out
+from controller.commands.people.users import command_for
 from controller.commands.plan.managers import find_appliers
-from controller.commands.words import list_names
+from controller.commands.words import list_names, name_or_placeholder
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import is_suspended
@@ -66,7 +67,9 @@ def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
         findings.attention(
             "lock-outs",
             f"{claim_of(each)} was disabled by {by}, and no applied file is known to say so",
-            how_to_settle("NAME" if users[1:] else claim_of(each), instance=site.rules.instance),
+            how_to_settle(
+                name_or_placeholder([*map(claim_of, users)]), instance=site.rules.instance
+            ),
         )
 
 
@@ -97,12 +100,13 @@ def _check_guarded_members(site: Inventory, findings: Findings) -> None:
 
 def _check_lost_secrets(site: Inventory, findings: Findings) -> None:
     times = ((e, parse_expiry(e.recorded.get("passwordReplacedAt"))) for e in site.users)
-    if names := [claim_of(each) for each, at in times if at and at > site.now - SHOWN_FOR]:
+    if users := [each for each, at in times if at and at > site.now - SHOWN_FOR]:
+        names = [*map(claim_of, users)]
         findings.note(
             "new passwords",
             f"these applications got one, because their Secret was lost: {list_names(names)}",
             "if an application does not read the Secret, give it what "
-            f"{command_line('password', 'NAME', instance=site.rules.instance)} prints",
+            f"{command_for('password', *users)} prints",
         )
 
 
@@ -139,7 +143,7 @@ def _check_passwords(
         if record.stage is Stage.LOST:
             lost.append(user)
         elif record.stage is Stage.FIRST and owner and _has_new_first_password(user, owner):
-            replaced.append(user.id)
+            replaced.append(owner)
     if lost:
         # Before 0.6.3 lldap does not show whether somebody has set a password since.
         is_sure = lost[0].password_modified_date is not None
@@ -149,14 +153,14 @@ def _check_passwords(
             + list_names([each.id for each in lost]),
             'set new ones in lldap\'s web UI, or let the people use "Forgot password"',
         )
-    if replaced:
+    if names := [*map(claim_of, replaced)]:
+        disable = folder_command("disable", name_or_placeholder(names), instance=rules.instance)
         findings.attention(
             "destroyed passwords",
             f"only a new first password opens these, as after they were enabled again: "
-            f"{list_names(replaced)}",
-            "for a person who has left, run "
-            f"{folder_command('disable', 'NAME', instance=rules.instance)}. Give the others what "
-            f"{command_line('password', 'NAME', instance=rules.instance)} prints",
+            f"{list_names(names)}",
+            f"for a person who has left, run {disable}. Give one who is back what "
+            f"{command_for('password', *replaced)} prints",
         )
 
 

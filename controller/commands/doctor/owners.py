@@ -10,35 +10,42 @@ from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.marks import invited, words_of
-from controller.commands.words import list_names
+from controller.commands.words import list_names, name_or_placeholder
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
+from controller.ownership.entries import name_of
 from controller.ownership.ownerstate import OwnerState
 from lldap import User
 
+_DELETED = "accounts whose object was deleted"
 _WITHOUT_OBJECT = {OwnerState.FREE, OwnerState.ABANDONED, OwnerState.UNREADABLE}
 
 
 def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -> None:
     """Name each entry once, unless another check has `reported` it."""
     built_in = [each for each in site.directory.groups if gives_rights(each)]
-    left, dead, privileged, instance = [], [], [], site.rules.instance
+    left, dead, privileged, instance = {}, [], {}, site.rules.instance
     for entry in (each for each in site.entries if not binned(each) and each not in reported):
         state, former = site.state(entry), last_owner(entry)
         rights = sorted(each.display_name for each in built_in if entry.id in each.members)
         is_open = isinstance(entry, User) and not seems_locked_out(entry)
-        if former and is_open and state in {*_WITHOUT_OBJECT, OwnerState.NAMED}:
-            left.append(f"{entry.id} ({', '.join([former.key, *rights])})")
+        if former and is_open and state is OwnerState.NAMED:
+            fix = "see what the new object for that name says: `disable` needs one that is Ready"
+            findings.attention(
+                _DELETED, f"this one can still log in: {entry.id} ({former.key})", fix
+            )
+        elif former and is_open and state in _WITHOUT_OBJECT:
+            left[name_of(entry)] = f"{entry.id} ({', '.join([former.key, *rights])})"
         elif former and state is OwnerState.ABANDONED:
             dead.append(f"{words_of(entry)} ({former.key})")
         elif rights and state in _WITHOUT_OBJECT and entry.id != site.rules.own_user:
-            privileged.append(f"{entry.id} ({', '.join(rights)})")
+            privileged[name_of(entry)] = f"{entry.id} ({', '.join(rights)})"
     if left:
+        disable = folder_command("disable", name_or_placeholder([*left]), instance=instance)
         findings.attention(
-            "accounts whose object was deleted",
-            f"they can still log in: {list_names(left)}",
-            "apply their files, or lock one out with "
-            f"{folder_command('disable', 'NAME', instance=instance)}. To keep one without an "
+            _DELETED,
+            f"they can still log in: {list_names([*left.values()])}",
+            f"apply their files, or lock one out with {disable}. To keep one without an "
             f"object, remove its attribute {FORMER_OWNER_ATTRIBUTE} or {MARK_ATTRIBUTE} in lldap",
         )
     if dead:
@@ -47,9 +54,9 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
     if privileged:
         findings.note(
             "privileged accounts",
-            f"no object for {list_names(privileged)}",
-            f"run {folder_command('adopt', 'NAME', instance=instance)} and apply the file, or "
-            "remove in lldap a right that the account should lack",
+            f"no object for {list_names([*privileged.values()])}",
+            f"run {folder_command('adopt', *privileged, instance=instance)} and apply the files, "
+            "or remove in lldap a right that an account should lack",
         )
     else:
         findings.ok("privileged accounts", "no further one lacks an object")

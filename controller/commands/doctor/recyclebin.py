@@ -3,12 +3,12 @@
 import datetime
 
 from controller.api import DeletionPolicy, Origin
-from controller.api.commands import command_line, purge_command
+from controller.api.commands import FOLDER, command_line, purge_command
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.installers import how_to_get_guards
 from controller.commands.marks import words_of
-from controller.commands.words import list_names
+from controller.commands.words import list_names, name_or_placeholder
 from controller.login.record import read_record
 from controller.ownership.binned import (
     Binned,
@@ -44,17 +44,20 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
             "Otherwise this finding ends after a day",
         )
     going = [each for each in found if not each[1].held]
+    to_purge = {
+        kind: name_or_placeholder([state.name for entry, state in going if kind_of(entry) is kind])
+        for kind in {kind_of(entry) for entry, _ in going}
+    }
     for entry, state in going:
         words = "disabled" if isinstance(entry, User) else "renamed"
         if not state.is_locked_out:
             words = f"to be {words} at {format_time(state.lock_out_at)}"
-        name = "NAME" if going[1:] else state.name
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
             f"{format_time(state.delete_at)}",
             "apply its object to restore it, or delete it at once with "
-            + purge_command(kind_of(entry), name, rules.instance),
+            + purge_command(kind_of(entry), to_purge[kind_of(entry)], rules.instance),
         )
     for entry in site.entries:
         if (other := binned(entry)) and other.mark.instance != rules.instance:
@@ -96,7 +99,7 @@ def check_deletion_policies(site: Inventory, findings: Findings) -> None:
         report = findings.attention if risks_adopted else findings.note
         report("setup", found, f"for the guards, {how_to_get_guards(site.operator)}")
     elif silent:
-        words = "--add-policies", "--output", "accounts"
+        words = "--add-policies", *FOLDER
         findings.note(
             "deletionPolicy",
             f"these have none, so deleting their files leaves them in lldap: {list_names(silent)}",

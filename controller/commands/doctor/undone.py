@@ -6,12 +6,13 @@ from typing import NamedTuple
 from controller.access.lockout import seems_locked_out
 from controller.access.specs import disabled_reason
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE
-from controller.api.commands import account_command, folder_command
+from controller.api.commands import folder_command
 from controller.api.names import RESET_PASSWORD_ANNOTATION, UndoneType
 from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
-from controller.commands.words import counted, list_names
+from controller.commands.people.users import command_for
+from controller.commands.words import counted, list_names, name_or_placeholder
 from controller.harness import Resource
 from controller.login.record import ResetResult, password_date, read_record
 from controller.ownership.binned import binned, format_time
@@ -87,7 +88,7 @@ def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_set
     resource = item.resource
     change, edit = describe_undone(resource, *item.change)
     found = f"{resource.kind} {resource.key}: {change} in lldap; {_describe_undoing(item)}"
-    if is_settled or disabled_reason(resource, site.now):
+    if is_settled or not edit or disabled_reason(resource, site.now):
         findings.note("undone changes", found)
         return
     was_revoked = item.change[0] in {UndoneType.MEMBER_REMOVED, UndoneType.DELETED}
@@ -98,7 +99,9 @@ def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_set
 
 def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings) -> list[User]:
     enabled = [e for e in site.directory.users if not seems_locked_out(e) and not binned(e)]
-    resets = sorted(each.id for each in enabled if _has_lost_reset(each, site.owner(each)))
+    resets = {
+        e.id: owner for e in enabled if (owner := site.owner(e)) and _has_lost_reset(e, owner)
+    }
     if not (repairs or resets):
         return []
     names = {claim_of(each.resource) for each in repairs if each.change == _RETURNED}
@@ -106,13 +109,13 @@ def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings)
     lines, fixes, instance = ["it looks restored from an older copy"], [], site.rules.instance
     if returned:
         lines.append(f"these can log in again: {list_names(sorted(e.id for e in returned))}")
-        fixes.append(
-            f"lock leavers out with {folder_command('disable', 'NAME', instance=instance)}"
-        )
+        name = name_or_placeholder([each.id for each in returned])
+        fixes.append(f"lock leavers out with {folder_command('disable', name, instance=instance)}")
     if resets:
-        lines.append(f"a reset was undone, so the former password works: {list_names(resets)}")
-        name = "NAME" if resets[1:] else resets[0]
-        fixes.append(f"run {account_command('reset-password', name, instance=instance)} again")
+        lines.append(
+            f"a reset was undone, so the former password works: {list_names(sorted(resets))}"
+        )
+        fixes.append(f"run {command_for('reset-password', *resets.values())} again")
     if locked := [each for each in repairs if each.change == _LOCKED_OUT_AGAIN]:
         lines.append(f"the operator has locked these out again: {_list_claims(locked)}")
     names |= {claim_of(each.resource) for each in locked}
@@ -123,10 +126,10 @@ def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings)
     return returned
 
 
-def _has_lost_reset(user: User, owner: Resource | None) -> bool:
+def _has_lost_reset(user: User, owner: Resource) -> bool:
     """A password that was set after the reset was asked for has replaced the former one."""
     record = read_record(user)
-    if owner is None or record is None or record.result is not ResetResult.UNDONE:
+    if record is None or record.result is not ResetResult.UNDONE:
         return False
     # `reset-password` writes the time, a hyphen and a random suffix.
     asked = parse_expiry(owner.annotations.get(RESET_PASSWORD_ANNOTATION, "").rpartition("-")[0])

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
+from controller.api.commands import FOLDER, command_line
 from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.manifests import Content
@@ -44,13 +45,16 @@ def _note_profiles(
     if content.access_only:
         others = (each for each in content.source.users if each.id not in users)
         specs = {e.id: found.body["spec"] for e in others if (found := existing.find_entry(e))}
-        advice = "To convert their files, run export with --access-only and without --undeclared"
     editable = content.editable
     if undone := sorted(
         user
         for user, spec in specs.items()
         if is_convertible(spec) and without_profile(spec, editable) != spec
     ):
+        if content.access_only:
+            words = ["--access-only", *(f"--user={each}" for each in undone), *FOLDER]
+            convert = command_line("export", *words, instance=existing.instance)
+            advice = f"To convert their files, run {convert}"
         report.note(
             "the operator will undo what these people edit in the declared parts of their "
             f"profile, such as a name or an SSH key: {list_names(undone)}. {advice}"

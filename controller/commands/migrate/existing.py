@@ -123,6 +123,7 @@ class Existing:
             for path in paths
             if path.suffix in _WRAPPED and Path(path.stem).suffix in SUFFIXES
         ]
+        self.instance = instance
         self.other_instances: set[str] = set()
         for file in self.files.values():
             if file.error:

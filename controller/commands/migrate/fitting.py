@@ -59,7 +59,7 @@ class Fitting:
             if elsewhere:
                 self._report.note(
                     f"accounts and groups that have an object already: {elsewhere}. Keep only one "
-                    "file for each: --undeclared leaves them out"
+                    "file for each: adopt leaves them out"
                 )
             return selected
         self._note_undeclared_members(selected)
@@ -266,7 +266,7 @@ class Fitting:
                 group_words(included.display_name),
                 f"{LLDAP_GROUP.kind} {mark.key} includes it, and would lose its "
                 f"{counted(len(included.members), 'member')}: add {namespace} to "
-                "spec.allowedNamespaces of that object, then export with --undeclared",
+                "spec.allowedNamespaces of that object, then adopt the group",
             )
         return set(found)
 

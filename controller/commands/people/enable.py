@@ -59,7 +59,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     if is_file_unknown:
         lines.append(
             "If its file says `disabled: true`, the next apply or sync disables it again. "
-            f"To check the file and print the password, run {_with_folder(user)}."
+            f"To check the file and print the password, run {_enable_command(user)}."
         )
     for line in lines:
         complain(printable(line))
@@ -67,7 +67,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
         _print_password(servers, users, user)
 
 
-def _with_folder(user: Resource) -> str:
+def _enable_command(user: Resource) -> str:
     return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
 
 
@@ -85,7 +85,7 @@ def _settle_file(files: Files, user: Resource) -> None:
     if tool and (is_unsynced or (user.spec.get("disabled") and applies_disabled(user))):
         step = "Push the edit first, and repeat this command after the sync"
         if not files.path:
-            step = f"Run {_with_folder(user)}, and push the edit first"
+            step = f"Run {_enable_command(user)}, and push the edit first"
         raise RefusedError(f"{refusal} yet, because {tool} may still apply `disabled`. {step}")
 
 
@@ -105,7 +105,9 @@ def _unlock(users: Users, user: Resource) -> Resource:
 
 def _is_enabled(user: Resource) -> bool:
     if user.spec.get("disabled"):
-        raise RefusedError(f"spec.disabled of {user.key} was set again. Run {_with_folder(user)}")
+        raise RefusedError(
+            f"spec.disabled of {user.key} was set again. Run {_enable_command(user)}"
+        )
     if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
         return False
     if reason_of(user) != Reason.VERIFIED:

@@ -13,14 +13,14 @@ from controller.api import (
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
-from controller.api.commands import account_command
+from controller.api.commands import account_command, user_command
 from controller.api.reasons import Reason
 from controller.commands.connections import pages
 from controller.commands.output import complain
 from controller.commands.people.accounts import Accounts
 from controller.commands.servers import Servers
 from controller.commands.validate.findings import nearest
-from controller.commands.words import list_names, printable, quoted
+from controller.commands.words import list_names, name_or_placeholder, printable, quoted
 from controller.harness import Object, Resource, ready_of
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
@@ -97,7 +97,7 @@ def _report(error: RefusedError | ApiFailure) -> int:
     if isinstance(error, RefusedError):
         complain(printable(str(error)))
         return FAILED
-    advice = "Check with kubectl version"
+    advice = "Check with `kubectl version`"
     if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
         advice = (
             "Name the object's namespace with -n. You need the ClusterRole "
@@ -263,10 +263,12 @@ def describe_state(user: Resource) -> str:
     return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
-def command_for(command: str, user: Resource) -> str:
-    """Return one of these commands for the same account."""
-    options, instance = ("-n", user.namespace), instance_of(user.raw)
-    return account_command(command, claim_of(user), options=options, instance=instance)
+def command_for(command: str, *users: Resource) -> str:
+    """Return one of these commands for the account, or for any one of several."""
+    name, instance = name_or_placeholder([*map(claim_of, users)]), instance_of(users[0].raw)
+    if len({each.namespace for each in users}) > 1:
+        return account_command(command, name, instance=instance)
+    return user_command(command, name, users[0].namespace, instance)
 
 
 def require_active(user: Resource) -> None:

@@ -87,7 +87,7 @@ def _explain_failed_read(error: Exception) -> str:
     server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
     if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
         return f"{server} cannot be read: {error}. {BIND_THE_ROLE}"
-    advice = "" if "doctor" in str(error) else ". kubectl lldap doctor says more"
+    advice = "" if "doctor" in str(error) else ". `kubectl lldap doctor` says more"
     return f"{server} cannot be read: {error}{advice}"
 
 

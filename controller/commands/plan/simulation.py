@@ -28,7 +28,11 @@ from lldap import Client
 MAX_ROUNDS: Final = 100
 _PASSES_A_ROUND: Final = 50  # This is for each object, which needs only a few.
 
-_TOLD: Final = frozenset(EventReason) - {EventReason.RECORD_LOST, EventReason.DELETION_HELD}
+_TOLD: Final = frozenset(EventReason) - {
+    EventReason.RECORD_LOST,
+    EventReason.DELETION_HELD,
+    EventReason.RESTORED,
+}
 
 
 class UnsettledError(Exception):
@@ -62,11 +66,6 @@ class _Warnings(EventRecorder):
         self.notes: set[str] = set()
 
     def record(self, _resource: Resource, kind: EventType, reason: str, note: str) -> None:
-        if reason == EventReason.RESTORED:
-            # The plan has a line for each restore, so only what stays lost is news.
-            note = note.partition(". If the name is meant")[0]
-            if "not put back" not in note.lower():
-                return
         if kind == "Warning" and reason in _TOLD:
             # An event tells of what has happened, and a plan has changed nothing.
             self.notes.add(f"the operator would report: {note}")

@@ -160,9 +160,8 @@ class Staging:
         for name in wanted - known:
             try:
                 self._rest.get(f"/api/v1/namespaces/{quote(name, safe='')}")
-            except (
-                StatusError
-            ) as error:  # The roles of earlier releases do not allow this question.
+            except StatusError as error:
+                # The roles of earlier releases do not allow this question.
                 if error.kind is StatusKind.NOT_FOUND:
                     self.warnings.add(
                         f"namespace {name} does not exist, so applying fails unless your files "
@@ -182,7 +181,7 @@ class Staging:
             return
         which = "none of the files' objects" if declared else "no object"
         why = f"--selector matches {which} in the cluster"
-        self.warnings.add(f"{why}: compare it with kubectl get lldapusers -A --show-labels")
+        self.warnings.add(f"{why}: compare it with `kubectl get lldapusers -A --show-labels`")
         for each in others:
             if (each.kind, each.key) not in self.pruned and unselected.prunes(each):
                 self.may_be_deleted[f"{each.kind} {each.key}"] = f"the files lack it, and {why}"
@@ -235,7 +234,7 @@ class Staging:
             self._notes.add(
                 f"whether applying changes {', '.join(applied.uncertain)} of {file}: that depends "
                 "on the tool and on its last manifest, which managedFields does not tell. Look "
-                "with the tool's own diff, and remove what stays with kubectl edit"
+                "with the tool's own diff, and remove from the object what stays"
             )
         if applied.conflicts:
             self._notes.add(

@@ -171,7 +171,7 @@ class Tunnels:
             self._open[host, port] = forward = PortForward(command, self._environ, self._seconds)
         except ForwardError as error:
             self._require_permissions(namespace)
-            raise ForwardError(f"{error}. See kubectl -n {namespace} get pods") from None
+            raise ForwardError(f"{error}. See `kubectl -n {namespace} get pods`") from None
         return LOOPBACK, forward.port
 
     def _locate(self, host: str) -> tuple[str, str, str] | None:

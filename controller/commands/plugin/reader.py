@@ -72,4 +72,4 @@ def _is(error: ApiFailure, kind: StatusKind) -> bool:
 def _explain(error: ApiFailure, right: Right) -> DiscoveryError:
     if _is(error, StatusKind.FORBIDDEN):
         return NotAllowedError(right)
-    return DiscoveryError(f"the cluster cannot be read: {error}. Check with kubectl version")
+    return DiscoveryError(f"the cluster cannot be read: {error}. Check with `kubectl version`")

@@ -33,7 +33,10 @@ def was_as_declared(resource: Resource) -> bool:
 
 
 def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]:
-    """Say what somebody did in lldap, and which edit of the object would make that stay."""
+    """Say what somebody did in lldap, and which edit of the object would make that stay.
+
+    There is no edit for access that has ended, because the person may have left.
+    """
     is_user = resource.kind == LLDAP_USER.kind
     user, group = (claim_of(resource), name) if is_user else (name, claim_of(resource))
     edit = f"write the new value of {name} into the spec"
@@ -51,24 +54,18 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
         ),
         UndoneType.MEMBER_ADDED: (
             f"{user} was added to {group}",
-            f"remove the disabled or expiresAt that ended the access, and declare {group}"
-            if is_user
-            else f"add {group} to spec.groups of {user}, or write an LldapMembership",
+            "" if is_user else f"add {group} to spec.groups of {user}, or write an LldapMembership",
         ),
         UndoneType.PASSWORD_SET: (
             "the password was changed",
             "put that password into a Secret for passwordPolicy: Manage, or choose Ignore",
-        ),
-        UndoneType.ENABLED: (
-            "the disabled account got a password or an address",
-            "remove spec.disabled, or set a later spec.expiresAt",
         ),
         UndoneType.DELETED: (
             f"the {'account' if is_user else 'group'} was deleted",
             "delete the object and its file",
         ),
     }
-    return words.get(what, (f"{what} {name}", "edit the object"))
+    return words.get(what, (f"{what} {name}", ""))
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,6 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from controller.api import PasswordPolicy
-from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.harness import Outcome
 from controller.login.facts import LoginFacts
 from controller.login.record import (
@@ -133,8 +132,8 @@ class FirstPasswords:
             task.resource,
             EventReason.PASSWORD_NOT_SET,
             f"the operator was interrupted while it set the first password of {task.claim}, and "
-            "the account may have another one by now, so it is left alone. If it needs one, give "
-            f"the annotation {RESET_PASSWORD_ANNOTATION} a new value",
+            "the account may have another one by now, so it is left alone. If it needs one, run "
+            + self.secret.observer.facts(task).reset_command(),
         )
         return None
 

@@ -6,7 +6,6 @@ from controller.harness import Outcome, ReasonedError
 from controller.login.facts import LoginFacts
 from controller.login.failedproof import decide_failed_proof
 from controller.login.record import Stage
-from controller.login.resets import NEW_VALUE
 from controller.login.status import PasswordStatus
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.passes import LoginPass
@@ -76,7 +75,8 @@ class FirstSecrets:
                 EventReason.SECRET_EDITED,
                 f"Secret {task.resource.namespace}/{name} is deleted, because it no longer holds "
                 f"the password of {task.claim}. With GenerateOnce an edit of the Secret sets no "
-                f"password, and the former one may still work. For a new one, {NEW_VALUE}",
+                "password, and the former one may still work. For a new one, run "
+                + self.secret.observer.facts(task).reset_command(),
             )
         self.generated.delete(task.resource)
         status = PasswordStatus(task.resource.status)

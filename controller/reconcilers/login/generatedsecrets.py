@@ -410,6 +410,6 @@ def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedErr
         Reason.FORBIDDEN,
         f"the operator may not write {where}: passwordPolicy {policy_of(user)} needs permission "
         f"to write Secrets, so {_ADD_RIGHT}. If it has that permission, an admission policy or a "
-        f"quota refuses the Secret; to see which, run kubectl -n {user.namespace} create secret "
-        "generic probe --dry-run=server",
+        f"quota refuses the Secret; to see which, run `kubectl -n {user.namespace} create secret "
+        "generic probe --dry-run=server`",
     )

@@ -65,6 +65,7 @@ class LoginObserver:
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
+            instance=task.declarations.rules.instance,
             policy=policy,
             is_disabled=bool(task.disabled),
             disabled_by=disabled_by(resource, user, is_guarded=is_guarded),

@@ -216,7 +216,7 @@ class RecycleBin:
             f"{describe_binned(entry, state)} "
             f"{'can still log in' if isinstance(entry, User) else 'keeps its members'}: the "
             "deletion of many objects at once, or of the last admin, is held. To undo it, apply "
-            f"the objects again. To confirm it, run {deletions_command(state)}",
+            f"the objects again. To see how to confirm it, run {deletions_command(state)}",
         )
 
     def count_held(self) -> int:

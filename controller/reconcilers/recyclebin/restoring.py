@@ -78,6 +78,10 @@ class Restoring:
                 raise
         note = _describe_restore(entry, state, returning, dropped)
         self.events.warning(resource, EventReason.RESTORED, note)
+        if lost := list_names(_names(entry, returning.lost), 10):
+            without = "not put back into" if isinstance(entry, User) else "without the members"
+            note = f"{describe_binned(entry, state)} was restored, but {without} {lost}"
+            self.events.warning(resource, EventReason.NOT_RESTORED, note)
 
     def _name(self, resource: Resource, entry: Entry) -> dict[str, str]:
         """Return a group's name, unless it is taken. The step that renames groups reports that."""
@@ -106,7 +110,7 @@ def _names(entry: Entry, pairs: list[Pair]) -> list[str]:
 def _describe_restore(entry: Entry, state: Binned, returning: Returning, dropped: Update) -> str:
     is_user = isinstance(entry, User)
     kept = (", password and groups" if is_user else " and members") * (not state.is_locked_out)
-    back, lost = (list_names(_names(entry, each), 10) for each in returning)
+    back = list_names(_names(entry, returning.back), 10)
     removed = list_names(dropped.remove, 10)
     sentences = (
         (
@@ -115,7 +119,6 @@ def _describe_restore(entry: Entry, state: Binned, returning: Returning, dropped
             f"uuid{kept}"
         ),
         back and (f"It is back in {back}" if is_user else f"Members put back: {back}"),
-        lost and (f"It was not put back into {lost}" if is_user else f"Not put back: {lost}"),
         removed and f"The spec no longer has these attributes, so they were removed: {removed}",
         (
             "If the name is meant for something or somebody new, apply this object with "

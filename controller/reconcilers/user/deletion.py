@@ -16,6 +16,7 @@ from controller.access.specs import (
     named_groups,
 )
 from controller.api import DeletionPolicy
+from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
 from controller.login.record import (
@@ -300,8 +301,8 @@ class UserDeletion:
         self.events.warning(
             resource,
             EventReason.RETAINED,
-            f"user {user.id} {why} and can still log in; it is in {names}. To end that, apply the "
-            "object again with spec.disabled: true, or delete it with deletionPolicy: Delete",
+            f"user {user.id} {why} and can still log in; it is in {names}. To end that, run "
+            + folder_command("disable", user.id, instance=declared.rules.instance),
         )
 
     def _warn_of_lock_out(self, declared: Declarations, resource: Resource) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import inherited_lock_out, named_groups
 from controller.access.verdict import Cause
-from controller.api.commands import account_command
+from controller.api.commands import folder_command
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
@@ -64,7 +64,7 @@ def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[
 
 
 def _describe_lock_out(task: UserPass) -> str:
-    enable = account_command("enable", task.claim, instance=task.declarations.rules.instance)
+    enable = folder_command("enable", task.claim, instance=task.declarations.rules.instance)
     state, undo = "is disabled", f"run {enable}"
     if task.disabled is Reason.EXPIRED:
         state, undo = f"expired at {task.resource.spec['expiresAt']}", "set a later spec.expiresAt"

@@ -140,7 +140,8 @@ def test_a_group_does_not_get_a_member_back_who_was_disabled_meanwhile(bed):
     bed.group("staff")
     bed.settle()
     assert Directory(bed).members("staff") == {"bob"}
-    assert "Members put back: bob. Not put back: dana" in warnings(bed, "Restored")[0]
+    assert "Members put back: bob." in warnings(bed, "Restored")[0]
+    assert warnings(bed, "NotRestored")[0].endswith("without the members dana")
 
 
 def test_a_dry_run_names_every_group_that_comes_back(bed):

@@ -44,7 +44,7 @@ def test_the_advice_to_use_generate_once_still_works_later(policy, is_adopted, h
     bed.run(3)
     advice = bed.message(USER, "carol")
     assert "set passwordPolicy to GenerateOnce" in advice
-    needs_reset = RESET_PASSWORD_ANNOTATION in advice
+    needs_reset = "lldap reset-password" in advice
     assert needs_reset == (is_adopted or not has_dates)
     bed.run(180, step=30)
     bed.user("carol", annotations={RESET_PASSWORD_ANNOTATION: "1"} if needs_reset else {}, **ONCE)

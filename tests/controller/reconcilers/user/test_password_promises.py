@@ -81,7 +81,7 @@ def test_without_dates_a_late_first_password_leaves_the_persons_own():
     bed.run(130, step=65)
     allow_secrets(bed)
     assert (can_log_in(bed, HERS), "PasswordNotSet" in warnings(bed)) == (True, True)
-    assert "If it needs one, give the annotation" in message(bed)
+    assert "If it needs one, run `kubectl lldap reset-password" in message(bed)
     annotate(bed, "1")
     assert can_log_in(bed, generated(bed))
 

@@ -72,7 +72,7 @@ def test_after_ignore_no_first_password_is_set_and_a_warning_says_why(bed, polic
     resync(bed)
     assert can_log_in(bed, HERS.encode())
     assert bed.events.reasons() == ["PasswordNotSet"]
-    assert "reset-password-at" in bed.message("LldapUser", "alice")
+    assert "lldap reset-password alice" in bed.message("LldapUser", "alice")
 
 
 def test_a_transfer_whose_first_reconcile_fails_keeps_the_persons_password(bed):

@@ -1,0 +1,136 @@
+"""An admin who reads messages, and types the commands in them."""
+
+import inspect
+import io
+import re
+import shlex
+import subprocess
+from collections import defaultdict
+from contextlib import closing, contextmanager, redirect_stderr, redirect_stdout
+from dataclasses import asdict
+from pathlib import Path
+from types import SimpleNamespace
+
+from controller.api import MARK_ATTRIBUTE
+from controller.commands import cli
+from controller.commands.table import PLUGIN
+from sandbox.apiserver.http import ApiServerHttp
+from tests.controller.commands.people.home import Home
+from tests.support.commandline import BedServers, settings_of
+from tests.support.docsetups import ONE_ADMIN
+from tests.support.docshell import Shell
+from tests.support.oneadmin import wait
+
+COMMAND = re.compile(r"(?<=`)kubectl [^`]+(?=`)|(?<=: )\w[^:]* \| kubectl lldap .*")
+
+
+class Keyboard(io.TextIOWrapper):
+    def isatty(self):
+        return True
+
+
+class Admin(Home):
+    """Has the people of Home, and erin of `club`, who have no objects.
+
+    The plugin runs in this process, so that it shares the bed's clock. All else runs in a shell.
+    """
+
+    def __init__(self, bed, folder, monkeypatch):
+        self.monkeypatch, self.kubeconfig = monkeypatch, folder / "kubeconfig"
+        self.shell = Shell(
+            folder, {"KUBECONFIG": str(self.kubeconfig)}, {"POD_NAMESPACE": "lldap-operator"}, ""
+        )
+        self.settings, self.said, self.is_served = {}, "", False
+        self.new_servers, self.meanwhile = BedServers, bed.settle
+        self.built = defaultdict(set)
+        monkeypatch.chdir(self.shell.folder)
+        monkeypatch.setattr("controller.commands.servers.open_servers", self._open_servers)
+        monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: bed.stretch)
+        for module in ("api.commands", "commands.validate.arguments"):
+            noting = {name: self._noting(getattr(shlex, name)) for name in ("join", "quote")}
+            monkeypatch.setattr(f"controller.{module}.shlex", SimpleNamespace(**noting))
+        super().__init__(bed)
+        self.web_ui.make_user("erin")
+        self.web_ui.make_group("club", "erin")
+        self.apply()
+
+    def _noting(self, build):
+        """Note which lines of the source ask for a command, so that no row can claim another's."""
+
+        def noted(words):
+            text, frame = build(words), inspect.currentframe()
+            pattern = re.escape(text.partition(" --output")[0])  # The plugin may change the folder.
+            while frame := frame.f_back:
+                self.built[frame.f_code.co_filename, frame.f_lineno].add(pattern)
+            return text
+
+        return noted
+
+    def commands_from(self, place, message):
+        patterns = [place.pattern] if place.pattern else self.built[place.file, place.line]
+        found = COMMAND.findall(message)
+        return [each for each in found if any(re.search(p, each) for p in patterns)]
+
+    def run(self, line):
+        return self.type(line if line.startswith("kubectl ") else f"{PLUGIN} {line}")
+
+    def type(self, command):
+        """Return the exit code and both streams."""
+        if command.startswith(PLUGIN):
+            code, self.said = self._run_plugin(command)
+        else:
+            with self._served():
+                code, self.said = self.shell.run(command, self.meanwhile)
+        return code, self.said
+
+    def _run_plugin(self, command):
+        split = subprocess.check_output(["/bin/bash", "-c", f"printf '%s\\0' {command}"], text=True)
+        self.monkeypatch.setattr("sys.stdin", Keyboard(io.BytesIO(b"y\n")))
+        with redirect_stdout(io.StringIO()) as said, redirect_stderr(said):
+            return cli.main(split.split("\0")[2:-1], PLUGIN), said.getvalue()
+
+    @contextmanager
+    def _served(self):
+        if self.is_served:
+            yield
+            return
+        with ApiServerHttp(self.bed.api) as server:
+            server.kubeconfig(self.kubeconfig)
+            yield
+
+    def _open_servers(self, flags):
+        def pause(_condition, seconds):
+            clock.advance(seconds)
+            self.meanwhile()
+
+        clock, environ = self.bed.clock, ONE_ADMIN | settings_of(self.bed) | self.settings
+        servers = self.new_servers(self.bed, SimpleNamespace(**flags), environ)
+        servers.clock = SimpleNamespace(now=clock.now, monotonic=clock.monotonic, wait=pause)
+        return closing(servers)
+
+    def restart(self, **rules):
+        self.bed.start(rules=asdict(self.bed.operator.rules) | rules)
+        wait(self.bed, 80)
+
+    def access(self):
+        """Return the owner of each entry, and each account's password, address and groups."""
+        state = self.bed.lldap.snapshot()
+        names = {key: row.columns["display_name"] for key, row in state.groups.rows.items()}
+        groups = {
+            (names[key], key): row.attributes.get(MARK_ATTRIBUTE)
+            for key, row in state.groups.rows.items()
+        }
+        return groups | {
+            (name, "user"): (
+                row.attributes.get(MARK_ATTRIBUTE),
+                row.password,
+                row.columns["mail"],
+                {names[key] for key in row.links},
+            )
+            for name, row in state.users.rows.items()
+        }
+
+    @staticmethod
+    def write(path, text):
+        Path(path).parent.mkdir(parents=True, exist_ok=True)
+        Path(path).write_text(text)
