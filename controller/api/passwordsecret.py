@@ -6,6 +6,8 @@ from typing import Any, Final
 
 from controller.api.names import PasswordPolicy
 
+# Commands tell this cause of the reason Forbidden from the others by these words.
+SECRET_REFUSED: Final = "the operator may not write Secret"  # noqa: S105 - a message
 DEFAULT_KEY: Final = "password"
 MAX_NAME_LENGTH: Final = 253
 

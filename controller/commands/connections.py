@@ -3,14 +3,12 @@
 import enum
 import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
 from dataclasses import dataclass
 
 from controller.api import KINDS, Kind
 from controller.configuration.config import Config, mistaken
 from controller.harness import Resource
 from controller.kubernetes.client import GROUP_PATH
-from controller.kubernetes.cluster import connect
 from controller.process.clock import Clock
 from controller.telemetry.redaction import REDACTOR
 from controller.version import VERSION
@@ -48,21 +46,6 @@ class OperatorDeployment:
 
     def __str__(self) -> str:
         return f"Deployment {self.namespace}/{self.name}"
-
-
-@contextmanager
-def api_server(kubeconfig: str | None, call_seconds: float, clock: Clock) -> Iterator[RestClient]:
-    """Connect to the API server of a kubeconfig or the service account. Raises ConfigError."""
-    transport = connect(kubeconfig, user_agent=USER_AGENT)
-    try:
-        yield RestClient(
-            transport,
-            call_seconds=call_seconds,
-            now=clock.now,
-            monotonic=clock.monotonic,
-        )
-    finally:
-        transport.close()
 
 
 def lldap_transport(
@@ -154,7 +137,16 @@ def pages(source: ListWatch) -> Iterator[ListPage]:
 def whole_directory(client: Client, own_user: str) -> Directory:
     """Read all of lldap. Raises NotAdmin if lldap may not show everything to this account."""
     directory = client.read_directory()
-    for group in directory.groups:
-        if group.display_name == LLDAP_ADMIN and user_key(own_user) in group.members:
-            return directory
+    if user_key(own_user) in admins_of(directory):
+        return directory
     raise NotAdmin(f"{own_user} is not in {LLDAP_ADMIN}, so lldap may not show it everything")
+
+
+def admins_of(directory: Directory) -> frozenset[str]:
+    """Return the members of lldap_admin."""
+    return next((e.members for e in directory.groups if e.display_name == LLDAP_ADMIN), frozenset())
+
+
+def is_forbidden(error: Exception) -> bool:
+    """Tell whether the caller lacks a permission in the cluster."""
+    return isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN

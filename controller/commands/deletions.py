@@ -9,6 +9,7 @@ from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.access.formats import table
+from controller.commands.connections import admins_of
 from controller.commands.installers import how_to_replace
 from controller.commands.output import complain, say
 from controller.commands.servers import Servers
@@ -23,7 +24,7 @@ from controller.ownership.formerowner import noted_owner
 from controller.reconcilers.recyclebin.massdeletion import deleted_near
 from informers import ApiFailure, PatchType
 from lldap import Directory, LldapError, User
-from lldap.names import LLDAP_ADMIN, group_key
+from lldap.names import group_key
 
 NOT_HELD: Final = 1
 ERROR: Final = 2
@@ -115,7 +116,7 @@ def _find(held: Sequence[Held], name: str) -> Held:
 
 
 def _list(held: Sequence[Held], directory: Directory, instance: str) -> None:
-    admins = {m for each in directory.groups if name_of(each) == LLDAP_ADMIN for m in each.members}
+    admins = admins_of(directory)
     rows = [("NAME", "OBJECT", "DELETED", "STATE")]
     for entry, state in held:
         words = "can still log in" if isinstance(entry, User) else "keeps its members"

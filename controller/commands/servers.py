@@ -78,12 +78,15 @@ class Servers:
         """Leave the terminal to the block."""
         return self._progress.hidden() if self._progress else nullcontext()
 
+    def describe_context(self) -> str:
+        """Name the cluster for a message."""
+        return f"context {self.context.name}" if self.context else "the cluster of this Pod"
+
     def describe(self) -> str:
         """Say which context and which lldap a command is about to change."""
         parts = []
         with suppress(ConfigError):  # A command that needs the cluster reports this itself.
-            context = self.context
-            parts.append(f"context {context.name}" if context else "the cluster of this Pod")
+            parts.append(self.describe_context())
         if self.operator:
             parts.append(str(self.operator))
         if self.knows_lldap:  # Only a valid URL is quoted, because another could hold a password.

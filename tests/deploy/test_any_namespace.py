@@ -6,13 +6,13 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from controller.commands.connections import api_server
 from controller.commands.rights import RECHECK_SECONDS, DeletionRightsCheck
 from controller.process.clock import SystemClock
 from tests.deploy.test_life import groups_of
 from tests.deploy.test_operation import serve
 from tests.deploy.test_rights import config
 from tests.support.cluster import new_cluster
+from tests.support.commandline import api_server
 from tests.support.envtest import wait_until
 from tests.support.kustomize import overlay
 from tests.support.people import people

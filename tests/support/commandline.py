@@ -1,9 +1,13 @@
 """Command lines, and the servers of a bed as a command gets them."""
 
+from contextlib import closing, contextmanager
+
 from controller.commands.parser import new_parser
 from controller.commands.servers import Servers
 from controller.configuration.config import mistaken
+from controller.kubernetes.cluster import connect
 from controller.kubernetes.context import Context
+from informers import RestClient
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD
 
@@ -41,3 +45,11 @@ class BedServers(Servers):
 
     def _connect_lldap(self):
         return InProcessTransport(self._bed.lldap, caller="command")
+
+
+@contextmanager
+def api_server(kubeconfig, call_seconds, clock):
+    with closing(connect(kubeconfig, user_agent="tests")) as transport:
+        yield RestClient(
+            transport, call_seconds=call_seconds, now=clock.now, monotonic=clock.monotonic
+        )

@@ -15,6 +15,7 @@ from controller.access.specs import (
 from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
 from controller.api.commands import folder_command
 from controller.api.shared import parse_expiry
+from controller.commands.connections import admins_of
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
@@ -38,7 +39,7 @@ def check_logins(site: Inventory, findings: Findings) -> None:
     """Check the admins, the lock-outs, the applications' groups and the people's passwords."""
     directory, rules, now = site.directory, site.rules, site.now
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
-    admins = {m for each in directory.groups if name_of(each) == LLDAP_ADMIN for m in each.members}
+    admins = admins_of(directory)
     if not admins.intersection(enabled) - {rules.own_user}:
         # Whoever gives the operator lldap's own admin knows that password, and uses it too.
         report = findings.note if rules.own_user == "admin" else findings.attention

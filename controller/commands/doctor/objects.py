@@ -4,8 +4,9 @@ from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_USER, Kind
 from controller.api.address import describe_undeliverable
 from controller.api.commands import command_line
+from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
-from controller.commands.connections import listed
+from controller.commands.connections import is_forbidden, listed
 from controller.commands.doctor import clusterid, conditions, logins, owners, recyclebin, undone
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
@@ -20,13 +21,9 @@ from controller.configuration.rules import Rules
 from controller.harness import Resource, Service
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
-from controller.ownership.binned import (
-    binned,
-)
-from informers import ApiFailure, StatusError, StatusKind
-from lldap import (
-    Directory,
-)
+from controller.ownership.binned import binned
+from informers import ApiFailure
+from lldap import Directory
 from lldap.serverkey import ServerKey
 
 
@@ -100,7 +97,7 @@ class ObjectChecks:
                 f"the operator may not write Secrets in {list_names(refused)}, so it can neither "
                 "generate nor reset a password",
                 how_to_allow_secrets(operator),
-                explains="Forbidden: .*may not write Secret",
+                explains=f"Forbidden: .*{SECRET_REFUSED}",
             )
 
     def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
@@ -154,8 +151,3 @@ class ObjectChecks:
 
 def _release_command(namespace: str, rules: Rules) -> str:
     return command_line("release", "--namespace", namespace, instance=rules.instance)
-
-
-def is_forbidden(error: ApiFailure) -> bool:
-    """Tell whether the caller lacks the permission."""
-    return isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN

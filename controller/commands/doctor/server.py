@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
+from controller.api.passwordsecret import SECRET_REFUSED
 from controller.commands.connections import (
     OperatorDeployment,
     opaque_clients,
@@ -32,7 +33,7 @@ from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN
 from lldap.opaque import InvalidMessage
 from lldap.passwords import OwnCredentials, PasswordExchange, ServerVersion
 
-OUTAGE = "LldapUnavailable|Forbidden: (?!.*may not write Secret)"
+OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{SECRET_REFUSED})"
 """What objects say while the operator cannot use lldap."""
 
 # When lldap cannot be read, the first row that fits the error gives the subject and the remedy.

@@ -4,7 +4,6 @@ import argparse
 from functools import partial
 
 from controller.api import PasswordPolicy
-from controller.api.commands import folder_command
 from controller.api.names import GROUPS_READY, PasswordState
 from controller.api.reasons import Reason
 from controller.commands.migrate.output import OutputError
@@ -23,6 +22,7 @@ from controller.commands.people.users import (
     Users,
     command_for,
     describe_state,
+    enable_command,
     is_passing,
     reason_of,
     reporting,
@@ -32,7 +32,6 @@ from controller.commands.plan.managers import application_of
 from controller.commands.servers import Servers
 from controller.commands.words import list_names, printable
 from controller.harness import Resource
-from controller.kubernetes.resource import instance_of
 from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.entries import claim_of
 from lldap.names import user_key
@@ -59,16 +58,12 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     if is_file_unknown:
         lines.append(
             "If its file says `disabled: true`, the next apply or sync disables it again. "
-            f"To check the file and print the password, run {_enable_command(user)}."
+            f"To check the file and print the password, run {enable_command(user)}."
         )
     for line in lines:
         complain(printable(line))
     if not (is_file_unknown and application_of(user.raw)):
         _print_password(servers, users, user)
-
-
-def _enable_command(user: Resource) -> str:
-    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
 
 
 def _settle_file(files: Files, user: Resource) -> None:
@@ -85,7 +80,7 @@ def _settle_file(files: Files, user: Resource) -> None:
     if tool and (is_unsynced or (user.spec.get("disabled") and applies_disabled(user))):
         step = "Push the edit first, and repeat this command after the sync"
         if not files.path:
-            step = f"Run {_enable_command(user)}, and push the edit first"
+            step = f"Run {enable_command(user)}, and push the edit first"
         raise RefusedError(f"{refusal} yet, because {tool} may still apply `disabled`. {step}")
 
 
@@ -105,9 +100,7 @@ def _unlock(users: Users, user: Resource) -> Resource:
 
 def _is_enabled(user: Resource) -> bool:
     if user.spec.get("disabled"):
-        raise RefusedError(
-            f"spec.disabled of {user.key} was set again. Run {_enable_command(user)}"
-        )
+        raise RefusedError(f"spec.disabled of {user.key} was set again. Run {enable_command(user)}")
     if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
         return False
     if reason_of(user) != Reason.VERIFIED:

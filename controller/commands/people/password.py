@@ -7,7 +7,6 @@ from typing import Final
 
 from controller.access.specs import has_expired
 from controller.api import PasswordPolicy
-from controller.api.commands import folder_command
 from controller.api.names import RESET_PASSWORD_ANNOTATION, Origin, PasswordState
 from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
 from controller.api.reasons import Reason
@@ -17,6 +16,7 @@ from controller.commands.people.users import (
     Users,
     command_for,
     describe_state,
+    enable_command,
     is_passing,
     reason_of,
     reporting,
@@ -25,7 +25,6 @@ from controller.commands.people.users import (
 from controller.commands.servers import Servers
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import instance_of
 from controller.kubernetes.secrets import Secrets
 from controller.login.record import GENERATING, reset_digest
 from controller.login.resets import UNDONE
@@ -55,7 +54,7 @@ def require_enabled(user: Resource, now: datetime.datetime) -> None:
     """Raise RefusedError if the account is to have no password."""
     require_unexpired(user, now)
     if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
-        enable = folder_command("enable", claim_of(user), instance=instance_of(user.raw))
+        enable = enable_command(user)
         raise RefusedError(f"{claim_of(user)} is disabled. If that person is back, run {enable}")
 
 

@@ -34,6 +34,7 @@ from controller.harness import Object, Resource
 from controller.kubernetes.secrets import is_generated
 from controller.login.record import SETTING_ONCE, reset_digest
 from controller.login.status import PasswordStatus
+from controller.ownership.binned import format_time
 from controller.ownership.entries import claim_of
 from informers import ApiFailure
 
@@ -50,7 +51,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         notes.append("The account was adopted: give the password only to the person who had it.")
     confirm(servers, f"destroys the password of {claim_of(user)} (LldapUser {user.key})", notes)
     # A value that was used before resets nothing, so the time alone would not do.
-    value = f"{servers.clock.now():%Y-%m-%dT%H:%M:%SZ}-{secrets.token_hex(3)}"
+    value = f"{format_time(servers.clock.now())}-{secrets.token_hex(3)}"
     user = users.patch(user, _annotation(value))
     try:
         user = next(each for each in users.watch(user) if _is_done(servers, each, value))

@@ -13,9 +13,10 @@ from controller.api import (
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
-from controller.api.commands import account_command, user_command
+from controller.api.commands import account_command, folder_command, user_command
+from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
-from controller.commands.connections import pages
+from controller.commands.connections import is_forbidden, pages
 from controller.commands.output import complain
 from controller.commands.people.accounts import Accounts
 from controller.commands.servers import Servers
@@ -98,7 +99,7 @@ def _report(error: RefusedError | ApiFailure) -> int:
         complain(printable(str(error)))
         return FAILED
     advice = "Check with `kubectl version`"
-    if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
+    if is_forbidden(error):
         advice = (
             "Name the object's namespace with -n. You need the ClusterRole "
             "lldap-operator-help-desk of deploy/plugin-role there"
@@ -247,8 +248,7 @@ def reason_of(user: Resource) -> str:
 
 def is_passing(user: Resource) -> bool:
     """Tell whether waiting can help. It gives the operator no permission to write a Secret."""
-    is_forbidden = reason_of(user) == Reason.FORBIDDEN
-    is_refused = is_forbidden and "may not write Secret" in ready_of(user.recorded)["message"]
+    is_refused = reason_of(user) == Reason.FORBIDDEN and SECRET_REFUSED in describe_state(user)
     return reason_of(user) in PASSING and not is_refused
 
 
@@ -269,6 +269,11 @@ def command_for(command: str, *users: Resource) -> str:
     if len({each.namespace for each in users}) > 1:
         return account_command(command, name, instance=instance)
     return user_command(command, name, users[0].namespace, instance)
+
+
+def enable_command(user: Resource) -> str:
+    """Return the command that ends the lock-out, also in the account's file."""
+    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
 
 
 def require_active(user: Resource) -> None:
@@ -294,8 +299,7 @@ def require_account(user: Resource, outcome: str) -> None:
 
 def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:
     """Name the context and what is about to happen, and ask unless --yes. Raises RefusedError."""
-    where = f"context {servers.context.name}" if servers.context else "the cluster of this Pod"
-    for line in (f"In {where}, this {what}.", *notes):
+    for line in (f"In {servers.describe_context()}, this {what}.", *notes):
         complain(printable(line))
     if servers.flags["yes"]:
         return

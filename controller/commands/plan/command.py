@@ -10,6 +10,7 @@ from typing import BinaryIO, Final
 
 from controller.commands import colour
 from controller.commands.advice import with_context
+from controller.commands.connections import is_forbidden
 from controller.commands.output import complain, say
 from controller.commands.plan.formats import FORMATS, format_errors
 from controller.commands.plan.planning import make_plan
@@ -29,7 +30,7 @@ from controller.configuration.config import (
     CredentialsError,
 )
 from controller.harness import ReasonedError
-from informers import ApiFailure, StatusError, StatusKind
+from informers import ApiFailure
 from lldap import LldapError
 
 NOTHING_TO_DO: Final = 0
@@ -85,7 +86,7 @@ def run_plan(
 
 def _explain_failed_read(error: Exception) -> str:
     server = "the cluster" if isinstance(error, ApiFailure) else "lldap"
-    if isinstance(error, StatusError) and error.kind is StatusKind.FORBIDDEN:
+    if is_forbidden(error):
         return f"{server} cannot be read: {error}. {BIND_THE_ROLE}"
     advice = "" if "doctor" in str(error) else ". `kubectl lldap doctor` says more"
     return f"{server} cannot be read: {error}{advice}"

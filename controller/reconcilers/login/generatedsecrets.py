@@ -12,7 +12,7 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
 )
-from controller.api.passwordsecret import password_secret_ref
+from controller.api.passwordsecret import SECRET_REFUSED, password_secret_ref
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Object, ReasonedError, Resource, fail
@@ -400,15 +400,15 @@ def _differences(wanted: Mapping[str, object], there: Mapping[str, object]) -> O
 
 
 def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedError:
-    where = f"Secret {user.namespace}/{name}"
+    where = f"{user.namespace}/{name}"
     if error.kind is StatusKind.INVALID and user.spec.get("secretTemplate"):
         return fail(
             Reason.INVALID_SPEC,
-            f"the API server refuses {where}: check the names in spec.secretTemplate",
+            f"the API server refuses Secret {where}: check the names in spec.secretTemplate",
         )
     return fail(
         Reason.FORBIDDEN,
-        f"the operator may not write {where}: passwordPolicy {policy_of(user)} needs permission "
+        f"{SECRET_REFUSED} {where}: passwordPolicy {policy_of(user)} needs permission "
         f"to write Secrets, so {_ADD_RIGHT}. If it has that permission, an admission policy or a "
         f"quota refuses the Secret; to see which, run `kubectl -n {user.namespace} create secret "
         "generic probe --dry-run=server`",

@@ -7,7 +7,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from controller.commands.connections import api_server
 from controller.harness import (
     Harness,
     HarnessConfig,
@@ -18,6 +17,7 @@ from controller.harness import (
     converged,
     ready_of,
 )
+from tests.support.commandline import api_server
 from tests.support.docpages import ROOT
 from tests.support.envtest import MERGE, admin_of, wait_until
 
