@@ -54,7 +54,7 @@ CHANGES = {
 
 @pytest.mark.parametrize("expected", CHANGES, ids=str)
 def test_the_status_counts_each_undone_change_across_restarts_without_its_value(bed, expected):
-    is_grave = expected[1] == "MemberRemoved" or expected[2] == "email"
+    is_grave = expected[1] == "MemberRemoved" or expected[2] in {"email", "password"}
     for count in (1, 2):
         CHANGES[expected](Directory(bed), bed.lldap)
         wait(bed, 100)
