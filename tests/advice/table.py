@@ -161,7 +161,7 @@ REPAIRS = [
     Row("login/firstsecret _delete reset",
         [RESET, cluster("secret", "bob-password", "my own idea")],
         event("SecretEdited"), "sets no password", prints_password(), BOB),
-    Row("people/password _why_none reset-password", [RESET, choose_password],
+    Row("people/password _advise_reset reset-password", [RESET, choose_password],
         output("password bob"), "has another password", prints_password(), BOB),
     Row("people/password describe_policy reset-password", [edit(passwordPolicy="Ignore")],
         output("password bob"), "passwordPolicy Ignore", prints_password(), BOB, first=[apply]),

@@ -11,9 +11,11 @@ from controller.commands.servers import Servers
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
+from controller.login.record import Stage, read_record
 from controller.ownership.binned import Binned, binned, describe_stay, format_time
 from controller.ownership.entries import claim_of
 from controller.ownership.mark import Mark, mark_of
+from controller.watching.polling import PHOTO_COST, PHOTO_FIX
 from lldap import LldapError, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, user_key
 
@@ -53,6 +55,22 @@ class Accounts:
         built_in = ", ".join(sorted(groups & BUILT_IN_GROUPS))
         role = "is an admin" if LLDAP_ADMIN in groups else "may be an application"
         return [f"{name} {role}: the account is in {built_in}.", *doubts] if built_in else doubts
+
+    def describe_photo(self, user: Resource) -> list[str]:
+        """Name a photo that makes the checks of a disabled account costly."""
+        account = self.find(claim_of(user)) if self._serves(user) else None
+        with suppress(*UNREADABLE):
+            if account and self._servers.client.needs_photo_for_state(account):
+                return [f"note: while account {account.id} is disabled, {PHOTO_COST}: {PHOTO_FIX}."]
+        return []
+
+    def has_replaced_first_password(self, user: Resource) -> bool:
+        """Tell whether lldap is seen to have a password that the operator has not noticed yet."""
+        account = self.find(claim_of(user))
+        if account is None or account.uuid != user.recorded.get("uuid"):
+            return False
+        record = read_record(account)
+        return record is not None and record.stage is Stage.FIRST and record.is_outdated(account)
 
     def has_last_admin(self, users: Sequence[Resource]) -> bool:
         """Tell whether lldap is seen to have no other admins than these."""

@@ -148,6 +148,8 @@ class _Disable:
             say(f"{name} was deleted in lldap, and is disabled if a restore brings it back.")
         else:
             say(f"{name} is disabled: no password, no groups, no e-mail address.")
+            for note in self._users.accounts.describe_photo(user):
+                complain(printable(note))
         return user
 
 

@@ -31,8 +31,9 @@ from controller.login.resets import UNDONE
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of
 
+_REPLACED: Final = "has another password than the first one"
 _WHY_NONE: Final = {
-    PasswordState.CHANGED.value: "has another password than the first one, whose Secret is gone",
+    PasswordState.CHANGED.value: f"{_REPLACED}, whose Secret is gone",
     PasswordState.INITIAL.value: "has a first password, but its Secret was deleted",
 }
 
@@ -41,7 +42,12 @@ _WHY_NONE: Final = {
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
     users = Users(servers)
-    say(wait_for_password(servers, users, users.find(arguments.name)))
+    user = users.find(arguments.name)
+    password = wait_for_password(servers, users, user)
+    is_first = user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE_ONCE
+    if is_first and users.accounts.has_replaced_first_password(user):
+        raise RefusedError(_advise_reset(user, _REPLACED))
+    say(password)
     return 0
 
 
@@ -114,6 +120,10 @@ def _why_none(user: Resource, status: PasswordStatus) -> str:
             "keeps its password. If you meant a new person, put the former address and groups "
             "into that file, and give the new person another username"
         )
+    return _advise_reset(user, why)
+
+
+def _advise_reset(user: Resource, why: str) -> str:
     return f"{claim_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
 
 

@@ -1,0 +1,29 @@
+"""On PostgreSQL, lldap tells a password's date only together with the account's photo."""
+
+import pytest
+
+from tests.controller.watching.test_photos import without_date_filter
+from tests.support.oneadmin import wait
+from tests.support.pictures import picture
+
+
+def test_a_replaced_password_is_not_printed_before_the_operator_notices_it(home):
+    home.bed.lldap.hooks.append(without_date_filter)
+    home.must("reset-password carol --yes")
+    for name in ("alice", "bob", "carol"):
+        home.web_ui.set_attribute(name, "avatar", picture(480_000))
+    wait(home.bed, 30)
+    assert home.logs_in("carol", home.must("password carol"))
+    home.bed.lldap.set_password("carol", "her own password")
+    wait(home.bed, 60)
+    assert "has another password than the first one. " in home.must("password carol", 1)
+
+
+@pytest.mark.parametrize("hooks", [[], [without_date_filter]])
+def test_disable_and_doctor_name_only_a_photo_that_is_downloaded_every_minute(home, hooks):
+    home.bed.lldap.hooks.extend(hooks)
+    for name in ("alice", "bob"):
+        home.web_ui.set_attribute(name, "avatar", picture(20_000))
+    for said in (home.must("disable bob carol --yes"), home.run("doctor")[1]):
+        notes = " ".join(line for line in said.splitlines() if "its photo" in line)
+        assert [name for name in ("alice", "bob", "carol") if name in notes] == ["bob"] * len(hooks)
