@@ -95,8 +95,8 @@ METADATA: Final = {
         "without waiting for a poll. With `Manage` and `Generate` it also tests the password."
     ),
     RESET_PASSWORD_ANNOTATION: (
-        "Annotation of an LldapUser, any text: a new value replaces a forgotten password and ends "
-        "the account's sessions. `GenerateOnce` makes a new first password, and `InitialOnly` sets "
+        "Annotation of an LldapUser, any text: a new value replaces a forgotten password. "
+        "`GenerateOnce` makes a new first password, and `InitialOnly` sets "
         "the Secret's value again. A value that the object has when it is created does nothing."
     ),
     RECREATE_ANNOTATION: (

@@ -79,7 +79,7 @@ class Reason(enum.StrEnum):
             "LldapMemberships are suspended. SSH keys, passkeys and open LDAP connections are "
             "not affected."
         ),
-        "To give the access back, remove `spec.disabled` from the LldapUser.",
+        "To give the access back, run `kubectl lldap enable NAME --output accounts`.",
         (LLDAP_USER, LLDAP_MEMBERSHIP),
     )
     EXPIRED = (
@@ -165,13 +165,14 @@ class Reason(enum.StrEnum):
         ),
         (
             "The message names the owner. Delete one of the two objects, or choose another name. "
-            "When the owner is deleted, this object continues at once."
+            "When the owner is deleted, this object continues at once. After a rebuild, run "
+            "`kubectl lldap doctor`."
         ),
     )
     DELETED_IN_LLDAP = (
         "DeletedInLldap",
         TERMINAL,
-        "The account is gone from lldap, and `LLDAP_RECREATE_DELETED_ACCOUNTS` is `false`.",
+        "The account was deleted in lldap while `LLDAP_RECREATE_DELETED_ACCOUNTS` was `false`.",
         "Delete the object and its file, or run `kubectl lldap recreate NAME`.",
         (LLDAP_USER,),
     )
@@ -215,7 +216,7 @@ class Reason(enum.StrEnum):
         "lldap has a built-in group of this name.",
         (
             "Choose another name. To join the built-in group, add your namespace to "
-            "`spec.allowedNamespaces` of its LldapGroup in the operator's namespace."
+            "`spec.allowedNamespaces` of its LldapGroup."
         ),
         (LLDAP_GROUP,),
     )

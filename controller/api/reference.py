@@ -36,22 +36,6 @@ def metadata_page() -> str:
     return f"# Labels and annotations\n\n{table(('name', 'meaning'), rows)}\n"
 
 
-def size_rows(kind: Kind) -> Iterator[tuple[str, str]]:
-    """Each field of the spec whose size is limited, and that limit."""
-    for path, field in _walk(kind.spec):
-        if limit := _size_limit(field.type):
-            yield f"{kind.kind} `{path}`", limit
-
-
-def _size_limit(kind: Type) -> str:
-    if isinstance(kind, String) and kind.max_length:
-        return f"{kind.max_length:,} characters"
-    if isinstance(kind, Array | Map) and kind.max_items:
-        each = _size_limit(kind.items if isinstance(kind, Array) else kind.values)
-        return f"{kind.max_items:,} entries" + (f" of {each}" if each else "")
-    return ""
-
-
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     """Return a table."""
     lines = [head, ["---"] * len(head), *rows]

@@ -25,13 +25,14 @@ from controller.telemetry.metrics import Metrics
 REASONS_HEAD = """# Conditions and reasons
 
 Every object has the condition `Ready`. `kubectl get` shows its reason, and with `-o wide` also a
-message that says what to do. See also [Troubleshooting](../run/troubleshooting.md).
+message that says what to do. Conditions have Kubernetes' usual fields: `type`, `status`, `reason`,
+`message`, `lastTransitionTime` and `observedGeneration`. Other controllers may add conditions.
 
 ## Reasons of Ready
 
 The operator reconciles an object as soon as you change it, when a poll finds a change in lldap
 that concerns it, and at every resync. An object that is not Ready is also retried after the time in
-the table."""
+the table. A reason that names no kinds applies to all four."""
 
 OTHER_CONDITIONS = """## GroupsReady
 
@@ -92,7 +93,7 @@ def reasons_page() -> str:
     rows = [
         (
             f"`{r}`",
-            f"{r.meaning}<br>*Ready is {r.rule.ready}. For {_whose(r)}.*",
+            f"{r.meaning}<br>*Ready is {r.rule.ready}.{_whose(r)}*",
             f"{r.action}{_retried(r.rule)}",
         )
         for r in Reason
@@ -129,7 +130,7 @@ def _variable(name: str, variable: Variable) -> tuple[str, str]:
 
 
 def _whose(reason: Reason) -> str:
-    return "all kinds" if reason.kinds == KINDS else ", ".join(kind.kind for kind in reason.kinds)
+    return "" if reason.kinds == KINDS else f" For {', '.join(e.kind for e in reason.kinds)}."
 
 
 def _retried(rule: Rule) -> str:

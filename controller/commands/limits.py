@@ -2,9 +2,9 @@
 
 from typing import Final
 
-from controller.api import INSTANCE_MAX_LENGTH, KINDS
+from controller.api import INSTANCE_MAX_LENGTH
 from controller.api.group import MAX_INCLUDE_DEPTH
-from controller.api.reference import size_rows, table
+from controller.api.reference import table
 from controller.commands.migrate.bootstrapfolder import LARGEST_FILE
 from controller.commands.migrate.manifest import LARGEST_OBJECT
 from controller.commands.migrate.repository import MAX_SEARCHED_FILES
@@ -19,6 +19,7 @@ from controller.commands.validate.references import MAX_NESTED_GROUPS
 from controller.configuration import values
 from controller.harness.conditions import MAX_CONDITION_MESSAGE_BYTES
 from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
+from controller.ownership.notes import MAX_NOTES
 from controller.process import httpserver
 from informers import apiclient, listwatch
 from lldap import documents, passwords, session
@@ -34,11 +35,13 @@ def _size(count: int) -> str:
 # By heading: what happens beyond the limits, and the limits.
 _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
     "Objects": (
-        "The API server refuses an object that exceeds a limit, and `validate` reports it.",
+        (
+            "The API server refuses an object that exceeds a limit, and `validate` reports it. "
+            "The page of each kind, such as [LldapUser](lldapuser.md#spec), has its fields' limits."
+        ),
         {
             "an object, with etcd's default": _size(MAX_STORED_BYTES),
             "its annotations": _size(MAX_ANNOTATION_BYTES),
-            **{what: limit for kind in KINDS for what, limit in size_rows(kind)},
         },
     ),
     "Passwords and groups": (
@@ -48,6 +51,10 @@ _SECTIONS: Final[dict[str, tuple[str, dict[str, str]]]] = {
             "`includeGroups`": f"{MAX_INCLUDE_DEPTH} levels",
             "on MariaDB: one attribute, also a photo, or the record of some 400 groups": "64 KiB",
         },
+    ),
+    "Notes in lldap": (
+        "Beyond the limit, the oldest note is forgotten.",
+        {"notes of [people who were deleted in lldap](../guides/web-ui.md)": f"{MAX_NOTES}"},
     ),
     "Settings": (
         (

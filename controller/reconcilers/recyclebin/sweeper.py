@@ -176,7 +176,7 @@ class BinSweeper:
         return DONE
 
     def _record(self, entry: Entry, state: Binned) -> None:
-        """Write the state under this cluster's id, since LLDAP_DEAD_CLUSTERS is only temporary."""
+        """Write the state under this cluster's id, also if it came from a dead cluster."""
         self.bin.write(entry, replace(state, mark=replace(state.mark, cluster=self.rules.cluster)))
         if binned(entry):
             return
