@@ -161,6 +161,12 @@ def table(*rows):
         owner=obj("alice", deleting=True, deletionPolicy="Retain"),
         is_finalizing=True,
     ),
+    row(
+        "also a group for which a membership stood in",
+        group(BY_M, spec_name=named(Admission.REPLACED), memberships=[written(deleting=True)]),
+        "JOIN GROUPS: groups",
+        owner=obj("alice", deleting=True, deletionPolicy="Retain"),
+    ),
 )
 def test_a_name_in_spec_groups(account, facts, outcome):
     assert outcome_of(account, facts) == outcome
@@ -193,6 +199,18 @@ def test_a_name_in_spec_groups(account, facts, outcome):
         group(BY_M, memberships=[written()], names=("engineers",)),
         "LEAVE NAME_REUSED",
     ),
+    row(
+        "paused from the start, it is nothing",
+        group(memberships=[written(is_active=False)]),
+        "IGNORE NONE",
+    ),
+    row("gone with its user", group(BY_M), "IGNORE NONE: m", **NO_OBJECT),
+    row(
+        "gone while its user is paused",
+        group(replace(BY_M, owner_uid="former")),
+        "IGNORE NONE: m",
+        **PAUSED,
+    ),
     row("gone without its finalizer", group(BY_M), "IGNORE NONE: retained"),
     row(
         "missing after a restore, for a minute",
@@ -223,6 +241,13 @@ def test_a_membership(account, facts, outcome):
         "it does not claim a member added in lldap",
         group(inclusions=INCLUDES_TEAM, is_member=True),
         "JOIN INCLUDED",
+    ),
+    row(
+        "a name that adds outweighs one that only keeps",
+        group(
+            BY_TEAM, inclusions=(Inclusion(in_lldap("team"), "crew", adds=False), *INCLUDES_TEAM)
+        ),
+        "JOIN INCLUDED: include",
     ),
     row("a paused group holds", group(BY_TEAM, **PAUSED), "KEEP INCLUDED: include"),
     row("a group without object holds", group(BY_TEAM, **NO_OBJECT), "KEEP INCLUDED: include"),
@@ -445,6 +470,21 @@ def test_exact_members(account, facts, outcome):
         is_protected=True,
     ),
     row(
+        "it leaves what the operator gave it",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "LEAVE DISABLED",
+        is_disabled=True,
+        is_protected=True,
+    ),
+    row(
+        "but not a group that includes it again once its object is gone",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "JOIN INCLUDED: include",
+        is_disabled=True,
+        is_protected=True,
+        is_finalizing=True,
+    ),
+    row(
         "no new group before the new password",
         group(spec_name=named()),
         "KEEP AWAITS_PASSWORD",
@@ -491,3 +531,10 @@ def test_a_group_that_the_account_leaves_passes_it_up_no_more():
     alice = AccountFacts(author=US, groups=groups)
     assert outcome_of(alice, groups[7]) == "KEEP INCLUDED: include"
     assert [each.verdict.name for each in decide_all(alice, [7, 8])] == ["LEAVE", "LEAVE"]
+
+
+def test_a_name_takes_a_retained_member_over_as_one_that_was_added_in_lldap():
+    retained = written(deleting=True, deletionPolicy="Retain")
+    devs = group(BY_M, spec_name=named(), memberships=[retained])
+    alice = AccountFacts(author=US, groups={7: devs}, owner=obj("alice"), is_active=True)
+    assert decide(alice, devs).reasons == (replace(BY_NAME, given=False),)

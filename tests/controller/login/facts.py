@@ -13,12 +13,12 @@ VERSION = {"uid": "secret", "resourceVersion": "1"}
 PROVED = {"hash": "digest", "secret": VERSION, "date": SET}
 
 
-def facts(policy, record, date, *, status=None, mark=None, **others):
+def facts(policy, record, date, *, status=None, mark=None, created=CREATED, **others):
     """`record` is the text in lldap. `date` is that of the password, or None before lldap 0.6.3."""
     attributes = {PASSWORD_ATTRIBUTE: (record,)} if record else {}
     attributes |= {MARK_ATTRIBUTE: (mark,)} if mark else {}
     attributes |= {"password_modified_date": (date,)} if date else {}
-    user = User("alice", "", "", "", "", "uuid", CREATED, attributes)
+    user = User("alice", "", "", "", "", "uuid", created, attributes)
     drafted = PasswordStatus({})
     for name, value in {"state": "Unknown", "server_key": "A", **(status or {})}.items():
         setattr(drafted, name, value)

@@ -110,6 +110,9 @@ AMENDMENTS = {
          f"own key=B invalid={LATER}", []),
     "the key moves from the status of 0.3.0 into the record":
         (facts(INITIAL, f"first date={SET}", SET), FIRST, []),
+    "and so does the date of a password that a new key made useless":
+        (facts(INITIAL, f"first date={SET}", SET, status={"invalid_date": SET}),
+         f"{FIRST} invalid={SET}", []),
     "a status cannot add words to the record":
         (facts(ONCE, FIRST, SET, reset_value="1",
                status={"state": None, "resets": {"observed": "x by=another"}}),
@@ -175,6 +178,17 @@ LOCKS = {
         (facts("Ignore", f"{REVOKED} was=none", SET, **LOCKED), Enable(Transition.ENABLE_AS_NEW)),
     "and keeps one that was set since":
         (facts("Ignore", REVOKED, LATER, **LOCKED), Enable(Transition.ENABLE_AS_FOUND)),
+    "a lock-out of an earlier release has no record":
+        (facts(ONCE, None, SET, **LOCKED, status={"revoked_date": SET}),
+         Enable(Transition.ENABLE_FOR_FIRST)),
+    "a password that may have outlasted it stays":
+        (facts(ONCE, None, SET, **LOCKED), Enable(Transition.ENABLE_AS_FOUND)),
+    "an address that came back does not bring the password back":
+        (facts(ONCE, REVOKED, SET), Enable(Transition.ENABLE_FOR_FIRST)),
+    "an interrupted lock-out ends with a reset":
+        (facts(ONCE, f"revoking date={SET}", SET), Enable(Transition.ENABLE_FOR_RESET)),
+    "a record that came late resets nothing":
+        (facts(ONCE, f"revoking date={SET}", LATER), ClearLockOut()),
     "an account that an admin has enabled only loses its record":
         (facts(ONCE, REVOKED, LATER), ClearLockOut()),
 }

@@ -1,0 +1,137 @@
+"""What the record, lldap's dates and the status say of a password, when they disagree too."""
+
+import pytest
+
+from controller.login.failedproof import decide_failed_proof
+from controller.login.lock import revoking_record, what_was_set
+from controller.login.record import PasswordRecord, Stage
+from controller.login.transitions import Transition, advance
+from tests.controller.login.facts import CREATED, LATER, PROVED, SET, VERSION, facts
+
+ONCE, INITIAL = "GenerateOnce", "InitialOnly"
+FIRST, REVOKED = f"first date={SET}", f"revoked date={SET}"
+OURS, ADOPTED = (f"{word} here default people/alice me" for word in ("created", "adopted"))
+CONFIRMED = {"status": {"revoked_date": SET}}
+WHOLE_SECOND = "2030-01-01T00:00:00+00:00"
+
+
+def table(rows):
+    return pytest.mark.parametrize(("given", "expected"), rows.values(), ids=list(rows))
+
+
+# fmt: off
+STAGES = {
+    "a created account with its first date has no password":
+        (facts(ONCE, None, CREATED, mark=OURS), Stage.NONE),
+    "even if Manage meant to set one":
+        (facts(ONCE, "managed", CREATED, mark=OURS), Stage.NONE),
+    "an adopted account may have one":
+        (facts(ONCE, None, CREATED, mark=ADOPTED), None),
+    "and so may any account without dates":
+        (facts(ONCE, None, None, mark=OURS), None),
+    "the password of a lock-out is lost":
+        (facts(ONCE, None, SET, **CONFIRMED), Stage.LOST),
+    "a newer password is the person's":
+        (facts(ONCE, FIRST, LATER), Stage.OWN),
+    "unless an upgrade of lldap gave it the date":
+        (facts(ONCE, "first dates=no", LATER), None),
+    "as with a record of 0.3.0":
+        (facts(ONCE, f"first date={CREATED}", LATER), None),
+    "a password that only the status knows of is not replaced":
+        (facts(ONCE, "due dates=no", None, status={"hash": "digest"}), None),
+    "nor if the status has only its date":
+        (facts(ONCE, "due dates=no", None, status={"date": SET}), None),
+    "nor if lldap's dates are whole seconds":
+        (facts(ONCE, "due", WHOLE_SECOND, created=WHOLE_SECOND, status={"hash": "digest"}), None),
+    "unless the status is about another password":
+        (facts(ONCE, "due", WHOLE_SECOND, created=WHOLE_SECOND, status=PROVED), Stage.DUE),
+    "an exact date outweighs the status":
+        (facts(ONCE, "due", CREATED, status={"hash": "digest"}), Stage.DUE),
+}
+
+IMPLIED = {
+    "a confirmed lock-out":
+        (facts(ONCE, None, SET, has_disabled_address=True, **CONFIRMED), REVOKED),
+    "one whose address is back":
+        (facts(ONCE, None, SET, **CONFIRMED), f"lost date={SET}"),
+    "one with a newer password":
+        (facts(ONCE, None, LATER, has_disabled_address=True, **CONFIRMED), "unknown"),
+    "a created account with a password":
+        (facts(ONCE, None, SET, mark=OURS), "unknown was=first"),
+}
+
+SET_SINCE_THE_LOCK_OUT = {
+    "nothing": (facts(ONCE, REVOKED, SET, has_disabled_address=True, **CONFIRMED), ""),
+    "an address": (facts(ONCE, REVOKED, SET, **CONFIRMED), "email"),
+    "a password": (facts(ONCE, REVOKED, LATER, **CONFIRMED), "password"),
+    "an older database": (facts(ONCE, "none", CREATED, **CONFIRMED), ""),
+    "an older database without dates": (facts(ONCE, "first dates=no", None, **CONFIRMED), ""),
+    "an upgrade of lldap": (facts(ONCE, "revoked dates=no", LATER, **CONFIRMED), ""),
+}
+
+BEFORE_THE_LOCK_OUT = {
+    "a password": (facts(INITIAL, FIRST, SET), ""),
+    "none yet": (facts(INITIAL, "due", CREATED), "due"),
+    "none before an earlier lock-out": (facts(INITIAL, f"{REVOKED} was=none", SET), "none"),
+    "none under an earlier release": (facts(INITIAL, None, None, mark=OURS), "due"),
+    "one under an earlier release": (facts(INITIAL, None, None, mark=OURS, status=PROVED), ""),
+    "an adopted one": (facts(INITIAL, None, None, mark=ADOPTED), ""),
+}
+
+# The Secret's password does not work: the new stage, and whether to warn.
+FAILED_PROOFS = {
+    "without dates, the person has chosen a password":
+        (facts(ONCE, "first secret=1 dates=no", None, status=PROVED), (Stage.OWN, False)),
+    "also without a record":
+        (facts(ONCE, None, None, status=PROVED), (Stage.OWN, False)),
+    "an older database may have an earlier first password":
+        (facts(ONCE, "first secret=1 dates=no", None,
+               status=PROVED | {"secret": VERSION | {"resourceVersion": "2"}}),
+         (Stage.UNKNOWN, True)),
+    "an edited Secret shows nothing":
+        (facts(ONCE, "first dates=no", None, status={"hash": "another"}), (None, True)),
+    "nor does a failure that the date contradicts":
+        (facts(ONCE, FIRST, SET, status=PROVED), (None, True)),
+    "nor a password that never worked":
+        (facts(ONCE, None, None), (None, False)),
+}
+# fmt: on
+
+
+@table(STAGES)
+def test_the_stage(given, expected):
+    assert given.stage is expected
+
+
+@table(IMPLIED)
+def test_the_record_for_an_account_without_one(given, expected):
+    assert str(given.implied_record) == expected
+
+
+@table(SET_SINCE_THE_LOCK_OUT)
+def test_what_somebody_has_set_on_a_disabled_account(given, expected):
+    assert what_was_set(given) == expected
+
+
+@table(BEFORE_THE_LOCK_OUT)
+def test_a_lock_out_remembers_an_account_without_a_password(given, expected):
+    assert revoking_record(given).was == expected
+
+
+@table(FAILED_PROOFS)
+def test_what_a_failed_proof_shows(given, expected):
+    found = decide_failed_proof(given, "digest")
+    assert (found.record and found.record.stage, found.warns) == expected
+
+
+@pytest.mark.parametrize(
+    ("transition", "kept"),
+    [
+        (Transition.CONFIRM_LOCK_OUT, ("uid", "open", "")),
+        (Transition.ENABLE_FOR_FIRST, ("", "", "")),
+    ],
+)
+def test_the_cause_of_a_lock_out_ends_with_it(transition, kept):
+    before = PasswordRecord(Stage.REVOKING, disabled_by="uid", sessions="open", secret="1")
+    after = advance(before, transition)
+    assert (after.disabled_by, after.sessions, after.secret) == kept

@@ -1,0 +1,89 @@
+"""The rules of the recycle bin and its guard: facts in, decision out."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from controller.api.names import MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
+from controller.configuration.rules import Rules
+from controller.ownership.binned import Binned
+from controller.ownership.mark import Mark, Origin
+from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
+from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_among_many
+from lldap import Group
+
+NOW = datetime(2030, 1, 1, tzinfo=UTC)
+LOCKED = {"is_past_delay": True, "gives_access": False}
+RULES = Rules(
+    instance="default",
+    cluster="here",
+    own_user="operator",
+    virtual_group_namespace="system",
+    deletion_delay_seconds=120,
+    mass_deletion_threshold=3,
+)
+
+# fmt: off
+STEPS = {
+    "nothing happens before lldap has the state":
+        (BinFacts(is_recorded=False, **LOCKED), Action.RECORD),
+    "the delay lasts to its end, and keeps the Secret":
+        (BinFacts(seconds_left=0.5, has_leftovers=True), Action.WAIT),
+    "then an account is locked out":
+        (BinFacts(), Action.LOCK_OUT),
+    "and a group is emptied":
+        (BinFacts(is_group=True), Action.EMPTY),
+    "unless an object is about to restore it":
+        (BinFacts(has_claimant=True), Action.WAIT_FOR_CLAIMANT),
+    "a lock-out that has begun waits for no object":
+        (BinFacts(is_past_delay=True, has_claimant=True, seconds_left=9), Action.LOCK_OUT),
+    "a mass deletion is held, even when it is due":
+        (BinFacts(needs_confirmation=True), Action.HOLD),
+    "a held deletion waits":
+        (BinFacts(needs_confirmation=True, is_held=True, seconds_left=0.5), Action.WAIT),
+    "but not beyond the account's expiry":
+        (BinFacts(is_held=True), Action.CONFIRM),
+    "nor once the account is locked out":
+        (BinFacts(is_held=True, seconds_left=9, **LOCKED), Action.CONFIRM),
+    "the Secret goes after the lock-out":
+        (BinFacts(has_leftovers=True, seconds_left=9, **LOCKED), Action.CLEAN_UP),
+    "the entry stays for its period":
+        (BinFacts(seconds_left=9, **LOCKED), Action.WAIT),
+    "and is deleted after it":
+        (BinFacts(**LOCKED), Action.DELETE),
+    "unless the period passed unseen":
+        (BinFacts(was_overdue=True, **LOCKED), Action.POSTPONE),
+}
+# fmt: on
+
+
+@pytest.mark.parametrize(("facts", "action"), STEPS.values(), ids=list(STEPS))
+def test_what_happens_next(facts, action):
+    assert decide_bin(facts) is action
+
+
+def deleted(seconds, cluster="here", **more):
+    mark = Mark(Origin.CREATED, cluster, "default", "people", "staff", "uid")
+    at = NOW + timedelta(seconds=seconds)
+    state = Binned(mark=mark, name="staff", deleted_at=at, lock_out_at=at, delete_at=at, **more)
+    attributes = {MARK_ATTRIBUTE: (str(mark),), RECYCLE_BIN_ATTRIBUTE: state.values()}
+    return Group(7, "staff", "uuid", "", attributes)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "is_many"),
+    [
+        ([0, 0], False),
+        ([0, 0, 0], True),
+        ([-60, 0, 59], True),
+        ([-60, 0, 60], False),
+        ([-100, 100, -100, 100, 0], True),
+    ],
+)
+def test_deletions_count_together_within_one_delay(seconds, is_many):
+    assert is_among_many(RULES, map(deleted, seconds), NOW) is is_many
+
+
+def test_earlier_confirmed_and_foreign_deletions_do_not_count():
+    entries = [deleted(-119), deleted(-120), deleted(0, is_confirmed=True), deleted(0, "there")]
+    assert [each for _, each in deleted_near(RULES, entries, NOW)] == entries[:1]
