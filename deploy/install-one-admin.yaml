@@ -1210,6 +1210,9 @@ spec:
                 description: The uid of an earlier object whose spec.disabled still locks the account
                   out.
                 type: string
+              disabledBySeal:
+                description: The operator's signature of status.disabledBy.
+                type: string
               passwordReplacedAt:
                 description: When Generate replaced the password because its Secret was lost.
                 type: string

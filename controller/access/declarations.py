@@ -8,8 +8,16 @@ from typing import Self
 from controller.access.edge import Edge
 from controller.access.grants import Author, GrantRecord, stored_values
 from controller.access.recovery import GrantRecords
-from controller.access.specs import allows, disabled_reason, has_disabled_address, named_groups
+from controller.access.specs import (
+    allows,
+    disabled_reason,
+    has_disabled_address,
+    inherited_lock_out,
+    named_groups,
+)
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
+from controller.api.names import DISABLED_BY, DISABLED_BY_SEAL
+from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Resource, seconds_since
 from controller.kubernetes.cache import Cache, pair
@@ -125,11 +133,30 @@ class Declarations:
             active_owner=active,
             named=named_groups(active) if active else {},
             disabled=bool(
-                disabled_reason(active, self.now, user) if active else has_disabled_address(user)
+                self.disabled_reason(active, user) if active else has_disabled_address(user)
             ),
             group_ids=self.mirror.groups_of(user.id),
             record=self._record(user, owner),
         )
+
+    def disabled_reason(self, owner: Resource, user: User | None) -> Reason | None:
+        """Return Disabled or Expired, if the account is to have no access."""
+        return disabled_reason(owner, self.now, user, is_signed=self._has_signed_lock_out(owner))
+
+    def inherited_lock_out(self, owner: Resource, user: User) -> str:
+        """Return the uid of an earlier object whose spec.disabled still holds, or else ""."""
+        return inherited_lock_out(owner, user, is_signed=self._has_signed_lock_out(owner))
+
+    def copy_lock_out_to_status(self, owner: Resource, user: User) -> None:
+        """Write the signed copy of an inherited lock-out, or remove it."""
+        uid = self.inherited_lock_out(owner, user) or None
+        seal = uid and self.signer.sign(owner.uid, self.rules.instance, (DISABLED_BY, uid))
+        owner.status.update({DISABLED_BY: uid, DISABLED_BY_SEAL: seal})
+
+    def _has_signed_lock_out(self, owner: Resource) -> bool:
+        uid, seal = owner.recorded.get(DISABLED_BY), owner.recorded.get(DISABLED_BY_SEAL)
+        instance = self.rules.instance
+        return bool(uid) and self.signer.verify(seal, owner.uid, instance, (DISABLED_BY, uid))
 
     def _record(self, user: User, owner: Resource | None) -> GrantRecord:
         """Put back no record that is only another operator's, which may have erased it."""

@@ -95,19 +95,22 @@ def has_expired(resource: Resource, now: datetime.datetime) -> bool:
 
 
 def disabled_reason(
-    user: Resource, now: datetime.datetime, account: User | None = None
+    user: Resource, now: datetime.datetime, account: User | None = None, *, is_signed: bool = True
 ) -> Reason | None:
     """Return Disabled or Expired, if the account is to have no access."""
     spec = user.spec
-    if spec.get("disabled") is True or inherited_lock_out(user, account):
+    if spec.get("disabled") is True or inherited_lock_out(user, account, is_signed=is_signed):
         return Reason.DISABLED
     return Reason.EXPIRED if "expiresAt" in spec and has_expired(user, now) else None
 
 
-def inherited_lock_out(user: Resource, account: User | None = None) -> str:
+def inherited_lock_out(
+    user: Resource, account: User | None = None, *, is_signed: bool = True
+) -> str:
     """Return the uid of an earlier object whose spec.disabled still holds, or else "".
 
     The status keeps a copy, because an open session can remove the record from its own account.
+    Reports believe the copy; whoever writes to lldap says whether the copy `is_signed`.
     An admin who has given an account its address back has ended the lock-out of the record.
     """
     if user.spec.get("disabled") is not None:
@@ -115,13 +118,13 @@ def inherited_lock_out(user: Resource, account: User | None = None) -> str:
     record = read_record(account) if account and has_disabled_address(account) else None
     if record and record.disabled_by not in {"", user.uid}:
         return record.disabled_by
-    return as_word(user.recorded.get(DISABLED_BY)) or ""
+    return (is_signed and as_word(user.recorded.get(DISABLED_BY))) or ""
 
 
-def disabled_by(user: Resource, account: User, *, is_guarded: bool) -> str:
+def disabled_by(user: Resource, account: User, inherited: str, *, is_guarded: bool) -> str:
     """Return the uid that the password record has to name. A note outlasts the guard."""
     if not user.spec.get("disabled"):
-        return inherited_lock_out(user, account)
+        return inherited
     record = read_record(account)
     return user.uid if is_guarded or (record and record.disabled_by) else ""
 

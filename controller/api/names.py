@@ -36,6 +36,7 @@ READY: Final = "Ready"
 RECONCILING: Final = "Reconciling"
 STALLED: Final = "Stalled"
 DISABLED_BY: Final = "disabledBy"  # This is a field of the status of an LldapUser.
+DISABLED_BY_SEAL: Final = "disabledBySeal"
 GROUPS_READY: Final = "GroupsReady"
 PENDING: Final = "Pending"
 # The operator's; others may add theirs.

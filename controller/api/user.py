@@ -317,6 +317,11 @@ _STATUS: Final = status(
         description="The uid of an earlier object whose spec.disabled still locks the account out.",
     ),
     Field(
+        name="disabledBySeal",
+        type=String(),
+        description="The operator's signature of status.disabledBy.",
+    ),
+    Field(
         name="passwordReplacedAt",
         type=String(),
         description="When Generate replaced the password because its Secret was lost.",

@@ -282,6 +282,7 @@ ATTEMPTS = {
         "status.passwordResets.done": ({"done": "x by=another"}, {"done": "0" * 12}),
         "status.lostGroups": (["lldap_admin", "victims"],),
         "status.disabledBy": ("", "a-uid", "a by=b"),
+        "status.disabledBySeal": _SEALS,
         "status.passwordReplacedAt": ("", "2030-01-01T00:00:00Z"),
         "status.takenFrom": ("", "team-b"),
         "status.passwordHash": ("0" * 64, "", "x" * 70_000),

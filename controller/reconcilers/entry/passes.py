@@ -6,7 +6,6 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar, Generic, TypeVar
 
 from controller.access.declarations import Declarations
-from controller.access.specs import disabled_reason
 from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
 from controller.api.names import OPERATOR_ATTRIBUTES, ProfilePolicy
 from controller.api.reasons import Reason
@@ -211,7 +210,7 @@ class UserPass(EntryPass[UserSpec]):
     def disabled(self) -> Reason | None:
         """Disabled or Expired, if the account is to have no access."""
         account = self.live if isinstance(self.live, User) else None
-        return disabled_reason(self.resource, self.declarations.now, account)
+        return self.declarations.disabled_reason(self.resource, account)
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         """The address of a disabled account is not that of the spec."""

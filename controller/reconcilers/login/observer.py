@@ -62,13 +62,14 @@ class LoginObserver:
         generates, status = policy in GENERATING, PasswordStatus(resource.status)
         proved_at = self._proved_at.get(resource.uid) or _assumed_proof(resource)
         is_guarded = not task.declarations.rules.recreate_deleted_accounts
+        inherited = task.declarations.inherited_lock_out(resource, user)
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
             instance=task.declarations.rules.instance,
             policy=policy,
             is_disabled=bool(task.disabled),
-            disabled_by=disabled_by(resource, user, is_guarded=is_guarded),
+            disabled_by=disabled_by(resource, user, inherited, is_guarded=is_guarded),
             reset_value=resource.annotations.get(RESET_PASSWORD_ANNOTATION),
             is_new_spec=is_new_spec(resource),
             now=int(task.declarations.now.timestamp()),

@@ -235,7 +235,7 @@ class UserDeletion:
     def _disabling_task(
         self, declared: Declarations, resource: Resource, user: User
     ) -> UserPass | None:
-        is_due = disabled_reason(resource, declared.now, user)
+        is_due = declared.disabled_reason(resource, user)
         return self._begin_if_permitted(declared, resource, user) if is_due else None
 
     def _enabling_task(self, declared: Declarations, user: User) -> UserPass | None:
@@ -244,7 +244,7 @@ class UserDeletion:
         if not (resource and declared.retaining and has_disabled_address(user)):
             return None
         is_free = declared.mirror.email_owner(str(resource.spec.get("email"))) is None
-        is_due = is_free and not disabled_reason(resource, declared.now, user)
+        is_due = is_free and not declared.disabled_reason(resource, user)
         return self._begin_if_permitted(declared, resource, user) if is_due else None
 
     def _begin_if_permitted(
@@ -283,7 +283,7 @@ class UserDeletion:
     def warn_of_remaining_access(self, resource: Resource) -> None:
         """Warn if the login stays without a written Retain, outlasts spec.expiresAt, or is lost."""
         declared, user = self.declarations(), self.entries.entry_of(resource)
-        if not isinstance(user, User) or disabled_reason(resource, declared.now, user):
+        if not isinstance(user, User) or declared.disabled_reason(resource, user):
             return
         if has_disabled_address(user):
             self._warn_of_lock_out(declared, resource)

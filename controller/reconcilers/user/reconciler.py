@@ -7,9 +7,9 @@ from functools import cached_property
 from controller.access.declarations import Declarations
 from controller.access.plan import AccessPlan, open_sessions
 from controller.access.privileges import refuse_own_account, refuse_protected
-from controller.access.specs import disabled_address, inherited_lock_out
+from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
-from controller.api.names import DISABLED_BY, GROUPS_READY, PASSWORD_ATTRIBUTE
+from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
@@ -274,7 +274,7 @@ class UserReconciler:
         plan_for = task.plans.after_creation if task.created else task.plans.current
         plan = plan_for(declared, self.directory.latest(task.user))
         task.live = plan.account.user
-        task.resource.status[DISABLED_BY] = inherited_lock_out(task.resource, task.user) or None
+        declared.copy_lock_out_to_status(task.resource, task.user)
         report_return(task)
         self.members.set_timer(declared, plan)
         declared.records.follow(declared.mirror, plan.account.user.id)

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from controller.access.privileges import protecting_groups, refuse_protected
-from controller.access.specs import inherited_lock_out, named_groups
+from controller.access.specs import named_groups
 from controller.access.verdict import Cause
 from controller.api.commands import folder_command
 from controller.api.ignored import find_ignored_user_fields
@@ -68,7 +68,7 @@ def _describe_lock_out(task: UserPass) -> str:
     state, undo = "is disabled", f"run {enable}"
     if task.disabled is Reason.EXPIRED:
         state, undo = f"expired at {task.resource.spec['expiresAt']}", "set a later spec.expiresAt"
-    elif inherited_lock_out(task.resource, task.user):
+    elif task.declarations.inherited_lock_out(task.resource, task.user):
         state = "stays disabled, because an earlier object disabled it"
         undo += ", or set spec.disabled to false"
     return (

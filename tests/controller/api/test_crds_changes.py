@@ -120,6 +120,7 @@ STATUS = {
         "lostGroups": ["book-club"],
         "takenFrom": "team-a",
         "disabledBy": "an-earlier-uid",
+        "disabledBySeal": "aa",
         "passwordReplacedAt": "2030-01-01T00:00:00Z",
         "binding": {"name": "login"},
         "grants": ["a grant"],
