@@ -3,6 +3,7 @@
 import logging
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from controller.api import KINDS
 from controller.kubernetes.cluster import ClusterId
@@ -12,6 +13,7 @@ from controller.process.election import Election
 from controller.process.httpserver import Check, HTTPServer
 from controller.runtime.runner import STOP_SECONDS, Runner, Stop, check_listed
 from controller.telemetry.events import EventRecorder
+from controller.watching.reflectors import run_reflectors
 from informers import Reflector, StatusError, StatusKind
 
 __all__ = ["STOP_SECONDS", "Checks", "Manager", "Process", "Stop", "not_to_be_had"]
@@ -112,7 +114,8 @@ class Manager:
             runner.watching.run("rights", process.check_rights)
         self._operator = operator = process.make_operator(process.cluster.value)
         patience = process.clock.monotonic() + PATIENCE_SECONDS
-        if not runner.lead(operator.all_informers, lambda: self._has_looked(operator, patience)):
+        has_looked = partial(self._has_looked, operator, patience)
+        if not runner.lead(operator.all_informers, has_looked, run_reflectors):
             return False
         looking = runner.watching.run("gate", operator.gate.step)
         operator.gate.on_close(looking.wake)

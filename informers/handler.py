@@ -67,7 +67,8 @@ class Registration:
     Each notification is delivered once and in order, also after the handler raised. A slow handler
     delays no other one. The queue is not bounded.
 
-    Call `step` in one thread and `*_locked` under the informer's lock; the rest is thread-safe.
+    Call `step` in one thread at a time, and `*_locked` under the informer's lock. The rest is
+    thread-safe.
     """
 
     def __init__(

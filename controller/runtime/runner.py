@@ -122,13 +122,18 @@ class Runner:
         self._listening.append(server)
         self._talking.run(f"http-{server.server_port}", server.step)
 
-    def lead(self, informers: Sequence[SharedInformer], has_synced: Callable[[], bool]) -> bool:
+    def lead(
+        self,
+        informers: Sequence[SharedInformer],
+        has_synced: Callable[[], bool],
+        run: Callable[[SharedInformer, Loops], None] = run_informer,
+    ) -> bool:
         """Fill the caches, then wait until this replica may write. False if the process is to end.
 
         A replica whose caches stay empty never takes the Lease from a replica that could work.
         """
         for informer in informers:
-            run_informer(informer, self.watching)
+            run(informer, self.watching)
         if not self.until(has_synced):
             return False
         self._election.run("election", self._elector.step)

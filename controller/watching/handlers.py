@@ -78,9 +78,9 @@ class KindHandler:
     | our own write comes back; nothing that counts changed | nobody |
     | it comes, goes, changes its target, access, account or what Ready says | rivals, dependents |
 
-    One thread calls it. The operator's own changes overtake no key that is still queued from the
-    start. `unless_wrote` calls its action unless a version is our own write. `gone` is told the
-    last state of an object that is not there any more.
+    Reflectors call it one at a time, so it must not block. The operator's own changes overtake no
+    key that is still queued from the start. `unless_wrote` calls its action unless a version is our
+    own write. `gone` is told the last state of an object that is not there any more.
     """
 
     def __init__(

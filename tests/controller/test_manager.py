@@ -122,8 +122,7 @@ def names():
 
 WORKERS = {"worker-0", "worker-1", "worker-2"}
 INFORMERS = {
-    f"{what} {plural}"
-    for what in ("reflector", "handler")
+    f"reflector {plural}"
     for plural in (
         "lldapusers",
         "lldapgroups",
@@ -218,13 +217,13 @@ def break_worker(operator):
     operator.pool.step = step
 
 
-def break_handler(operator):
-    registration = operator.informers["LldapGroup"].registrations[0]
+def break_reflector(operator):
+    reflector = operator.informers["LldapGroup"].reflectors[0]
 
     def step():
         raise RuntimeError("a fault of the operator itself")
 
-    registration.step = step
+    reflector.step = step
 
 
 def break_gate(operator):
@@ -236,7 +235,7 @@ def break_gate(operator):
 
 @pytest.mark.parametrize(
     ("break_it", "name"),
-    [(break_worker, "worker-0"), (break_handler, "handler lldapgroups"), (break_gate, "gate")],
+    [(break_worker, "worker-0"), (break_reflector, "reflector lldapgroups"), (break_gate, "gate")],
 )
 def test_a_thread_that_dies_ends_the_process_and_gives_the_lease_back(break_it, name, caplog):
     bed = ManagerBed()
