@@ -3,7 +3,6 @@
 import pytest
 
 from tests.behaviour.access import groups_of
-from tests.support.backups import force_delete
 from tests.support.directory import Directory
 from tests.support.oneadmin import GROUP, USER, one_admin_bed, restart, wait
 
@@ -59,8 +58,9 @@ def test_under_the_guard_only_a_list_revokes_and_a_deleted_object_admits_nobody(
 
 def test_a_copy_of_the_former_object_keeps_nobody_in_the_group(bed):
     former = bed.get(GROUP, OBJECT)
-    force_delete(bed, GROUP, OBJECT)
     metadata = {name: former["metadata"][name] for name in ("name", "annotations")}
-    bed.admin.post(bed.path(GROUP, "people"), former | {"metadata": metadata, "status": {}})
+    bed.admin.post(bed.path(GROUP, "auth"), former | {"metadata": metadata, "status": {}})
+    wait(bed)
+    bed.delete(GROUP, OBJECT)
     wait(bed, 700)
     assert groups_of(bed, "app") == set()

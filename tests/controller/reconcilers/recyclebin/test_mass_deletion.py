@@ -84,9 +84,10 @@ def test_three_deletions_count_only_within_one_delay_even_across_restarts(bed, s
     assert can_log_in(bed) == left
 
 
-def test_a_confirmed_account_and_a_later_leaver_go_while_the_others_stay_held(bed):
+@pytest.mark.parametrize("days_held", [3, 8])
+def test_a_confirmed_account_and_a_later_leaver_go_while_the_others_stay_held(bed, days_held):
     delete(bed, "ann", "ben", "cem")
-    wait(bed, 8 * DAY)
+    wait(bed, days_held * DAY)
     delete(bed, "dan")
     confirm(bed, "ann")
     wait(bed)
