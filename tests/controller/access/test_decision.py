@@ -126,6 +126,16 @@ def table(*rows):
         group(BY_NAME, spec_name=named(Admission.DENIED)),
         "KEEP GROUPS: groups",
     ),
+    row(
+        "a denied name of a removed member ends",
+        group(BY_NAME, spec_name=named(Admission.DENIED), is_member=False),
+        "LEAVE NOT_NAMED",
+    ),
+    row(
+        "a name takes over from an inclusion without object",
+        group(BY_TEAM, spec_name=named(), **NO_OBJECT),
+        "KEEP GROUPS: groups",
+    ),
     row("a removed name ends", group(BY_NAME), "LEAVE NOT_NAMED"),
     row("a member added in lldap stays", group(is_member=True), "IGNORE NONE"),
     row("a paused user holds", group(BY_NAME), "KEEP GROUPS: groups", **PAUSED),
@@ -204,6 +214,34 @@ def test_a_name_in_spec_groups(account, facts, outcome):
         group(memberships=[written(is_active=False)]),
         "IGNORE NONE",
     ),
+    row(
+        "ended, and gone with its user",
+        group(replace(BY_M, owner_uid=ENDED)),
+        "LEAVE MEMBERSHIP_DELETED",
+        **NO_OBJECT,
+    ),
+    row(
+        "it takes a reason over in a group without object",
+        group(BY_NAME, memberships=[written()], **NO_OBJECT),
+        "KEEP MEMBERSHIP: m",
+    ),
+    row(
+        "but not before its finalizer",
+        group(BY_NAME, memberships=[written(finalizer=False)], **NO_OBJECT),
+        "KEEP MEMBERSHIP: groups",
+    ),
+    row(
+        "a name replaces one that a restore left out",
+        group(replace(BY_M, owner_uid="former"), spec_name=named()),
+        "JOIN GROUPS: groups",
+        new_for_seconds=30,
+    ),
+    row(
+        "another replaces one that was left behind",
+        group(BY_M, memberships=[written("n")]),
+        "JOIN MEMBERSHIP: n",
+        **NO_OBJECT,
+    ),
     row("gone with its user", group(BY_M), "IGNORE NONE: m", **NO_OBJECT),
     row(
         "gone while its user is paused",
@@ -248,6 +286,23 @@ def test_a_membership(account, facts, outcome):
             BY_TEAM, inclusions=(Inclusion(in_lldap("team"), "crew", adds=False), *INCLUDES_TEAM)
         ),
         "JOIN INCLUDED: include",
+    ),
+    row(
+        "it adds no user that is being deleted",
+        group(inclusions=INCLUDES_TEAM),
+        "IGNORE NONE",
+        owner=obj("alice", deleting=True),
+    ),
+    row(
+        "it takes over from a membership that ends",
+        group(inclusions=INCLUDES_TEAM, is_member=True, memberships=[written(has_expired=True)]),
+        "JOIN INCLUDED: include",
+    ),
+    row(
+        "it holds while a membership waits for its finalizer",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "KEEP INCLUDED: include",
+        team=group(name="team", memberships=[written(finalizer=False, groupName="team")]),
     ),
     row("a paused group holds", group(BY_TEAM, **PAUSED), "KEEP INCLUDED: include"),
     row("a group without object holds", group(BY_TEAM, **NO_OBJECT), "KEEP INCLUDED: include"),
@@ -349,6 +404,18 @@ def test_several_reasons(account, facts, outcome):
         group(SHARED, spec_name=named(), owner=AWAY, inclusions=INCLUDES_TEAM),
         "LEAVE NOT_ALLOWED",
         team=group(name="team", spec_name=named(Admission.DENIED, "team")),
+    ),
+    row(
+        "a paused group admits no other namespace",
+        group(
+            memberships=[written()], owner=obj("devs", "away", allowedNamespaces=["home"]), **PAUSED
+        ),
+        "IGNORE NONE",
+    ),
+    row(
+        "an inclusion that only keeps does not keep a refused namespace",
+        group(SHARED, BY_TEAM, owner=AWAY, inclusions=[INCLUDES_TEAM[0]._replace(adds=False)]),
+        "LEAVE NOT_NAMED",
     ),
     row("also for a paused user", group(SHARED, owner=AWAY), "LEAVE NOT_ALLOWED", **PAUSED),
     row(
@@ -480,6 +547,23 @@ def test_exact_members(account, facts, outcome):
         "but not a group that includes it again once its object is gone",
         group(BY_TEAM, inclusions=INCLUDES_TEAM),
         "JOIN INCLUDED: include",
+        is_disabled=True,
+        is_protected=True,
+        is_finalizing=True,
+    ),
+    row(
+        "it does leave if the included group goes too",
+        group(BY_TEAM, inclusions=INCLUDES_TEAM),
+        "LEAVE DISABLED",
+        team=group(BY_NAME, name="team"),
+        is_disabled=True,
+        is_protected=True,
+        is_finalizing=True,
+    ),
+    row(
+        "and a membership does not keep it",
+        group(BY_M, memberships=[written()]),
+        "LEAVE DISABLED",
         is_disabled=True,
         is_protected=True,
         is_finalizing=True,

@@ -12,7 +12,14 @@ from controller.login.decision import (
     TryOutSecret,
     plan_password,
 )
-from controller.login.lock import ClearLockOut, Enable, LockOut, decide_lock
+from controller.login.lock import (
+    ClearLockOut,
+    Enable,
+    LockOut,
+    after_enabling,
+    decide_lock,
+    voids_generated_password,
+)
 from controller.login.record import PasswordRecord, Stage, reset_digest
 from controller.login.transitions import Transition, advance
 from tests.controller.login.facts import CREATED, LATER, NOW, PROVED, SET, facts
@@ -187,6 +194,8 @@ LOCKS = {
         (facts(ONCE, REVOKED, SET), Enable(Transition.ENABLE_FOR_FIRST)),
     "an interrupted lock-out ends with a reset":
         (facts(ONCE, f"revoking date={SET}", SET), Enable(Transition.ENABLE_FOR_RESET)),
+    "a password set since is kept, even if the account had none before":
+        (facts(INITIAL, f"{REVOKED} was=due", LATER, **LOCKED), Enable(Transition.ENABLE_AS_FOUND)),
     "a record that came late resets nothing":
         (facts(ONCE, f"revoking date={SET}", LATER), ClearLockOut()),
     "an account that an admin has enabled only loses its record":
@@ -216,3 +225,19 @@ def test_what_happens_to_the_lock_out(given, expected):
 def test_no_first_password_is_sent_over_one_that_may_be_in_use(stage):
     with pytest.raises(ValueError, match="cannot follow"):
         advance(PasswordRecord(stage), Transition.SEND_FIRST)
+
+
+def test_a_reset_that_lldap_has_taken_is_not_withdrawn():
+    given = facts(ONCE, f"setting date={SET} was=reset resets={ONE} result=begun key=A", LATER)
+    assert decide_amendment(given).record.stage is Stage.SETTING
+
+
+@pytest.mark.parametrize(("policy", "is_void"), [(ONCE, True), ("Generate", False)])
+def test_a_first_password_never_comes_back_with_the_account(policy, is_void):
+    enable = Enable(Transition.ENABLE_AS_FOUND)
+    assert voids_generated_password(facts(policy, REVOKED, LATER), enable) is is_void
+
+
+def test_without_dates_the_object_that_enables_sets_the_first_password():
+    given = facts(ONCE, "revoked by=another dates=no", None, **LOCKED)
+    assert after_enabling(given, Enable(Transition.ENABLE_FOR_FIRST)).is_first_password_due

@@ -52,6 +52,9 @@ STAGES = {
 IMPLIED = {
     "a confirmed lock-out":
         (facts(ONCE, None, SET, has_disabled_address=True, **CONFIRMED), REVOKED),
+    "one from before the first password":
+        (facts(INITIAL, None, None, mark=OURS, has_disabled_address=True,
+               status={"revoked_date": CREATED}), f"revoked date={CREATED} was=due"),
     "one whose address is back":
         (facts(ONCE, None, SET, **CONFIRMED), f"lost date={SET}"),
     "one with a newer password":

@@ -1,7 +1,10 @@
 """What deleting an object does to its entry: facts in, decision out."""
 
+from dataclasses import replace
+
 import pytest
 
+from controller.api import MARK_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.kubernetes.resource import Resource
 from controller.ownership.mark import Invitation
@@ -38,3 +41,12 @@ def test_what_becomes_of_the_entry(facts, action, words, refusal):
     assert (plan.action.name, plan.words) == (action, words)
     assert (plan.refusal and plan.refusal[0]) == refusal
     assert bool(plan.waits_for) == (words == WAIT)
+
+
+@pytest.mark.parametrize(
+    "mark", ["created there default away/al uid", "invite default away/al", "?"]
+)
+def test_an_entry_with_another_owner_is_left_alone(mark):
+    entry = replace(ALICE, attributes={MARK_ATTRIBUTE: (mark,)})
+    plan = decide_deletion(DeletionFacts(entry=entry, is_owned=False))
+    assert (plan.action.name, plan.refusal[0]) == ("IGNORE", "Conflict")
