@@ -147,6 +147,7 @@ def test_a_deleted_person_stays_deleted_until_recreate(bed, lose):
     assert command(bed, "recreate", "bob")[0] == 0
     assert bed.login("bob", password_in(bed, "bob-password")) == 200
     assert (bed.login("bob", first), notes(bed)) == (401, [])
+    assert "restored" not in str(bed.get(USER, "bob")["status"].get("undoneChanges"))
 
 
 @pytest.mark.parametrize("annotation", [DRY_RUN_ANNOTATION, PAUSED_ANNOTATION])

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from controller.api.commands import account_command
 from controller.api.names import UndoneType
 from controller.api.reasons import Reason
+from controller.api.shared import parse_expiry
 from controller.harness import ReasonedError, fail
 from controller.harness.conditions import ready_of
 from controller.login.status import as_word
@@ -34,10 +35,12 @@ def deleted_in_lldap_error(task: UserPass) -> ReasonedError | None:
 def report_return(task: UserPass) -> None:
     """Leave a trace for `doctor` if an older database has brought the deleted account back."""
     status = task.resource.recorded
-    if (
-        ready_of(status).get("reason") == Reason.DELETED_IN_LLDAP
-        and status.get("uuid") == task.user.uuid
-    ):
+    ready = ready_of(status)
+    if ready.get("reason") != Reason.DELETED_IN_LLDAP or status.get("uuid") != task.user.uuid:
+        return
+    # The status gets the uuid of a recreated account before Ready changes.
+    created, missed = map(parse_expiry, (task.user.creation_date, ready.get("lastTransitionTime")))
+    if not task.created and created and missed and created < missed:
         task.drift.undone.add(task.resource, UndoneType.DELETED, "restored")
 
 
