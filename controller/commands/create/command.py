@@ -128,6 +128,11 @@ def _allow(folder: Folder, group: str, written: Written | None, namespace: str, 
         repository = folder.existing.repository
         if repository and (other := repository.find_beside(f"{name}.yaml")):
             return f"{to_do}. That file seems to be {os.path.relpath(other)}"
+        if not served or kept is None:
+            to_do += (
+                ". To have that file written, do not apply the application's file: remove "
+                "it, and repeat this command once the operator has reached lldap"
+            )
         # Such fields come from a file elsewhere, and two files would replace each other's.
         if not served or kept is None or served.spec.get(ALLOWED_NAMESPACES) or is_exact(served):
             return to_do

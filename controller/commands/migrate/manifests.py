@@ -171,6 +171,7 @@ class _Making:
         self._report = report
         self._existing = existing
         self._spared = content.admins if content.access_only else frozenset()
+        self._applications = policies.former_applications(content.as_read)
         self._privileged = policies.privileged_users(content.source)
         self._groups = {group_key(each.display_name): each for each in content.directory.groups}
         self._names = self._object_names(LLDAP_GROUP, "group").give(
@@ -253,6 +254,13 @@ class _Making:
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
         if self._content.has_guards is not None:
+            if former := self._applications.get(entry.uuid):
+                self._report.note(
+                    f"{user_words(str(entry.id))} was the application {former.key}. To keep its "
+                    f"Secret, write namespace: {former.namespace} and passwordPolicy: Generate "
+                    "into the new file, or use the former file instead"
+                )
+                return {policies.POLICY: policies.RETAIN_APPLICATION}
             stated = policies.DELETE if self._content.has_guards else policies.RETAIN_UNGUARDED
             is_privileged = entry.id in self._privileged
             return {policies.POLICY: policies.RETAIN_PRIVILEGED if is_privileged else stated}

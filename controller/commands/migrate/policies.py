@@ -1,12 +1,16 @@
 """Chooses the deletionPolicy that `adopt` and `create` write, so that a file says what it does."""
 
+from collections.abc import Iterable
 from typing import Final
 
 from controller.api import DeletionPolicy
 from controller.commands.migrate.manifest import Commented
 from controller.configuration.config import Config
-from controller.ownership.entries import is_built_in
-from lldap import Directory
+from controller.login.record import Stage, read_record
+from controller.ownership.adoption import last_owner
+from controller.ownership.entries import Entry, is_built_in
+from controller.ownership.mark import Mark
+from lldap import Directory, User
 
 POLICY: Final = "deletionPolicy"
 DELETE: Final = DeletionPolicy.DELETE.value
@@ -42,3 +46,14 @@ def privileged_users(directory: Directory) -> set[str]:
     """Return the members of the built-in groups."""
     groups = (each for each in directory.groups if is_built_in(each.display_name))
     return {user for each in groups for user in each.members}
+
+
+def former_applications(entries: Iterable[Entry]) -> dict[str, Mark]:
+    """Return by uuid the last owner of each account that looks as `create application` makes it."""
+    return {
+        each.uuid: owner
+        for each in entries
+        if isinstance(each, User) and each.id.startswith("svc-")
+        if (record := read_record(each)) and record.stage is Stage.MANAGED
+        if (owner := last_owner(each))
+    }

@@ -176,3 +176,29 @@ def test_create_and_validate_warn_of_an_address_that_gets_no_mail(admin):
         assert code == validate(out)[0] == 0
         for said in (err, str(validate(out))):
             assert ("cannot receive mail" in said) == (address in wrong), address
+
+
+def test_an_application_from_an_outage_gets_its_group_by_the_advice(admin):
+    said = admin.create("application gate -n auth", cluster=False)[2]
+    assert "remove it, and repeat this command" in said
+    (admin.folder / "auth/users/svc-gate.yaml").unlink()
+    admin.create("application gate -n auth")
+    admin.apply()
+    assert readers(admin) == {"svc-gate"}
+
+
+def test_adopt_does_not_take_a_former_application_for_a_person(admin):
+    admin.create("application gate -n auth")
+    admin.apply()
+    password = admin.run("password svc-gate")[1]
+    (admin.folder / "auth/users/svc-gate.yaml").unlink()
+    admin.bed.delete("LldapUser", "svc-gate", "auth")
+    wait(admin.bed)
+    said = command(admin.bed, "adopt", "svc-gate", "--output", str(admin.folder))[1]
+    assert "write namespace: auth and passwordPolicy: Generate" in said
+    (file,) = admin.folder.rglob("svc-gate.yaml")
+    text = file.read_text()
+    assert "all logins to the application depend on it" in text
+    file.write_text(text.replace("people", "auth").replace("GenerateOnce", "Generate"))
+    admin.apply()
+    assert (admin.run("password svc-gate")[1], readers(admin)) == (password, {"svc-gate"})
