@@ -3,6 +3,7 @@
 import re
 from collections import defaultdict
 
+from controller.access.lockout import is_locked_out
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.installers import how_to_set
@@ -12,6 +13,7 @@ from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import Entry
 from controller.ownership.ownerstate import OwnerState
+from lldap import User
 
 _SUBJECT = "cluster id"
 
@@ -69,13 +71,15 @@ def _declare_dead(site: Inventory, cluster: str) -> dict[str, str]:
 
 
 def _describe(entries: list[Entry]) -> str:
-    """Put the held entries first, so that a long list does not hide them."""
+    """Put the deleted entries that give access first, so that a long list does not hide them."""
     held, others = [], []
     for entry in entries:
         if (state := binned(entry)) is None:
             others.append(words_of(entry))
         elif state.held:
             held.append(f"{words_of(entry)} (its deletion is held, and it still gives access)")
+        elif not (state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))):
+            held.append(f"{words_of(entry)} (in the recycle bin, and it still gives access)")
         else:
             others.append(f"{describe_binned(entry, state)} (in the recycle bin)")
     return list_names([*held, *others])

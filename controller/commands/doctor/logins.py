@@ -158,10 +158,10 @@ def _check_passwords(
         disable = folder_command("disable", name_or_placeholder(names), instance=rules.instance)
         findings.attention(
             "destroyed passwords",
-            f"only a new first password opens these, as after they were enabled again: "
+            "these have only a new first password, as a person who was enabled again does: "
             f"{list_names(names)}",
-            f"for a person who has left, run {disable}. Give one who is back what "
-            f"{command_for('password', *replaced)} prints",
+            f"give the person what {command_for('password', *replaced)} prints. This finding ends "
+            f"when they choose their own password. For a person who has left, run {disable}",
         )
 
 

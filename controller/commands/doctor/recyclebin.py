@@ -2,6 +2,7 @@
 
 import datetime
 
+from controller.access.lockout import is_locked_out
 from controller.api import DeletionPolicy, Origin
 from controller.api.commands import FOLDER, command_line, purge_command
 from controller.commands.doctor.findings import Findings
@@ -50,7 +51,7 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
     }
     for entry, state in going:
         words = "disabled" if isinstance(entry, User) else "renamed"
-        if not state.is_locked_out:
+        if not (state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))):
             words = f"to be {words} at {format_time(state.lock_out_at)}"
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,

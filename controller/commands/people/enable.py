@@ -116,7 +116,7 @@ def _describe_groups(user: Resource) -> list[str]:
     ]
     if lost := user.recorded.get(LOST_GROUPS):
         lines.append(
-            f"It lost {list_names(lost)}, which no file gives: add it again in the web UI."
+            f"The account lost {list_names(lost)}, which no file gives: add it again in the web UI."
         )
     return lines
 

@@ -467,8 +467,8 @@ def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(ward):
         store.create_user("dana", "dana@example.org", "Dana", values)
     said = ward.doctor(LLDAP_RECYCLE_BIN_SECONDS="7d")[1]
     assert (
-        "cluster old, as after a rebuild. Without an object here: user dana (in the recycle bin)"
-        in said
+        "cluster old, as after a rebuild. Without an object here: user dana "
+        "(in the recycle bin, and it still gives access)" in said
     )
     assert "set LLDAP_CLUSTER_ID=old" in said
     assert "it is empty" not in said
