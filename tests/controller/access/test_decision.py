@@ -417,6 +417,11 @@ def test_several_reasons(account, facts, outcome):
         group(SHARED, BY_TEAM, owner=AWAY, inclusions=[INCLUDES_TEAM[0]._replace(adds=False)]),
         "LEAVE NOT_NAMED",
     ),
+    row(
+        "a membership without finalizer waits for the new object too",
+        group(BY_NAME, memberships=[written(finalizer=False)], owner=AWAY, new_for_seconds=30),
+        "KEEP RESTORING: groups",
+    ),
     row("also for a paused user", group(SHARED, owner=AWAY), "LEAVE NOT_ALLOWED", **PAUSED),
     row(
         "not by a paused group",
@@ -569,6 +574,14 @@ def test_exact_members(account, facts, outcome):
         is_finalizing=True,
     ),
     row(
+        "nor does a paused group",
+        group(BY_TEAM, **PAUSED),
+        "LEAVE DISABLED",
+        is_disabled=True,
+        is_protected=True,
+        is_finalizing=True,
+    ),
+    row(
         "no new group before the new password",
         group(spec_name=named()),
         "KEEP AWAITS_PASSWORD",
@@ -622,3 +635,13 @@ def test_a_name_takes_a_retained_member_over_as_one_that_was_added_in_lldap():
     devs = group(BY_M, spec_name=named(), memberships=[retained])
     alice = AccountFacts(author=US, groups={7: devs}, owner=obj("alice"), is_active=True)
     assert decide(alice, devs).reasons == (replace(BY_NAME, given=False),)
+
+
+def test_a_group_passes_up_the_member_whom_its_inclusion_only_keeps():
+    keeps_admins = Inclusion(in_lldap("lldap_admin"), "lldap_admin", adds=False)
+    groups = {
+        7: group(inclusions=INCLUDES_TEAM),
+        8: group(replace(BY_TEAM, by="1"), name="team", inclusions=(keeps_admins,)),
+        1: admins(is_member=True),
+    }
+    assert outcome_of(AccountFacts(author=US, groups=groups), groups[7]) == "JOIN INCLUDED: include"

@@ -12,6 +12,7 @@ from controller.login.decision import (
     TryOutSecret,
     plan_password,
 )
+from controller.login.facts import LoginFacts
 from controller.login.lock import (
     ClearLockOut,
     Enable,
@@ -99,6 +100,9 @@ PASSWORDS = {
         (facts("Ignore", "none key=A", CREATED, server_key="B"), FollowKey()),
     "a changed key is reported once":
         (facts(INITIAL, f"{FIRST} invalid={SET}", SET, server_key="B"), None),
+    "without dates the annotation reconcile-at says that the password works again":
+        (facts(INITIAL, f"own key=A invalid={CREATED} dates=no", None, server_key="B",
+               is_full_pass=True), FollowKey()),
     "a newer password belongs to the new key":
         (facts(INITIAL, f"{FIRST} invalid={SET}", LATER, server_key="B"), FollowKey()),
 }
@@ -162,6 +166,8 @@ AMENDMENTS = {
 LOCKS = {
     "a disabled account is locked out":
         (facts(ONCE, FIRST, SET, is_disabled=True), LockOut()),
+    "so is one in the recycle bin":
+        (LoginFacts.without_object(facts(ONCE, FIRST, SET).user), LockOut()),
     "a confirmed lock-out holds":
         (facts(ONCE, REVOKED, SET, **CONFIRMED), None),
     "a new password is revoked too":
