@@ -45,9 +45,13 @@ def offered():
 
 
 def described(name, value):
-    yield name + arguments(value)
+    yield from (name + arguments(form) for form in forms(value))
     for member, each in members(value).items():
         yield f"{name}.{member}{arguments(each)}"
+
+
+def forms(value):
+    return (inspect.isfunction(value) and typing.get_overloads(value)) or [value]
 
 
 def is_ours(value):
@@ -102,8 +106,7 @@ def is_kept(line):
         return inspect.isclass(value)
     if not callable(value):
         return False
-    forms = typing.get_overloads(value) if inspect.isfunction(value) else []
-    return any(takes(form, words) for form in forms or [value])
+    return any(takes(form, words) for form in forms(value))
 
 
 def takes(function, words):
