@@ -129,20 +129,28 @@ def _allow(folder: Folder, group: str, written: Written | None, namespace: str, 
         if repository and (other := repository.find_beside(f"{name}.yaml")):
             return f"{to_do}. That file seems to be {os.path.relpath(other)}"
         if not served or kept is None:
-            to_do += (
-                ". To have that file written, do not apply the application's file: remove "
+            return (
+                f"{to_do}. To have that file written, do not apply the application's file: remove "
                 "it, and repeat this command once the operator has reached lldap"
             )
-        # Such fields come from a file elsewhere, and two files would replace each other's.
-        if not served or kept is None or served.spec.get(ALLOWED_NAMESPACES) or is_exact(served):
-            return to_do
-        spec = {"displayName": group, ALLOWED_NAMESPACES: sorted({*kept, namespace})}
-        manifest = new_manifest(LLDAP_GROUP, served.key, spec, live.instance)
-        manifest.body["metadata"]["annotations"] = dict(NEVER_PRUNED)
-        folder.add(manifest)
+        has_file = _add_built_in(folder, group, served, {*kept, namespace}, live.instance)
     except OutputError as error:
         return f"{to_do} ({error})"
-    return done
+    return done if has_file else to_do
+
+
+def _add_built_in(
+    folder: Folder, group: str, served: Resource, namespaces: set[str], instance: str
+) -> bool:
+    """Write the file of a built-in group, and tell whether that was safe."""
+    # Such fields come from a file elsewhere, and two files would replace each other's.
+    if served.spec.get(ALLOWED_NAMESPACES) or is_exact(served):
+        return False
+    spec = {"displayName": group, ALLOWED_NAMESPACES: sorted(namespaces)}
+    manifest = new_manifest(LLDAP_GROUP, served.key, spec, instance)
+    manifest.body["metadata"]["annotations"] = dict(NEVER_PRUNED)
+    folder.add(manifest)
+    return True
 
 
 def _how_to_allow(group: str, namespace: str, instance: str) -> str:

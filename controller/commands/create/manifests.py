@@ -19,7 +19,12 @@ from controller.api.names import ProfilePolicy
 from controller.api.specs import find_violations
 from controller.commands.migrate.manifest import Manifest
 from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
-from controller.commands.migrate.policies import DELETE, POLICY, RETAIN_APPLICATION
+from controller.commands.migrate.policies import (
+    APPLICATION_PREFIX,
+    DELETE,
+    POLICY,
+    RETAIN_APPLICATION,
+)
 from controller.configuration.config import flag_of, mistaken
 from controller.ownership.entries import is_reserved
 from lldap.names import group_key, user_key
@@ -96,7 +101,9 @@ def _user(arguments: argparse.Namespace, known: Collection[str]) -> dict[str, An
         if not arguments.namespace:
             raise mistaken("--namespace", "is missing. Name the one in which the application runs")
         # With its present username, the application would lose its password at once.
-        spec["username"] = name = f"svc-{arguments.name.removeprefix('svc-')}"
+        spec["username"] = name = APPLICATION_PREFIX + arguments.name.removeprefix(
+            APPLICATION_PREFIX
+        )
         spec["email"] = arguments.email or f"{name.replace(' ', '-')}@example.org"
         spec["passwordPolicy"] = PasswordPolicy.GENERATE.value
         spec[POLICY] = RETAIN_APPLICATION

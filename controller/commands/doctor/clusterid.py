@@ -3,9 +3,9 @@
 import re
 from collections import defaultdict
 
-from controller.access.lockout import is_locked_out
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
+from controller.commands.doctor.recyclebin import has_lost_access
 from controller.commands.installers import how_to_set
 from controller.commands.marks import words_of
 from controller.commands.words import list_names
@@ -13,7 +13,6 @@ from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import Entry
 from controller.ownership.ownerstate import OwnerState
-from lldap import User
 
 _SUBJECT = "cluster id"
 
@@ -78,7 +77,7 @@ def _describe(entries: list[Entry]) -> str:
             others.append(words_of(entry))
         elif state.held:
             held.append(f"{words_of(entry)} (its deletion is held, and it still gives access)")
-        elif not (state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))):
+        elif not has_lost_access(entry, state):
             held.append(f"{words_of(entry)} (in the recycle bin, and it still gives access)")
         else:
             others.append(f"{describe_binned(entry, state)} (in the recycle bin)")

@@ -51,7 +51,7 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
     }
     for entry, state in going:
         words = "disabled" if isinstance(entry, User) else "renamed"
-        if not (state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))):
+        if not has_lost_access(entry, state):
             words = f"to be {words} at {format_time(state.lock_out_at)}"
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
@@ -66,6 +66,11 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
     if rules.recycle_bin_seconds and not any(map(binned, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
+
+
+def has_lost_access(entry: Entry, state: Binned) -> bool:
+    """Tell whether the entry's delay is over, or the account was disabled before its deletion."""
+    return state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))
 
 
 def _has_lost_password(entry: Entry, state: Binned, now: datetime.datetime) -> bool:

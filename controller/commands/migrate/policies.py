@@ -12,6 +12,7 @@ from controller.ownership.entries import Entry, is_built_in
 from controller.ownership.mark import Mark
 from lldap import Directory, User
 
+APPLICATION_PREFIX: Final = "svc-"
 POLICY: Final = "deletionPolicy"
 DELETE: Final = DeletionPolicy.DELETE.value
 _RETAIN: Final = DeletionPolicy.RETAIN.value
@@ -53,7 +54,7 @@ def former_applications(entries: Iterable[Entry]) -> dict[str, Mark]:
     return {
         each.uuid: owner
         for each in entries
-        if isinstance(each, User) and each.id.startswith("svc-")
+        if isinstance(each, User) and each.id.startswith(APPLICATION_PREFIX)
         if (record := read_record(each)) and record.stage is Stage.MANAGED
         if (owner := last_owner(each))
     }
