@@ -8,13 +8,7 @@ from typing import Self
 from controller.access.edge import Edge
 from controller.access.grants import Author, GrantRecord, stored_values
 from controller.access.recovery import GrantRecords
-from controller.access.specs import (
-    allows,
-    disabled_reason,
-    has_disabled_address,
-    inherited_lock_out,
-    named_groups,
-)
+from controller.access.specs import allows, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import DISABLED_BY, DISABLED_BY_SEAL
 from controller.api.reasons import Reason
@@ -22,6 +16,7 @@ from controller.configuration.rules import Rules
 from controller.harness import Resource, seconds_since
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.resource import is_suspended
+from controller.login.disabled import disabled_reason, inherited_lock_out
 from controller.ownership.entries import (
     Entry,
     claim_of,
@@ -159,7 +154,10 @@ class Declarations:
         return bool(uid) and self.signer.verify(seal, owner.uid, instance, (DISABLED_BY, uid))
 
     def _record(self, user: User, owner: Resource | None) -> GrantRecord:
-        """Put back no record that is only another operator's, which may have erased it."""
+        """Return the account's record of grants, from memory if lldap has lost it.
+
+        A lost record with only another operator's grants stays lost: that one may have erased it.
+        """
         record = self.records.read(user, owner)
         if owner is not None or stored_values(user):
             return record

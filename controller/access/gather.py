@@ -24,7 +24,6 @@ from controller.access.specs import (
     allows,
     group_name_of,
     has_disabled_address,
-    has_expired,
     included_groups,
     is_blank,
     is_exact,
@@ -36,7 +35,7 @@ from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import pair
-from controller.kubernetes.resource import instance_of, is_suspended
+from controller.kubernetes.resource import has_expired, instance_of, is_suspended
 from controller.login.record import awaits_new_password
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, claim_of, is_built_in, name_of

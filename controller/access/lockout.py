@@ -3,11 +3,12 @@
 from collections.abc import Iterator
 
 from controller.access.declarations import Declarations
-from controller.access.specs import disabled_reason, has_disabled_address
+from controller.access.specs import has_disabled_address
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.resource import in_dry_run
+from controller.login.disabled import disabled_reason
 from controller.login.record import is_password_revoked, read_record
 from controller.ownership.binned import binned_entries
 from controller.ownership.entries import claim_of
@@ -20,7 +21,7 @@ def is_locked_out(user: User) -> bool:
 
 
 def seems_locked_out(user: User) -> bool:
-    """Tell the same for a report. A release before 0.3.0 disables an account without a record."""
+    """Tell whether a report shows the account as locked out. Before 0.3.0 that left no record."""
     return is_locked_out(user) or (has_disabled_address(user) and read_record(user) is None)
 
 

@@ -3,18 +3,17 @@
 Specs are read leniently: a mistake in another field must not hold up a revocation.
 """
 
-import datetime
 import hashlib
 
 from controller.api import DeletionPolicy
 from controller.api.group import NEVER_FOR_ALL
-from controller.api.names import ALL_NAMESPACES, DISABLED_BY
-from controller.api.reasons import Reason
+from controller.api.names import ALL_NAMESPACES
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
-from controller.kubernetes.resource import expiry_of, in_dry_run
-from controller.login.record import read_record
-from controller.login.status import as_word
+from controller.kubernetes.resource import has_expired as has_expired  # noqa: PLC0414
+from controller.kubernetes.resource import in_dry_run
+from controller.login.disabled import disabled_reason as disabled_reason  # noqa: PLC0414
+from controller.login.disabled import inherited_lock_out as inherited_lock_out  # noqa: PLC0414
 from controller.ownership.entries import (
     DISABLED_DOMAIN,
     claim_of,
@@ -36,7 +35,7 @@ def named_groups(user: Resource) -> dict[str, str]:
 
 
 def included_groups(group: Resource) -> list[str]:
-    """Return spec.includeGroups. Rights are given by name, so lldap's own groups include none."""
+    """Return spec.includeGroups. A built-in group has none: its members are named one by one."""
     names = names_in(group.spec, "includeGroups")
     return [] if names and is_reserved(claim_of(group)) else names
 
@@ -72,7 +71,7 @@ def spares(membership: Resource, owner: Resource, group: Group) -> bool:
 
 
 def would_spare(membership: Resource, owner: Resource, group: Group) -> bool:
-    """Tell the same for a membership that is not in dry-run, or no longer."""
+    """Tell whether the membership would protect its user from exactMembers, dry-run aside."""
     is_named = group_key(group_name_of(membership)) == name_of(group)
     was_named = membership.recorded.get("groupUuid") == group.uuid
     return (is_named or was_named) and membership.namespace == owner.namespace
@@ -86,47 +85,6 @@ def user_id_of(membership: Resource) -> str:
 def group_name_of(membership: Resource) -> str:
     """Return the group that a membership names, as it is written."""
     return str(membership.spec.get("groupName"))
-
-
-def has_expired(resource: Resource, now: datetime.datetime) -> bool:
-    """Tell whether spec.expiresAt of a user or membership has come."""
-    expiry = expiry_of(resource)
-    return expiry is not None and expiry <= now
-
-
-def disabled_reason(
-    user: Resource, now: datetime.datetime, account: User | None = None, *, is_signed: bool = True
-) -> Reason | None:
-    """Return Disabled or Expired, if the account is to have no access."""
-    spec = user.spec
-    if spec.get("disabled") is True or inherited_lock_out(user, account, is_signed=is_signed):
-        return Reason.DISABLED
-    return Reason.EXPIRED if "expiresAt" in spec and has_expired(user, now) else None
-
-
-def inherited_lock_out(
-    user: Resource, account: User | None = None, *, is_signed: bool = True
-) -> str:
-    """Return the uid of an earlier object whose spec.disabled still holds, or else "".
-
-    The status keeps a copy, because an open session can remove the record from its own account.
-    Reports believe the copy; whoever writes to lldap says whether the copy `is_signed`.
-    An admin who has given an account its address back has ended the lock-out of the record.
-    """
-    if user.spec.get("disabled") is not None:
-        return ""
-    record = read_record(account) if account and has_disabled_address(account) else None
-    if record and record.disabled_by not in {"", user.uid}:
-        return record.disabled_by
-    return (is_signed and as_word(user.recorded.get(DISABLED_BY))) or ""
-
-
-def disabled_by(user: Resource, account: User, inherited: str, *, is_guarded: bool) -> str:
-    """Return the uid that the password record has to name. A note outlasts the guard."""
-    if not user.spec.get("disabled"):
-        return inherited
-    record = read_record(account)
-    return user.uid if is_guarded or (record and record.disabled_by) else ""
 
 
 def disabled_address(seed: str) -> str:

@@ -20,7 +20,6 @@ from controller.api import (
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
     API_VERSION,
-    DISABLED_BY,
     FIELD_MANAGER,
     RECREATE_ANNOTATION,
     RESET_PASSWORD_ANNOTATION,
@@ -29,7 +28,7 @@ from controller.api.names import (
 )
 from controller.api.passwordsecret import password_secret_ref
 from controller.harness import Object, Resource, Service
-from controller.kubernetes.resource import in_dry_run, instance_of, service_of
+from controller.kubernetes.resource import in_dry_run, instance_of, may_be_disabled, service_of
 from informers import Lister, Transform
 from lldap.names import attribute_key, group_key, user_key
 
@@ -321,8 +320,7 @@ def _previewed(obj: Object) -> Iterable[str]:
 
 
 def _ends(obj: Object) -> Iterable[str]:
-    is_disabled = _spec(obj).get("disabled") or DISABLED_BY in (obj.get("status") or ())
-    return (ENDS,) if is_disabled or _spec(obj).get("expiresAt") else ()
+    return (ENDS,) if may_be_disabled(Resource(obj)) else ()
 
 
 def _awaited_finalizers(obj: Object) -> Iterable[str]:

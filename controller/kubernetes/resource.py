@@ -8,6 +8,7 @@ from controller.api import (
     INSTANCE_LABEL,
     PAUSED_ANNOTATION,
 )
+from controller.api.names import DISABLED_BY
 from controller.api.shared import parse_expiry
 from controller.harness import Object, Resource, Service, is_on
 
@@ -59,6 +60,21 @@ def can_inherit(resource: Resource) -> bool:
 def expiry_of(resource: Resource) -> datetime.datetime | None:
     """Return spec.expiresAt of a user or membership, also if another field is invalid."""
     return parse_expiry(resource.spec.get("expiresAt"))
+
+
+def has_expired(resource: Resource, now: datetime.datetime) -> bool:
+    """Tell whether spec.expiresAt of a user or membership has come."""
+    expiry = expiry_of(resource)
+    return expiry is not None and expiry <= now
+
+
+def may_be_disabled(user: Resource, now: datetime.datetime | None = None) -> bool:
+    """Tell from an LldapUser alone whether it may be disabled: at `now`, or else at any time.
+
+    This only picks objects for the indexes and queues. `controller.login.disabled` has the rule.
+    """
+    expires = has_expired(user, now) if now else user.spec.get("expiresAt")
+    return bool(user.spec.get("disabled") or DISABLED_BY in user.recorded or expires)
 
 
 def instance_of(obj: Object) -> str:

@@ -13,9 +13,9 @@ from controller.harness import Resource
 from controller.kubernetes.cache import Cache, attribute_claim, pair
 from controller.ownership.binned import bin_key, binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, name_of
-from controller.ownership.lockout import lock_out_keys
 from controller.ownership.mark import Mark, mark_of
 from controller.process.clock import Clock
+from controller.watching.lockoutkeys import lock_out_keys
 from controller.watching.queues import PRIORITY_DUE, PRIORITY_WAITED, Queues
 from lldap import Group, Mirror, User
 from lldap.differences import Difference, Differences, is_same

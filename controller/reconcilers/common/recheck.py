@@ -6,10 +6,10 @@ from controller.access.declarations import Declarations
 from controller.access.lockout import accounts_to_lock_out
 from controller.access.specs import is_exact
 from controller.api import LLDAP_USER
-from controller.ownership.lockout import lock_out_keys
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import group_lock, user_lock
+from controller.watching.lockoutkeys import lock_out_keys
 from controller.watching.queues import PRIORITY_DUE, Queues
 from lldap.names import BUILT_IN_GROUPS
 

@@ -221,13 +221,16 @@ class UserPass(EntryPass[UserSpec]):
 
     @property
     def owned(self) -> frozenset[str]:
-        """With the password, unless it is nobody's business."""
+        """Return the declared fields, and the password unless its policy is Ignore."""
         ignored = self.spec.password_policy is PasswordPolicy.IGNORE
         return self.declared if ignored else self.declared | {PASSWORD}
 
     @property
     def begun(self) -> frozenset[str]:
-        """A crash must not make an ignored password a begun one."""
+        """Leave the password out if its policy was Ignore until now.
+
+        Otherwise, after a crash, status.managed would say that the object had begun to set it.
+        """
         return self.declared if self.password_was_ignored else self.owned
 
     @property

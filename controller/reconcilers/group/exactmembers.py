@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from controller.access.declarations import Declarations
 from controller.access.generated import is_generated
 from controller.access.plan import decide_one
-from controller.access.specs import has_expired, is_exact, spares, user_id_of
+from controller.access.specs import is_exact, spares, user_id_of
 from controller.api import LLDAP_MEMBERSHIP
 from controller.harness import Resource, StaleObject
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import instance_of, is_suspended
+from controller.kubernetes.resource import has_expired, instance_of, is_suspended
 from controller.ownership.entries import is_built_in
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory

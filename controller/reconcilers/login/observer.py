@@ -3,12 +3,13 @@
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from controller.access.specs import disabled_by, has_disabled_address
+from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.api.reasons import Reason
 from controller.harness import Resource, ready_of
 from controller.kubernetes.cache import Cache
+from controller.login.disabled import disabled_by
 from controller.login.facts import LoginFacts
 from controller.login.record import GENERATING, password_date
 from controller.login.status import PasswordStatus, secret_version

@@ -11,7 +11,7 @@ from controller.access.generated import (
     new_generated,
     user_label,
 )
-from controller.access.specs import group_name_of, has_expired, named_groups, user_id_of
+from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import LLDAP_MEMBERSHIP
 from controller.api.names import USER_LABEL
 from controller.api.reasons import Reason
@@ -19,7 +19,7 @@ from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import Object, ReasonedError, Resource, StaleObject, fail, quoted
 from controller.kubernetes.cache import pair
 from controller.kubernetes.client import Kube
-from controller.kubernetes.resource import instance_of
+from controller.kubernetes.resource import has_expired, instance_of
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.changes import CreateMembership, DeleteMembership, OwnMembership
 from controller.reconcilers.common.failures import DENIED, Failures

@@ -9,13 +9,7 @@ from controller.access.generated import digest, is_generated, is_owned_by
 from controller.access.grants import Source
 from controller.access.plan import AccessPlan, decide_one, plan_access
 from controller.access.privileges import is_protected
-from controller.access.specs import (
-    group_name_of,
-    has_expired,
-    named_groups,
-    says_retain,
-    user_id_of,
-)
+from controller.access.specs import group_name_of, named_groups, says_retain, user_id_of
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
 from controller.api.names import PENDING
@@ -34,7 +28,7 @@ from controller.harness import (
     remove_condition,
     set_condition,
 )
-from controller.kubernetes.resource import expiry_of, in_dry_run
+from controller.kubernetes.resource import expiry_of, has_expired, in_dry_run
 from controller.ownership.adoption import with_invitation
 from controller.ownership.claims import rank_claimants
 from controller.reconcilers.common.changes import Change, describe_changes

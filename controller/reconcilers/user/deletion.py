@@ -9,16 +9,12 @@ from controller.access.generated import is_generated
 from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
 from controller.access.privileges import may_write
-from controller.access.specs import (
-    disabled_reason,
-    group_name_of,
-    has_disabled_address,
-    named_groups,
-)
+from controller.access.specs import group_name_of, has_disabled_address, named_groups
 from controller.api import DeletionPolicy
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
+from controller.login.disabled import disabled_reason
 from controller.login.record import (
     ENFORCING,
     GENERATING,
@@ -317,6 +313,6 @@ class UserDeletion:
 
 
 def _was_locked_out_for_deletion(user: User) -> bool:
-    """Tell it from a lock-out by spec.disabled, which replaces the address too."""
+    """Tell whether a deletion has replaced the password. Disabling replaces the address too."""
     record = read_record(user)
     return record is not None and record.stage is Stage.REVOKING and not has_disabled_address(user)

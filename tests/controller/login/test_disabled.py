@@ -1,0 +1,53 @@
+"""When an earlier object's spec.disabled holds, and whom the record names for it."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+
+import pytest
+
+from controller.access.specs import disabled_address
+from controller.harness import Resource
+from controller.kubernetes.resource import may_be_disabled
+from controller.login.disabled import disabled_by, disabled_reason, inherited_lock_out
+from tests.controller.login.facts import SET, facts
+
+
+def alice(spec, status=None):
+    return Resource({"metadata": {"uid": "alice-uid"}, "spec": spec, "status": status})
+
+
+@pytest.mark.parametrize(
+    ("spec", "word", "is_guarded", "expected"),
+    [
+        ({}, "disabled=earlier", False, ("earlier", "earlier")),
+        ({}, "disabled=alice-uid", True, ("", "")),
+        ({}, "", True, ("", "")),
+        ({"disabled": False}, "disabled=earlier", True, ("", "")),
+        ({"disabled": True}, "disabled=earlier", False, ("", "alice-uid")),
+        ({"disabled": True}, "", True, ("", "alice-uid")),
+        ({"disabled": True}, "", False, ("", "")),
+    ],
+)
+def test_the_cause_of_a_lock_out(spec, word, is_guarded, expected):
+    account = facts("Ignore", f"revoked {word}".strip(), SET).user
+    account, user = replace(account, email=disabled_address("alice")), alice(spec)
+    inherited = inherited_lock_out(user, account)
+    assert (inherited, disabled_by(user, account, inherited, is_guarded=is_guarded)) == expected
+
+
+@pytest.mark.parametrize(
+    ("spec", "status", "reason", "is_queued", "is_indexed"),
+    [
+        ({}, {}, None, False, False),
+        ({"disabled": False}, {}, None, False, False),
+        ({"disabled": True}, {}, "Disabled", True, True),
+        ({}, {"disabledBy": "earlier"}, "Disabled", True, True),
+        ({"disabled": False}, {"disabledBy": "earlier"}, None, True, True),
+        ({"expiresAt": "2030-01-01"}, {}, "Expired", True, True),
+        ({"expiresAt": "2030-01-02"}, {}, None, False, True),
+    ],
+)
+def test_the_queue_and_the_index_miss_no_disabled_user(spec, status, reason, is_queued, is_indexed):
+    user, now = alice(spec, status), datetime(2030, 1, 1, tzinfo=UTC)
+    assert disabled_reason(user, now) == reason
+    assert (may_be_disabled(user, now), may_be_disabled(user)) == (is_queued, is_indexed)
