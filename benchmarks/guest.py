@@ -15,7 +15,7 @@ from benchmarks.floor import ADD_MEMBER
 from benchmarks.lldap_server import start_logging_lldap
 from benchmarks.results import Run
 from benchmarks.settled import UPDATE_USER
-from controller.commands.connections import opaque_clients
+from controller.commands.cluster.connections import opaque_clients
 from lldap import Answer, Credentials, HttpTransport, Session, SystemClock
 from lldap.classify import LOGIN
 from lldap.passwords import OwnCredentials, Passwords

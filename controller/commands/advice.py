@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
-from controller.commands.output import Stream
 from controller.commands.table import COMMANDS
-from controller.commands.words import printable
+from controller.commands.terminal.output import Stream
+from controller.commands.terminal.words import printable
 
 _WITH_CLUSTER = "|".join(name for name, each in COMMANDS.items() if each.takes("kubeconfig"))
 _VERBS = "get|describe|delete|patch|annotate|label|create|logs|version"

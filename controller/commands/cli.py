@@ -10,9 +10,9 @@ import sys
 from collections.abc import Sequence
 from contextlib import redirect_stderr
 
-from controller.commands.output import complain, say, with_checked_output
 from controller.commands.parser import MISTAKE, command_first, new_parser
 from controller.commands.table import COMMANDS, PLUGIN, PROGRAM
+from controller.commands.terminal.output import complain, say, with_checked_output
 from controller.version import VERSION
 
 # Every cached object is a tree of dicts that hold no cycles: by Python's own thresholds two thirds
@@ -65,7 +65,7 @@ def _run(arguments: argparse.Namespace) -> int:
     from importlib import import_module
 
     from controller.commands.advice import AdviceStream, with_context
-    from controller.commands.installers import locate_settings
+    from controller.commands.cluster.installers import locate_settings
     from controller.configuration.config import ConfigError
 
     gc.set_threshold(*GC_THRESHOLDS)

@@ -8,12 +8,11 @@ from controller.access.lockout import seems_locked_out
 from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.commands.access.formats import table
-from controller.commands.connections import admins_of
-from controller.commands.installers import how_to_replace
-from controller.commands.output import complain, say
+from controller.commands.cluster.connections import admins_of
+from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
-from controller.commands.words import name_or_placeholder, printable, quoted
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import name_or_placeholder, printable, quoted, table
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterator
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA
 from controller.api.commands import command_line, entry_option
 from controller.api.names import ACCOUNT_ANNOTATION
-from controller.commands.connections import OperatorDeployment, listed
-from controller.commands.installers import how_to_replace
-from controller.commands.output import complain, say
+from controller.commands.cluster.connections import OperatorDeployment, listed
+from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
+from controller.commands.terminal.output import complain, say
 from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe

@@ -8,13 +8,13 @@ from urllib.parse import quote
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
-from controller.commands.connections import listed
-from controller.commands.marks import invited, marked, words_of
-from controller.commands.output import complain, say
+from controller.commands.checks.marks import invited, marked, words_of
+from controller.commands.cluster.connections import listed
 from controller.commands.plugin.discovery import NoOperatorError
 from controller.commands.plugin.reader import DiscoveryError
 from controller.commands.servers import Servers
 from controller.commands.table import PLUGIN
+from controller.commands.terminal.output import complain, say
 from controller.configuration.config import (
     CredentialsError,
     mistaken,

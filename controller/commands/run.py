@@ -17,13 +17,13 @@ from prometheus_client import make_wsgi_app
 from controller.access.lockout import count_pending_lock_outs
 from controller.access.privileges import count_undeclared_privileged
 from controller.api import KINDS
-from controller.commands.connections import (
+from controller.commands.cluster.connections import (
     USER_AGENT,
     lldap_transport,
     opaque_clients,
     own_credentials,
 )
-from controller.commands.rights import DeletionRightsCheck
+from controller.commands.cluster.rights import DeletionRightsCheck
 from controller.configuration.config import (
     Config,
     ConfigError,

@@ -17,8 +17,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from controller.commands import colour
-from controller.commands.connections import (
+from controller.commands.cluster.connections import (
     USER_AGENT,
     AdminCredentials,
     OperatorDeployment,
@@ -30,8 +29,9 @@ from controller.commands.plugin.discovery import find_operator
 from controller.commands.plugin.portforward import ForwardError, Tunnels
 from controller.commands.plugin.reader import DiscoveryError, Reader
 from controller.commands.plugin.settings import operator_environ
-from controller.commands.progress import Progress
-from controller.commands.words import printable
+from controller.commands.terminal import colour
+from controller.commands.terminal.progress import Progress
+from controller.commands.terminal.words import printable
 from controller.configuration import values
 from controller.configuration.config import Config, ConfigError, detect, load, load_some, mistaken
 from controller.configuration.contradictions import Mistake

@@ -1,14 +1,16 @@
 """Both servers as `plan` and `access` get them: for reading only."""
 
 import datetime
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cache, partial
 from typing import Final, NoReturn
 
-from controller.commands.connections import OperatorDeployment
-from controller.commands.rights import may_create_secrets
+from controller.access.declarations import RESTORE_SECONDS
+from controller.commands.cluster.connections import OperatorDeployment
+from controller.commands.cluster.rights import may_create_secrets
 from controller.commands.servers import Servers
 from controller.configuration.config import mistaken, require_own_namespace
 from controller.configuration.rules import Rules
@@ -71,3 +73,23 @@ def _may_create_secrets(servers: Servers, namespace: str) -> bool:
 def refuse_write(_seconds: float) -> NoReturn:
     """Stop a request that would write, before it is sent."""
     raise RuntimeError("plan writes nothing")
+
+
+class PlanClock:
+    """Moves only when it is told to. The time of day stops after the operator's minute of grace."""
+
+    def __init__(self, start: datetime.datetime) -> None:
+        self._start = start
+        self.seconds = 0.0
+
+    def monotonic(self) -> float:
+        """Return the seconds since the start of the simulation."""
+        return self.seconds
+
+    def now(self) -> datetime.datetime:
+        """Return the simulated time of day."""
+        return self._start + datetime.timedelta(seconds=min(self.seconds, RESTORE_SECONDS + 1))
+
+    def wait(self, _condition: threading.Condition, timeout: float | None) -> None:
+        """Move the clock instead of waiting."""
+        self.seconds += timeout or 0.0

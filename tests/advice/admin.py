@@ -45,8 +45,8 @@ class Admin(Home):
         self.built = defaultdict(set)
         monkeypatch.chdir(self.shell.folder)
         monkeypatch.setattr("controller.commands.servers.open_servers", self._open_servers)
-        monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: bed.stretch)
-        for module in ("api.commands", "commands.validate.arguments"):
+        monkeypatch.setattr("controller.commands.cluster.connections.Argon2", lambda _: bed.stretch)
+        for module in ("api.commands", "commands.reading.arguments"):
             noting = {name: self._noting(getattr(shlex, name)) for name in ("join", "quote")}
             monkeypatch.setattr(f"controller.{module}.shlex", SimpleNamespace(**noting))
         super().__init__(bed)

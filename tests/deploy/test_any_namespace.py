@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from controller.commands.rights import RECHECK_SECONDS, DeletionRightsCheck
+from controller.commands.cluster.rights import RECHECK_SECONDS, DeletionRightsCheck
 from controller.process.clock import SystemClock
 from tests.deploy.test_life import groups_of
 from tests.deploy.test_operation import serve

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from controller.api import KINDS
-from controller.commands.deploycopies import chart_files
+from controller.commands.generate.deploycopies import chart_files
 from controller.version import VERSION
 from tests.deploy.test_folders import settings_of
 from tests.deploy.test_rights import asked, config, granted

@@ -7,8 +7,8 @@ from dataclasses import astuple, dataclass
 import pytest
 
 from controller.api import GROUP, KINDS, MARK_ATTRIBUTE, OPERATE_VERB
+from controller.commands.cluster.rights import needed
 from controller.commands.doctor import run_doctor
-from controller.commands.rights import needed
 from controller.commands.servers import Servers
 from controller.configuration.config import load
 from controller.process.clock import SystemClock

@@ -5,7 +5,7 @@ import json
 import pytest
 import yaml
 
-from controller.commands.rights import Right
+from controller.commands.cluster.rights import Right
 from controller.configuration.values import MAX_CLUSTER
 from tests.deploy.test_chart import comparable
 from tests.deploy.test_folders import settings_of

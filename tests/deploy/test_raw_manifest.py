@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from controller.commands.rawmanifest import FOLDERS, raw_manifest
+from controller.commands.generate.rawmanifest import FOLDERS, raw_manifest
 from tests.support.cluster import documents
 from tests.support.kustomize import DEPLOY, build, identity, one
 

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from controller.commands.cluster.rights import Right, needed
 from controller.commands.doctor import POLICIES
-from controller.commands.rights import Right, needed
 from controller.configuration.config import load
 from tests.deploy.test_folders import SECURE
 from tests.support.kustomize import build, identity, one, overlay

@@ -5,7 +5,7 @@ import time
 
 import yaml
 
-from controller.commands.people.applied import applies_disabled
+from controller.commands.appliers.applied import applies_disabled
 from controller.commands.people.users import reason_of
 from controller.harness import Resource
 from lldap.opaque import Argon2

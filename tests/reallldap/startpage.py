@@ -13,7 +13,7 @@ from contextlib import ExitStack, chdir, closing, contextmanager
 import pytest
 import yaml
 
-from controller.commands.connections import opaque_clients
+from controller.commands.cluster.connections import opaque_clients
 from lldap import AttributeSchema, AttributeType, Credentials, Session, Target
 from lldap.passwords import OwnCredentials, Passwords
 from sandbox.apiserver.http import ApiServerHttp

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from controller.commands.connections import opaque_clients
+from controller.commands.cluster.connections import opaque_clients
 from lldap import Credentials, Session
 from lldap.passwords import OwnCredentials, Passwords
 from tests.behaviour.access import password_in

@@ -14,7 +14,7 @@ import yaml
 from controller.access.generated import is_generated
 from controller.access.grants import Source, parse_record, stored_values
 from controller.api import API_VERSION, LLDAP_GROUP, LLDAP_USER
-from controller.commands.connections import listed
+from controller.commands.cluster.connections import listed
 from tests.support.directory import Directory
 from tests.support.migration import apply_object, apply_text, client_of
 from tests.support.oneadmin import command, one_admin_bed, wait

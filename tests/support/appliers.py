@@ -4,7 +4,7 @@ import json
 import os
 import subprocess
 
-from controller.commands.plan.managers import FLUX
+from controller.commands.appliers.managers import FLUX
 from informers import PatchType
 from tests.support.kustomize import KUBECTL
 

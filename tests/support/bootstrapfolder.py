@@ -4,7 +4,7 @@ import json
 
 from controller.commands.migrate.bootstrap import read_content
 from controller.commands.migrate.bootstrapfolder import BootstrapFolder
-from controller.commands.migrate.manifests import manifests
+from controller.commands.writing.manifests import manifests
 from tests.support.migration import PLACE, Run
 
 

@@ -5,11 +5,11 @@ from contextlib import closing
 
 import yaml
 
+from controller.commands.exporting.export import Selection, read_content
 from controller.commands.migrate.commands import run_migration
-from controller.commands.migrate.export import Selection, read_content
-from controller.commands.migrate.manifests import Place, manifests
-from controller.commands.migrate.report import Report
 from controller.commands.servers import Servers
+from controller.commands.writing.manifests import Place, manifests
+from controller.commands.writing.report import Report
 from controller.process.clock import SystemClock
 from lldap import AttributeSchema, AttributeType, Client, Credentials, Session, Target
 from sandbox.lldap.transport import InProcessTransport

@@ -12,10 +12,10 @@ from controller.api import LLDAP_USER
 from controller.commands.access import formats
 from controller.commands.access.report import build_report, find_undeclared
 from controller.commands.access.snapshot import read_snapshot
-from controller.commands.output import complain, say
 from controller.commands.servers import Servers
 from controller.commands.sources import Sources, connect_sources
-from controller.commands.words import printable, quoted
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import printable, quoted
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import ReasonedError
 from controller.ownership.binned import binned, binned_groups, describe_stay

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from controller.commands.access.report import Row, Undeclared
-from controller.commands.words import padded, printable, quoted, width
+from controller.commands.terminal.words import printable, quoted, table
 
 Fields = dict[str, str | bool | list[str] | None]
 
@@ -100,12 +100,3 @@ def _marked(name: str, state: str) -> str:
 def _name(name: str) -> str:
     """Quote a name that could pass for another one, for several, or for one with a state."""
     return quoted(name) if _AMBIGUOUS.search(name) else name
-
-
-def table(lines: Sequence[Sequence[str]]) -> Iterator[str]:
-    """Yield the lines with their cells in columns."""
-    columns = range(len(lines[0]))
-    widths = [max(width(printable(line[column])) for line in lines) for column in columns]
-    for line in lines:
-        cells = (padded(printable(cell), size) for cell, size in zip(line, widths, strict=True))
-        yield "  ".join(cells).rstrip()

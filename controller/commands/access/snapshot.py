@@ -7,9 +7,8 @@ from controller.access.generated import is_generated
 from controller.access.recovery import GrantRecords
 from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
-from controller.commands.connections import pages
-from controller.commands.plan.simulation import PlanClock
-from controller.commands.sources import Sources
+from controller.commands.cluster.connections import pages
+from controller.commands.sources import PlanClock, Sources
 from controller.harness import Object, Resource
 from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
 from controller.kubernetes.client import GROUP_PATH, Kube

@@ -16,17 +16,17 @@ from controller.api import LLDAP_GROUP
 from controller.api.address import describe_undeliverable
 from controller.commands.create.live import Live
 from controller.commands.create.manifests import manifest_of, new_manifest
-from controller.commands.migrate.existing import Existing, Written
-from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.output import Folder, OutputError, print_documents
-from controller.commands.migrate.placeholders import has_placeholder
-from controller.commands.migrate.policies import NEVER_PRUNED
-from controller.commands.migrate.report import Report
-from controller.commands.output import OUTPUT_LOST, say
-from controller.commands.people.users import RefusedError, reporting
+from controller.commands.reading.findings import nearest
+from controller.commands.refusals import RefusedError, reporting
 from controller.commands.servers import Servers
-from controller.commands.validate.findings import nearest
-from controller.commands.words import quoted
+from controller.commands.terminal.output import OUTPUT_LOST, say
+from controller.commands.terminal.words import quoted
+from controller.commands.writing.existing import Existing, Written
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.output import Folder, OutputError, print_documents
+from controller.commands.writing.placeholders import has_placeholder
+from controller.commands.writing.policies import NEVER_PRUNED
+from controller.commands.writing.report import Report
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
 from controller.ownership.entries import is_built_in, virtual_name

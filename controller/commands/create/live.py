@@ -9,9 +9,9 @@ from controller.access.specs import group_name_of, is_blank
 from controller.api import LLDAP_GROUP
 from controller.api.commands import folder_command
 from controller.api.reasons import Reason
-from controller.commands.connections import listed, whole_directory
-from controller.commands.migrate.report import Report, entry_words
+from controller.commands.cluster.connections import listed, whole_directory
 from controller.commands.servers import Servers
+from controller.commands.writing.report import Report, entry_words
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.configuration.rules import Rules
 from controller.harness import Resource, ready_of

@@ -17,9 +17,9 @@ from controller.api import (
 )
 from controller.api.names import ProfilePolicy
 from controller.api.specs import find_violations
-from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.objectnames import LONGEST_OF_USERS, ObjectNames
-from controller.commands.migrate.policies import (
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.objectnames import LONGEST_OF_USERS, ObjectNames
+from controller.commands.writing.policies import (
     APPLICATION_PREFIX,
     DELETE,
     POLICY,

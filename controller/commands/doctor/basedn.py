@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 
 import sansldap
 
+from controller.commands.cluster.installers import how_to_set
 from controller.commands.doctor.findings import Findings
-from controller.commands.installers import how_to_set
 from controller.commands.servers import Servers
 from controller.configuration.config import Config, ConfigError
 from informers.server import tls_context

@@ -7,10 +7,10 @@ from functools import partial
 from controller.api import KINDS, Kind
 from controller.api.commands import command_line
 from controller.api.schema import custom_resource_definition
-from controller.commands.connections import is_forbidden
+from controller.commands.cluster.connections import is_forbidden
+from controller.commands.cluster.rights import is_allowed, needed, needed_for_generated_secrets
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.objects import ObjectChecks
-from controller.commands.rights import is_allowed, needed, needed_for_generated_secrets
 from controller.commands.servers import Servers
 from informers import ApiFailure, Object, StatusError, StatusKind
 from lldap import Directory

@@ -3,12 +3,12 @@
 import re
 from collections import defaultdict
 
+from controller.commands.checks.marks import words_of
+from controller.commands.cluster.installers import how_to_set
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.doctor.recyclebin import has_lost_access
-from controller.commands.installers import how_to_set
-from controller.commands.marks import words_of
-from controller.commands.words import list_names
+from controller.commands.terminal.words import list_names
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned, describe_binned
 from controller.ownership.entries import Entry

@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping
 from contextlib import closing
 from typing import Any, overload
 
-from controller.commands import colour
 from controller.commands.advice import with_context
 from controller.commands.doctor.basedn import check_base_dn
 from controller.commands.doctor.cluster import ClusterChecks
@@ -16,8 +15,9 @@ from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.polling import check_polling
 from controller.commands.doctor.server import check_lldap, check_passwords
-from controller.commands.output import say
 from controller.commands.servers import Servers
+from controller.commands.terminal import colour
+from controller.commands.terminal.output import say
 from controller.configuration.values import Adoption
 from controller.process.clock import SystemClock
 

@@ -13,10 +13,10 @@ from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, READY
 from controller.api.names import GROUPS_READY
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
-from controller.commands.connections import listed
+from controller.commands.cluster.connections import listed
 from controller.commands.doctor.findings import Findings
 from controller.commands.servers import Servers
-from controller.commands.words import list_names
+from controller.commands.terminal.words import list_names
 from controller.configuration.rules import Rules
 from controller.harness import Object, Resource
 from controller.harness.conditions import find

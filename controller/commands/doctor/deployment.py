@@ -8,7 +8,7 @@ import re
 
 from controller.api import LLDAP_GROUP
 from controller.api.reasons import Reason
-from controller.commands.connections import OperatorDeployment, listed
+from controller.commands.cluster.connections import OperatorDeployment, listed
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.server import OUTAGE
 from controller.configuration.config import Config

@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from controller.commands.connections import OperatorDeployment
-from controller.commands.installers import locate_settings
-from controller.commands.words import SHOWN, counted, list_names, printable
+from controller.commands.cluster.connections import OperatorDeployment
+from controller.commands.cluster.installers import locate_settings
+from controller.commands.terminal.words import SHOWN, counted, list_names, printable
 
 _ORDER = ("WRONG", "ACTION", "unknown", "note", "ok")
 _ALWAYS_SHOWN = frozenset({"lldap", "operator", "the operator's connection"})

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from controller.api import LLDAP_USER
-from controller.commands.connections import OperatorDeployment
+from controller.commands.cluster.connections import OperatorDeployment
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of

@@ -15,14 +15,14 @@ from controller.access.specs import (
 from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
 from controller.api.commands import folder_command
 from controller.api.shared import parse_expiry
-from controller.commands.connections import admins_of
+from controller.commands.appliers.applied import how_to_settle, is_unapplied_lock_out
+from controller.commands.appliers.managers import find_appliers
+from controller.commands.cluster.connections import admins_of
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
-from controller.commands.people.applied import how_to_settle, is_unapplied_lock_out
-from controller.commands.people.users import command_for
-from controller.commands.plan.managers import find_appliers
-from controller.commands.words import list_names, name_or_placeholder
+from controller.commands.refusals import command_for
+from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import is_suspended

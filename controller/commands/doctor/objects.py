@@ -6,17 +6,17 @@ from controller.api.address import describe_undeliverable
 from controller.api.commands import command_line
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
-from controller.commands.connections import is_forbidden, listed
+from controller.commands.checks.marks import marked
+from controller.commands.checks.unixids import ADVICE, describe_shared_ids
+from controller.commands.cluster.connections import is_forbidden, listed
+from controller.commands.cluster.installers import how_to_allow_secrets
+from controller.commands.cluster.rights import may_create_secrets
 from controller.commands.doctor import clusterid, conditions, logins, owners, recyclebin, undone
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.doctor.serverkey import check_server_key
-from controller.commands.installers import how_to_allow_secrets
-from controller.commands.marks import marked
-from controller.commands.rights import may_create_secrets
 from controller.commands.servers import Servers
-from controller.commands.unixids import ADVICE, describe_shared_ids
-from controller.commands.words import list_names
+from controller.commands.terminal.words import list_names
 from controller.configuration.rules import Rules
 from controller.harness import Resource, Service
 from controller.kubernetes.resource import instance_of, service

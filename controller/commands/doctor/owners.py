@@ -7,10 +7,10 @@ from controller.access.privileges import gives_rights
 from controller.api import MARK_ATTRIBUTE
 from controller.api.commands import command_line, folder_command
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
+from controller.commands.checks.marks import invited, words_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.marks import invited, words_of
-from controller.commands.words import list_names, name_or_placeholder
+from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
 from controller.ownership.entries import name_of

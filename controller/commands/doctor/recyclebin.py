@@ -5,11 +5,11 @@ import datetime
 from controller.access.lockout import is_locked_out
 from controller.api import DeletionPolicy, Origin
 from controller.api.commands import FOLDER, command_line, purge_command
+from controller.commands.checks.marks import words_of
+from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.installers import how_to_get_guards
-from controller.commands.marks import words_of
-from controller.commands.words import list_names, name_or_placeholder
+from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.login.record import read_record
 from controller.ownership.binned import (
     Binned,

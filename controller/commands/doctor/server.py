@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
 from controller.api.passwordsecret import SECRET_REFUSED
-from controller.commands.connections import (
+from controller.commands.cluster.connections import (
     OperatorDeployment,
     opaque_clients,
     whole_directory,

@@ -11,8 +11,8 @@ from controller.api.names import RESET_PASSWORD_ANNOTATION, UndoneType
 from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
-from controller.commands.people.users import command_for
-from controller.commands.words import counted, list_names, name_or_placeholder
+from controller.commands.refusals import command_for
+from controller.commands.terminal.words import counted, list_names, name_or_placeholder
 from controller.harness import Resource
 from controller.login.record import ResetResult, password_date, read_record
 from controller.ownership.binned import binned, format_time

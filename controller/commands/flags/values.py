@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from controller.api import Kind
-    from controller.commands.plan.selector import Selector
+    from controller.commands.appliers.selector import Selector
 
 # In kubectl, `plan` and `access`, --output names a format.
 _FORMATS = frozenset({"-", "yaml", "yml", "json", "text", "csv", "markdown", "wide", "name"})
@@ -64,7 +64,7 @@ def folder(text: str) -> "Path":
 
 def selector(text: str) -> "Selector":
     """Parse a label selector."""
-    from controller.commands.plan.selector import parse_selector
+    from controller.commands.appliers.selector import parse_selector
 
     return parse_selector(text)
 
@@ -82,7 +82,7 @@ def kind_and_name(text: str) -> "tuple[Kind, str]":
 
 def object_key(text: str) -> tuple[str, str]:
     """Parse NAMESPACE/NAME."""
-    from controller.commands.migrate.output import OBJECT_NAME
+    from controller.commands.writing.output import OBJECT_NAME
 
     space, _, name = text.partition("/")
     try:

@@ -1,12 +1,12 @@
 """`adopt --add-policies` writes the deletionPolicy into the files that lack one."""
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, PasswordPolicy
-from controller.commands.migrate import policies
-from controller.commands.migrate.existing import Written
-from controller.commands.migrate.output import Folder, OutputError
-from controller.commands.migrate.report import Report
 from controller.commands.reading.variables import variables_in
-from controller.commands.words import counted
+from controller.commands.terminal.words import counted
+from controller.commands.writing import policies
+from controller.commands.writing.existing import Written
+from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.report import Report
 from controller.kubernetes.cache import names_in
 from controller.ownership.entries import is_built_in
 from controller.ownership.mark import Mark, Origin, mark_of

@@ -20,10 +20,10 @@ from controller.commands.migrate.bootstrapfolder import (
     spelling,
     why_unclear,
 )
-from controller.commands.migrate.manifest import LARGEST_OBJECT
-from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.report import Report, group_words
-from controller.commands.words import quoted
+from controller.commands.terminal.words import quoted
+from controller.commands.writing.manifest import LARGEST_OBJECT
+from controller.commands.writing.manifests import Content
+from controller.commands.writing.report import Report, group_words
 from controller.configuration.values import decoded
 from lldap import (
     Attributes,

@@ -9,11 +9,11 @@ from pathlib import Path, PurePosixPath
 from typing import Final
 
 from controller.commands.migrate.jsontext import NotJson, Number, read_json
-from controller.commands.migrate.report import Report
 from controller.commands.reading.documents import Fields, UnreadableError, read_documents
 from controller.commands.reading.files import decode_text, objects_in, read_bytes
 from controller.commands.reading.placeholders import describe_placeholder
-from controller.commands.words import quoted
+from controller.commands.terminal.words import quoted
+from controller.commands.writing.report import Report
 from lldap.names import attribute_key
 
 GROUP_SCHEMAS: Final = "group-schemas"

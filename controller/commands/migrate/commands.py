@@ -1,7 +1,6 @@
 """The commands `adopt`, `export` and `import-bootstrap`: their streams and exit codes."""
 
 import argparse
-import io
 import sys
 from collections import Counter
 from contextlib import suppress
@@ -10,33 +9,30 @@ from functools import cache, partial
 from typing import Final, TextIO
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
-from controller.commands.connections import whole_directory
-from controller.commands.flags.migrate import add_adopt
-from controller.commands.migrate import bootstrap, export, policies
+from controller.commands.cluster.connections import whole_directory
+from controller.commands.exporting.adoption import find_place, read_declared, read_lldap
+from controller.commands.exporting.consequences import note_consequences
+from controller.commands.migrate import bootstrap
 from controller.commands.migrate.addpolicies import add_policies
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
-from controller.commands.migrate.consequences import note_consequences
-from controller.commands.migrate.declared import Declared
-from controller.commands.migrate.existing import Existing
 from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
-from controller.commands.migrate.manifest import KINDS, Manifest
-from controller.commands.migrate.manifests import Content, Place, manifests
-from controller.commands.migrate.merging import Merger
-from controller.commands.migrate.output import Folder, OutputError, print_documents
-from controller.commands.migrate.report import Report
-from controller.commands.output import complain
 from controller.commands.servers import Servers
-from controller.commands.words import counted
+from controller.commands.terminal.output import complain
+from controller.commands.terminal.words import counted
+from controller.commands.writing import policies
+from controller.commands.writing.existing import Existing
+from controller.commands.writing.manifest import KINDS
+from controller.commands.writing.manifests import Content, Place, manifests
+from controller.commands.writing.merging import Merger
+from controller.commands.writing.output import Folder, OutputError, print_documents
+from controller.commands.writing.report import Report
 from controller.configuration.config import (
     ConfigError,
     CredentialsError,
     flag_of,
     mistaken,
-    require_own_namespace,
 )
-from controller.configuration.values import namespace
 from controller.ownership.mark import Invitation
-from informers import ApiFailure
 from lldap import Forbidden, LldapError, LoginRefused, Unsupported
 
 ALL: Final = 0
@@ -44,7 +40,6 @@ PARTLY: Final = 1  # something could not be carried over; the rest was
 MISTAKE: Final = 2
 FAILED: Final = 3  # lldap could not be read, or the files not written
 
-_PLACE: Final = ("lldap_instance", "lldap_virtual_group_namespace")
 _USUAL_OPERATOR_NAMESPACE: Final = "lldap-operator"
 
 
@@ -84,20 +79,6 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
     return PARTLY if report.left_out_count else ALL
 
 
-def adopted_user(
-    servers: Servers, username: str, folder: Folder | None, namespace: str | None
-) -> Manifest | None:
-    """Return the LldapUser that `adopt` would write, if any. Raises ConfigError and LldapError."""
-    add_adopt(parser := argparse.ArgumentParser())
-    given = argparse.Namespace(command="adopt", namespace=namespace)
-    arguments, silent = parser.parse_args(["--", username], given), Report(io.StringIO())
-    existing = folder.existing if folder else Existing()
-    place = _place(arguments, servers, existing)
-    content = _read_lldap(arguments, servers, place, existing, silent)
-    made = manifests(content, place, silent, existing=existing)
-    return next((each for each in made if each.kind == LLDAP_USER.kind), None)
-
-
 def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
     path, config = arguments.output, servers.config
     if not (path and path.is_dir()) or arguments.names or arguments.invite or arguments.namespace:
@@ -115,10 +96,10 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     path, instance = arguments.output, servers.setting("lldap_instance")
     folder = Folder(path, instance, report, dry_run=arguments.dry_run) if path else None
     existing = folder.existing if folder else Existing()
-    place = _place(arguments, servers, existing)
+    place = find_place(arguments, servers, existing)
     if folder is not None and not arguments.dry_run:
         folder.check()
-    read = _read_folder if arguments.command == "import-bootstrap" else _read_lldap
+    read = _read_folder if arguments.command == "import-bootstrap" else read_lldap
     content = read(arguments, servers, place, existing, report)
     if arguments.deletion_policy:
         content = replace(content, deletion_policy=DeletionPolicy(arguments.deletion_policy))
@@ -173,53 +154,8 @@ def _invite_one(arguments: argparse.Namespace, servers: Servers, report: Report)
 
 
 def _inviter(arguments: argparse.Namespace, servers: Servers, report: Report) -> Inviter:
-    declared = cache(partial(_read_declared, servers, report))
+    declared = cache(partial(read_declared, servers, report))
     return Inviter(servers.client, declared, report, dry_run=arguments.dry_run)
-
-
-def _read_declared(servers: Servers, report: Report, *, attributes: bool = False) -> Declared:
-    """List the objects of the cluster. An export can do without them, and says so."""
-    try:
-        if (cluster := servers.cluster).value is not None:
-            return Declared.read(servers.rest, servers.rules, attributes=attributes)
-        why = str(cluster.mistake.mistakes[0] if cluster.mistake else cluster.check())
-    except ConfigError as error:
-        why = str(error.mistakes[0])
-    except ApiFailure as error:
-        why = str(error)
-    report.note(
-        f"the cluster cannot be read ({why}). So every owner that lldap names is taken to exist, "
-        "and every attribute to have no object. Do not apply a new manifest of something that has "
-        "an object: it lacks fields such as expiresAt"
-    )
-    return Declared()
-
-
-def _read_lldap(
-    arguments: argparse.Namespace,
-    servers: Servers,
-    place: Place,
-    existing: Existing,
-    report: Report,
-) -> Content:
-    is_adopt = arguments.command == "adopt"
-    names = arguments.names if is_adopt else ()
-    selection = export.Selection(
-        arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
-    )
-    declared = partial(_read_declared, servers, report, attributes=not arguments.undeclared)
-    content = export.read_content(
-        servers.client,
-        servers.config.lldap_admin_username,
-        selection,
-        place,
-        report,
-        secrets=arguments.secrets,
-        read_declared=declared,
-        undeclared=arguments.undeclared,
-        existing=existing,
-    )
-    return replace(content, has_guards=policies.has_guards(servers.config) if is_adopt else None)
 
 
 def _read_folder(
@@ -240,22 +176,3 @@ def _read_folder(
     content = bootstrap.read_content(folder, own, report, passwords=arguments.passwords)
     existing.match(content.directory)
     return content
-
-
-def _place(arguments: argparse.Namespace, servers: Servers, existing: Existing) -> Place:
-    """Return the instance and the namespaces of the objects. Raises ConfigError."""
-    require_own_namespace(servers.environ, servers.flags)
-    found = servers.settings("pod_namespace", *_PLACE)
-    if arguments.namespace is not None:
-        try:
-            namespace(arguments.namespace)
-        except ValueError as error:
-            raise mistaken("--namespace", str(error)) from None
-    return Place(
-        instance=found["lldap_instance"],
-        namespace=arguments.namespace
-        or existing.usual_namespace()
-        or found["lldap_virtual_group_namespace"],
-        virtual_namespace=found["lldap_virtual_group_namespace"],
-        operator_namespace=found["pod_namespace"],
-    )

@@ -6,11 +6,11 @@ from collections.abc import Callable, Iterable, Sequence
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
-from controller.commands.migrate.declared import Declared
-from controller.commands.migrate.export import why_absent
-from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.report import Report, entry_words
-from controller.commands.words import counted, list_names, quoted
+from controller.commands.exporting.export import why_absent
+from controller.commands.terminal.words import counted, list_names, quoted
+from controller.commands.writing.declared import Declared
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.report import Report, entry_words
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM

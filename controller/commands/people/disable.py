@@ -9,28 +9,26 @@ from controller.access.lockout import is_locked_out
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
-from controller.commands.migrate.commands import adopted_user
-from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.output import OutputError
-from controller.commands.output import complain, say
+from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.managers import application_of
+from controller.commands.exporting.adoption import adopted_user
 from controller.commands.people.accounts import UNREADABLE
-from controller.commands.people.applied import applies_disabled
 from controller.commands.people.files import CHANGE_CAUSE, Files, may_be_skipped
 from controller.commands.people.users import (
     PASSING,
-    Batch,
     NoObjectError,
-    RefusedError,
     Users,
     confirm,
     describe_state,
     reason_of,
-    reporting,
     require_account,
 )
-from controller.commands.plan.managers import application_of
+from controller.commands.refusals import Batch, RefusedError, reporting
 from controller.commands.servers import Servers
-from controller.commands.words import printable
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import printable
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.output import OutputError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.status import PasswordStatus

@@ -6,31 +6,33 @@ from functools import partial
 from controller.api import PasswordPolicy
 from controller.api.names import GROUPS_READY, PasswordState
 from controller.api.reasons import Reason
-from controller.commands.migrate.output import OutputError
-from controller.commands.output import complain, say
-from controller.commands.people.applied import applies_disabled
+from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.managers import application_of
 from controller.commands.people.files import Files
-from controller.commands.people.password import (
+from controller.commands.people.generatedpassword import (
     describe_policy,
     require_unexpired,
     wait_for_password,
 )
-from controller.commands.people.recreate import ask_to_recreate
 from controller.commands.people.users import (
-    Batch,
-    RefusedError,
     Users,
-    command_for,
+    ask_to_recreate,
     describe_state,
-    enable_command,
     is_passing,
     reason_of,
-    reporting,
     require_account,
 )
-from controller.commands.plan.managers import application_of
+from controller.commands.refusals import (
+    Batch,
+    RefusedError,
+    command_for,
+    enable_command,
+    reporting,
+)
 from controller.commands.servers import Servers
-from controller.commands.words import list_names, printable
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import list_names, printable
+from controller.commands.writing.output import OutputError
 from controller.harness import Resource
 from controller.login.status import LOST_GROUPS, PasswordStatus
 from controller.ownership.entries import claim_of

@@ -8,15 +8,15 @@ import sys
 from functools import cache, partial
 from typing import Final
 
-from controller.commands.migrate.existing import Written
-from controller.commands.migrate.output import Folder, OutputError
-from controller.commands.migrate.report import Report
-from controller.commands.output import complain
-from controller.commands.people.applied import applies_disabled
-from controller.commands.plan.managers import application_of
+from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.managers import application_of
 from controller.commands.reading.files import mapping_in
 from controller.commands.servers import Servers
-from controller.commands.words import printable
+from controller.commands.terminal.output import complain
+from controller.commands.terminal.words import printable
+from controller.commands.writing.existing import Written
+from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.report import Report
 from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
 from controller.ownership.binned import format_time

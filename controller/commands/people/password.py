@@ -1,41 +1,18 @@
 """`password` prints a generated password once the operator has tested it."""
 
 import argparse
-import base64
-import datetime
-from typing import Final
 
-from controller.access.specs import has_expired
 from controller.api import PasswordPolicy
-from controller.api.names import RESET_PASSWORD_ANNOTATION, Origin, PasswordState
-from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
-from controller.api.reasons import Reason
-from controller.commands.output import say
+from controller.commands.people.generatedpassword import REPLACED, advise_reset, wait_for_password
 from controller.commands.people.users import (
-    RefusedError,
     Users,
-    command_for,
-    describe_state,
-    enable_command,
-    is_passing,
-    reason_of,
+)
+from controller.commands.refusals import (
+    RefusedError,
     reporting,
-    require_active,
 )
 from controller.commands.servers import Servers
-from controller.harness import Resource
-from controller.kubernetes.client import Kube
-from controller.kubernetes.secrets import Secrets
-from controller.login.record import GENERATING, reset_digest
-from controller.login.resets import UNDONE
-from controller.login.status import PasswordStatus
-from controller.ownership.entries import claim_of
-
-_REPLACED: Final = "has another password than the first one"
-_WHY_NONE: Final = {
-    PasswordState.CHANGED.value: f"{_REPLACED}, whose Secret is gone",
-    PasswordState.INITIAL.value: "has a first password, but its Secret was deleted",
-}
+from controller.commands.terminal.output import say
 
 
 @reporting
@@ -46,105 +23,6 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     password = wait_for_password(servers, users, user)
     is_first = user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE_ONCE
     if is_first and users.accounts.has_replaced_first_password(user):
-        raise RefusedError(_advise_reset(user, _REPLACED))
+        raise RefusedError(advise_reset(user, REPLACED))
     say(password)
     return 0
-
-
-def wait_for_password(servers: Servers, users: Users, user: Resource) -> str:
-    """Return the generated password when it works. Raises RefusedError."""
-    return next(filter(None, (_tested_password(servers, each) for each in users.watch(user))))
-
-
-def require_enabled(user: Resource, now: datetime.datetime) -> None:
-    """Raise RefusedError if the account is to have no password."""
-    require_unexpired(user, now)
-    if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
-        enable = enable_command(user)
-        raise RefusedError(f"{claim_of(user)} is disabled. If that person is back, run {enable}")
-
-
-def require_unexpired(user: Resource, now: datetime.datetime) -> None:
-    """Raise RefusedError after spec.expiresAt. No command guesses how long access should last."""
-    if has_expired(user, now):
-        raise RefusedError(
-            f"{claim_of(user)} is locked out by spec.expiresAt of LldapUser {user.key}. Put a "
-            "later time into its file, apply that, and repeat this command"
-        )
-
-
-def has_own_password(user: Resource) -> bool:
-    """Tell whether the account is older than its object, and never got a password from it."""
-    is_unknown = PasswordStatus(user.recorded).state == PasswordState.UNKNOWN
-    return is_unknown and user.recorded.get("origin") == Origin.ADOPTED
-
-
-def describe_policy(user: Resource) -> str:
-    """Say how the account gets a password under a policy other than GenerateOnce."""
-    policy = user.spec.get("passwordPolicy")
-    secret = f"{user.namespace}/{password_secret_ref(user.raw).get('name')}"
-    match policy:
-        case PasswordPolicy.IGNORE:
-            advice = (
-                "Set a password in lldap's web UI. Or apply passwordPolicy: GenerateOnce, which "
-                f"keeps the present password, and run {command_for('reset-password', user)}"
-            )
-        case PasswordPolicy.GENERATE:
-            advice = f"For a new password, delete Secret {secret}, and restart the application"
-        case _:
-            advice = f"Its password comes from your own Secret {secret}: read or change it there"
-    return f"LldapUser {user.key} has passwordPolicy {policy}. {advice}"
-
-
-def read_secret(servers: Servers, user: Resource) -> Resource | None:
-    """Return the Secret that the user names, if it exists."""
-    rest = servers.rest
-    found = Secrets(rest, Kube(rest)).read(user.namespace, password_secret_ref(user.raw)["name"])
-    return None if found is None else Resource(found)
-
-
-def password_in(secret: Resource | None, user: Resource) -> str:
-    """Return the user's password, or "" if the Secret has none."""
-    data = (secret.raw.get("data") if secret else None) or {}
-    key = password_secret_ref(user.raw).get("key", DEFAULT_KEY)
-    return base64.b64decode(data.get(key, "")).decode(errors="replace")
-
-
-def _why_none(user: Resource, status: PasswordStatus) -> str:
-    why = _WHY_NONE.get(status.state or "", "has no password that the operator made")
-    if UNDONE in describe_state(user):
-        why = "may have the password from before the last reset, which a restore of lldap undid"
-    elif has_own_password(user):
-        return (
-            f"{claim_of(user)} {why}: LldapUser {user.key} adopted an existing account, which "
-            "keeps its password. If you meant a new person, put the former address and groups "
-            "into that file, and give the new person another username"
-        )
-    return _advise_reset(user, why)
-
-
-def _advise_reset(user: Resource, why: str) -> str:
-    return f"{claim_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
-
-
-def _tested_password(servers: Servers, user: Resource) -> str:
-    """Return the password, or "" while the operator may still set or test it."""
-    policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
-    require_enabled(user, servers.clock.now())
-    if policy not in GENERATING:
-        raise RefusedError(describe_policy(user))
-    require_active(user)
-    if is_passing(user):
-        return ""
-    if reason_of(user) != Reason.VERIFIED or status.invalid_date:
-        raise RefusedError(describe_state(user))
-    if policy == PasswordPolicy.GENERATE_ONCE:
-        asked = user.annotations.get(RESET_PASSWORD_ANNOTATION)
-        if asked and reset_digest(asked) != status.observed_reset:
-            return ""
-        if status.state != PasswordState.INITIAL or not status.generated_secret:
-            raise RefusedError(_why_none(user, status))
-    # A Secret is written before its password is set. The status names the version that was tested.
-    secret = read_secret(servers, user)
-    version = secret and {"uid": secret.uid, "resourceVersion": secret.resource_version}
-    return password_in(secret, user) if status.hash and status.secret == version else ""

@@ -2,22 +2,20 @@
 
 import argparse
 
-from controller.api.names import RECREATE_ANNOTATION
 from controller.api.reasons import Reason
 from controller.commands.advice import with_context
-from controller.commands.output import complain, say
 from controller.commands.people.users import (
-    FAILED,
-    RefusedError,
     Users,
+    ask_to_recreate,
     describe_state,
     is_passing,
     reason_of,
-    reporting,
     require_active,
 )
+from controller.commands.refusals import FAILED, RefusedError, reporting
 from controller.commands.servers import Servers
-from controller.commands.words import printable
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import printable
 from controller.harness import Resource, is_ready, ready_of
 from controller.ownership.entries import claim_of
 
@@ -46,12 +44,6 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
             complain(printable(describe_state(user)))
             code = FAILED
     return code
-
-
-def ask_to_recreate(users: Users, user: Resource) -> Resource:
-    """Let the operator create the account that the status names."""
-    annotations = {RECREATE_ANNOTATION: user.recorded["uuid"]}
-    return users.patch(user, {"metadata": {"annotations": annotations}})
 
 
 def _is_answered(user: Resource) -> bool:

@@ -7,8 +7,7 @@ from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
-from controller.commands.output import complain, say
-from controller.commands.people.password import (
+from controller.commands.people.generatedpassword import (
     describe_policy,
     has_own_password,
     password_in,
@@ -18,18 +17,17 @@ from controller.commands.people.password import (
 )
 from controller.commands.people.users import (
     WORKING,
-    RefusedError,
     Users,
-    command_for,
     confirm,
     describe_state,
     is_passing,
     reason_of,
-    reporting,
     require_active,
 )
+from controller.commands.refusals import RefusedError, command_for, reporting
 from controller.commands.servers import Servers
-from controller.commands.words import printable
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import printable
 from controller.harness import Object, Resource
 from controller.kubernetes.secrets import is_generated
 from controller.login.record import SETTING_ONCE, reset_digest

@@ -1,11 +1,9 @@
 """Finds an LldapUser by its username, changes it, and waits for the operator's answer."""
 
-import argparse
-import functools
 import sys
 import threading
-from collections.abc import Callable, Iterable, Iterator
-from typing import Final, TypeVar
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from controller.api import (
     DEFAULT_INSTANCE,
@@ -13,25 +11,27 @@ from controller.api import (
     LLDAP_USER,
     PAUSED_ANNOTATION,
 )
-from controller.api.commands import account_command, folder_command, user_command
+from controller.api.commands import account_command
+from controller.api.names import RECREATE_ANNOTATION
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
-from controller.commands.connections import is_forbidden, pages
-from controller.commands.output import complain
+from controller.commands.cluster.connections import pages
 from controller.commands.people.accounts import Accounts
+from controller.commands.reading.findings import nearest
+from controller.commands.refusals import (
+    RefusedError,
+)
 from controller.commands.servers import Servers
-from controller.commands.validate.findings import nearest
-from controller.commands.words import list_names, name_or_placeholder, printable, quoted
+from controller.commands.terminal.output import complain
+from controller.commands.terminal.words import list_names, printable, quoted
 from controller.harness import Object, Resource, ready_of
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import claim_of
-from informers import ApiFailure, ListWatch, PatchType, StatusError, StatusKind
+from informers import ListWatch, PatchType, StatusError, StatusKind
 from lldap import User
 from lldap.names import user_key
 
-FAILED: Final = 1
-ERROR: Final = 2
 POLL_SECONDS: Final = 0.5
 # Flux removes what kubectl has set, unless it was set under this name. Argo CD keeps it too.
 FIELD_MANAGER: Final = "flux-client-side-apply"
@@ -49,13 +49,6 @@ _WITHOUT_ACCOUNT: Final = frozenset(
     {Reason.CONFLICT, Reason.NOT_ADOPTED, Reason.PROTECTED_ACCOUNT, Reason.HELD_BY_OTHER_INSTANCE}
 )
 
-T = TypeVar("T")
-Main = Callable[[argparse.Namespace, Servers], int]
-
-
-class RefusedError(Exception):
-    """The command cannot do its job. The message says what to do."""
-
 
 class NoObjectError(RefusedError):
     """No LldapUser has the username. `account` is what lldap was seen to have."""
@@ -63,49 +56,6 @@ class NoObjectError(RefusedError):
     def __init__(self, message: str, account: User | None) -> None:
         super().__init__(message)
         self.account = account
-
-
-class Batch:
-    """Goes on with the other accounts when one fails, as kubectl does."""
-
-    code = 0
-
-    def each(self, step: Callable[[T], Resource | None], items: Iterable[T]) -> list[Resource]:
-        """Take a step for each item, report the failures, and return the objects that remain."""
-        results = []
-        for item in items:
-            try:
-                results.append(step(item))
-            except (RefusedError, ApiFailure) as error:
-                self.code = max(self.code, _report(error))
-        return [each for each in results if each is not None]
-
-
-def reporting(main: Main) -> Main:
-    """Turn a command's RefusedError or failed request into a message and an exit code."""
-
-    @functools.wraps(main)
-    def run(arguments: argparse.Namespace, servers: Servers) -> int:
-        try:
-            return main(arguments, servers)
-        except (RefusedError, ApiFailure) as error:
-            return _report(error)
-
-    return run
-
-
-def _report(error: RefusedError | ApiFailure) -> int:
-    if isinstance(error, RefusedError):
-        complain(printable(str(error)))
-        return FAILED
-    advice = "Check with `kubectl version`"
-    if is_forbidden(error):
-        advice = (
-            "Name the object's namespace with -n. You need the ClusterRole "
-            "lldap-operator-help-desk of deploy/plugin-role there"
-        )
-    complain(printable(f"a request to the cluster failed: {error}. {advice}"))
-    return ERROR
 
 
 class Users:
@@ -263,19 +213,6 @@ def describe_state(user: Resource) -> str:
     return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
-def command_for(command: str, *users: Resource) -> str:
-    """Return one of these commands for the account, or for any one of several."""
-    name, instance = name_or_placeholder([*map(claim_of, users)]), instance_of(users[0].raw)
-    if len({each.namespace for each in users}) > 1:
-        return account_command(command, name, instance=instance)
-    return user_command(command, name, users[0].namespace, instance)
-
-
-def enable_command(user: Resource) -> str:
-    """Return the command that ends the lock-out, also in the account's file."""
-    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
-
-
 def require_active(user: Resource) -> None:
     """Raise RefusedError if the operator does not follow the object now."""
     if user.deleting:
@@ -311,3 +248,9 @@ def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:
         answer = sys.stdin.readline()
     if answer.strip().lower() not in {"y", "yes"}:
         raise RefusedError("nothing was changed")
+
+
+def ask_to_recreate(users: Users, user: Resource) -> Resource:
+    """Let the operator create the account that the status names."""
+    annotations = {RECREATE_ANNOTATION: user.recorded["uuid"]}
+    return users.patch(user, {"metadata": {"annotations": annotations}})

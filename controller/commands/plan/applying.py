@@ -11,8 +11,7 @@ from typing import Any, Final
 from controller.api import GROUP, INSTANCE_LABEL, Kind
 from controller.api.names import RECONCILE_AT_ANNOTATION, RESET_PASSWORD_ANNOTATION
 from controller.api.specs import read_object
-from controller.commands.plan.clustercopy import merge_patch
-from controller.commands.plan.managers import (
+from controller.commands.appliers.managers import (
     FLUX,
     Applier,
     Method,
@@ -26,6 +25,7 @@ from controller.commands.plan.managers import (
     owned_entries,
     setting_of,
 )
+from controller.commands.plan.clustercopy import merge_patch
 from controller.commands.reading.files import mapping_in
 from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of

@@ -8,23 +8,23 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import BinaryIO, Final
 
-from controller.commands import colour
 from controller.commands.advice import with_context
-from controller.commands.connections import is_forbidden
-from controller.commands.output import complain, say
+from controller.commands.checks.objects import check_objects
+from controller.commands.checks.secrets import check_secrets
+from controller.commands.cluster.connections import is_forbidden
 from controller.commands.plan.formats import FORMATS, format_errors
 from controller.commands.plan.planning import make_plan
 from controller.commands.plan.pruning import Scope
 from controller.commands.plan.result import Plan
 from controller.commands.plan.simulation import MAX_ROUNDS, UnsettledError
+from controller.commands.reading.arguments import Inputs
+from controller.commands.reading.findings import Findings, Level
+from controller.commands.reading.loading import load_objects
 from controller.commands.servers import Servers
 from controller.commands.sources import BIND_THE_ROLE, Sources, connect_sources
-from controller.commands.validate.arguments import Inputs
-from controller.commands.validate.findings import Findings, Level
-from controller.commands.validate.loading import load_objects
-from controller.commands.validate.objects import check_objects
-from controller.commands.validate.secrets import check_secrets
-from controller.commands.words import printable
+from controller.commands.terminal import colour
+from controller.commands.terminal.output import complain, say
+from controller.commands.terminal.words import printable
 from controller.configuration.config import (
     ConfigError,
     CredentialsError,

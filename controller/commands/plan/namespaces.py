@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from controller.api.reasons import Reason
 from controller.commands.plan.result import Blocked
-from controller.commands.validate.findings import NAME_THE_NAMESPACE, FileObject
-from controller.commands.validate.loading import KINDS_BY_NAME
+from controller.commands.reading.findings import NAME_THE_NAMESPACE, FileObject
+from controller.commands.reading.loading import KINDS_BY_NAME
 from controller.harness import Resource
 from controller.kubernetes.cache import targets_of
 from controller.reconcilers.common.publisher import list_names

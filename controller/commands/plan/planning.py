@@ -9,21 +9,21 @@ from controller.access.specs import inherited_lock_out
 from controller.api import KINDS, LLDAP_USER
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
-from controller.commands.installers import how_to_allow_secrets, locate_settings
-from controller.commands.people.applied import how_to_settle
+from controller.commands.appliers.applied import how_to_settle
+from controller.commands.checks.unixids import ADVICE, describe_shared_ids
+from controller.commands.cluster.installers import how_to_allow_secrets, locate_settings
 from controller.commands.plan.lldapdiff import HELD, diff_lldap
 from controller.commands.plan.losses import add_deleted_secrets, mark_last_admins
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
 from controller.commands.plan.pruning import Scope
 from controller.commands.plan.result import Action, Entry, Plan, PossibleDeletion
-from controller.commands.plan.simulation import PlanClock, Simulation
+from controller.commands.plan.simulation import Simulation
 from controller.commands.plan.staging import Staging
 from controller.commands.plan.stuck import find_recovered, refusals_to_retry, without_stuck
-from controller.commands.sources import Sources
-from controller.commands.unixids import ADVICE, describe_shared_ids
-from controller.commands.validate.findings import Findings
-from controller.commands.validate.loading import Loaded
+from controller.commands.reading.findings import Findings
+from controller.commands.reading.loading import Loaded
+from controller.commands.sources import PlanClock, Sources
 from controller.harness import Resource
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names

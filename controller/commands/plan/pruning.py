@@ -7,17 +7,17 @@ from typing import Final
 
 from controller.access.generated import is_generated
 from controller.api import BUILT_IN_ANNOTATION, LLDAP_MEMBERSHIP
-from controller.commands.plan.managers import (
+from controller.commands.appliers.managers import (
     FLUX,
     TOOL_LABELS,
     application_of,
     find_appliers,
     is_protected_from_pruning,
 )
-from controller.commands.plan.selector import Selector
+from controller.commands.appliers.selector import Selector
 from controller.commands.reading.files import mapping_in
+from controller.commands.reading.kustomizations import Unapplied
 from controller.commands.reading.variables import variables_in
-from controller.commands.validate.kustomizations import Unapplied
 from controller.harness import Object, Resource
 from controller.reconcilers.common.publisher import list_names
 

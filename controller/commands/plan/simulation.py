@@ -1,19 +1,16 @@
 """Runs the operator on the copies, in this thread and on a clock of its own."""
 
-import datetime
 import random
-import threading
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from controller.access.declarations import RESTORE_SECONDS
 from controller.access.specs import included_groups, is_exact, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
 from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
-from controller.commands.sources import Sources
+from controller.commands.sources import PlanClock, Sources
 from controller.harness import EventType, Object, Resource, ready_of
 from controller.kubernetes.cache import metadata_only, stub_foreign
 from controller.operator import Operator, Parts
@@ -37,26 +34,6 @@ _TOLD: Final = frozenset(EventReason) - {
 
 class UnsettledError(Exception):
     """The operator finds more and more to do."""
-
-
-class PlanClock:
-    """Moves only when it is told to. The time of day stops after the operator's minute of grace."""
-
-    def __init__(self, start: datetime.datetime) -> None:
-        self._start = start
-        self.seconds = 0.0
-
-    def monotonic(self) -> float:
-        """Return the seconds since the start of the simulation."""
-        return self.seconds
-
-    def now(self) -> datetime.datetime:
-        """Return the simulated time of day."""
-        return self._start + datetime.timedelta(seconds=min(self.seconds, RESTORE_SECONDS + 1))
-
-    def wait(self, _condition: threading.Condition, timeout: float | None) -> None:
-        """Move the clock instead of waiting."""
-        self.seconds += timeout or 0.0
 
 
 class _Warnings(EventRecorder):

@@ -6,16 +6,16 @@ from dataclasses import replace
 from urllib.parse import quote
 
 from controller.api import LLDAP_USER, InvalidSpec
-from controller.commands.connections import listed
-from controller.commands.people.applied import how_to_settle
+from controller.commands.appliers.applied import how_to_settle
+from controller.commands.appliers.managers import is_left_alone_by_flux
+from controller.commands.cluster.connections import listed
 from controller.commands.plan.applying import Applied, apply_manifest, refused_changes
-from controller.commands.plan.managers import is_left_alone_by_flux
 from controller.commands.plan.namespaces import AssumedNamespace
 from controller.commands.plan.pruning import Pruning, Scope, is_from_a_manifest
 from controller.commands.plan.secrets import StagedSecrets
 from controller.commands.plan.substitution import is_identified, may_stand_for, without_variables
-from controller.commands.validate.findings import NAME_THE_NAMESPACE, FileObject, Findings
-from controller.commands.validate.loading import KINDS_BY_NAME, Loaded
+from controller.commands.reading.findings import NAME_THE_NAMESPACE, FileObject, Findings
+from controller.commands.reading.loading import KINDS_BY_NAME, Loaded
 from controller.configuration.rules import Rules
 from controller.harness import Object, Resource
 from controller.kubernetes.cache import stub_foreign

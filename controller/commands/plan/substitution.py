@@ -6,10 +6,10 @@ A field with a variable keeps the value that the cluster has. A new object does 
 from typing import Any, Final
 
 from controller.api import INSTANCE_LABEL
-from controller.commands.plan.managers import entry_key
+from controller.commands.appliers.managers import entry_key
 from controller.commands.reading.files import mapping_in
+from controller.commands.reading.findings import FileObject
 from controller.commands.reading.variables import find_variables, may_become, variables_in
-from controller.commands.validate.findings import FileObject
 from controller.harness import Object, Resource
 
 # If the present value of one of these does not fit the text, the field changes whatever the

@@ -10,8 +10,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from controller.api import DEFAULT_INSTANCE
-from controller.commands.connections import OperatorDeployment
-from controller.commands.installers import find_installer
+from controller.commands.cluster.connections import OperatorDeployment
+from controller.commands.cluster.installers import find_installer
 from controller.commands.plugin.container import Container
 from controller.commands.plugin.reader import DiscoveryError, NotAllowedError, Reader
 from controller.configuration.values import unwrapped

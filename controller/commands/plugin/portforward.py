@@ -10,10 +10,10 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from ipaddress import ip_address
 
-from controller.commands.connections import OperatorDeployment
+from controller.commands.cluster.connections import OperatorDeployment
+from controller.commands.cluster.rights import Right, is_caller_allowed
 from controller.commands.plugin.reader import NotAllowedError, Reader
-from controller.commands.rights import Right, is_caller_allowed
-from controller.commands.words import printable
+from controller.commands.terminal.words import printable
 from informers import ApiFailure
 
 LOOPBACK = "127.0.0.1"

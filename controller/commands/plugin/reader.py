@@ -2,9 +2,9 @@
 
 from urllib.parse import quote
 
-from controller.commands.connections import pages
-from controller.commands.rights import Right
-from controller.commands.words import printable
+from controller.commands.cluster.connections import pages
+from controller.commands.cluster.rights import Right
+from controller.commands.terminal.words import printable
 from controller.configuration.config import ConfigError
 from controller.configuration.contradictions import Mistake
 from informers import ApiFailure, ListWatch, Object, RestClient, StatusError, StatusKind

@@ -1,1 +1,1 @@
-"""Manifests as people save them: files, YAML and JSON, and what templates leave in them."""
+"""Reads manifests as people save them, from files, folders and Kustomize."""

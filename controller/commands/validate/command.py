@@ -7,15 +7,15 @@ from collections.abc import Callable, Mapping
 from typing import BinaryIO
 
 from controller.api import INSTANCE_LABEL
-from controller.commands.output import say
+from controller.commands.checks.objects import check_objects
+from controller.commands.checks.secrets import check_secrets
+from controller.commands.reading.arguments import Inputs
+from controller.commands.reading.findings import Findings, Level
+from controller.commands.reading.loading import load_objects
 from controller.commands.servers import Servers
-from controller.commands.validate.arguments import Inputs
-from controller.commands.validate.findings import Findings, Level
-from controller.commands.validate.loading import load_objects
-from controller.commands.validate.objects import check_objects
+from controller.commands.terminal.output import say
+from controller.commands.terminal.words import counted
 from controller.commands.validate.references import References
-from controller.commands.validate.secrets import check_secrets
-from controller.commands.words import counted
 from controller.configuration.config import load_some
 from controller.kubernetes.resource import instance_of
 

@@ -21,10 +21,10 @@ from controller.api import (
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
+from controller.commands.checks.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
+from controller.commands.reading.findings import FileObject, Findings
 from controller.commands.reading.variables import may_become
-from controller.commands.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
-from controller.commands.validate.findings import FileObject, Findings
-from controller.commands.words import quoted
+from controller.commands.terminal.words import quoted
 from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import instance_of

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from controller.commands.migrate.commands import adopted_user
-from controller.commands.migrate.output import Folder, OutputError
-from controller.commands.migrate.report import Report
+from controller.commands.exporting.adoption import adopted_user
+from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.report import Report
 from controller.harness import Resource
 from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory, mark

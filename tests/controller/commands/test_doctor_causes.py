@@ -239,7 +239,7 @@ def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monk
         return status_answer(403, "Forbidden") if is_refused else None
 
     bed.api_transport.before = refuse
-    monkeypatch.setattr("controller.commands.rights.is_allowed", lambda *_: False)
+    monkeypatch.setattr("controller.commands.cluster.rights.is_allowed", lambda *_: False)
     planning.apply(bed, files)
     (found,) = doctor(bed)
     assert re.search("^WRONG .* in apps, auth.*\n.*LldapUser apps/b, LldapUser auth/a", found)

@@ -5,7 +5,7 @@ from collections import Counter
 import pytest
 
 from controller.api.names import OPERATOR_ATTRIBUTES
-from controller.commands.migrate.manifests import Place
+from controller.commands.writing.manifests import Place
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
 from tests.support.beds import BesideBed

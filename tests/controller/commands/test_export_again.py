@@ -6,8 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from controller.api import API_VERSION
-from controller.commands.migrate.editing import edit_document
 from controller.commands.reading.documents import read_documents
+from controller.commands.writing.editing import edit_document
 from sandbox.lldap.http import LldapServer
 from tests.controller.commands.test_bootstrap import command
 from tests.controller.commands.test_export_command import exported

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from controller.commands.migrate.manifest import Manifest
-from controller.commands.migrate.manifests import Content
-from controller.commands.migrate.output import Folder, OutputError, print_documents
-from controller.commands.migrate.report import Report
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.manifests import Content
+from controller.commands.writing.output import Folder, OutputError, print_documents
+from controller.commands.writing.report import Report
 from lldap import Directory, Schema
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed

@@ -7,9 +7,9 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from controller.commands.migrate.manifest import document
-from controller.commands.migrate.objectnames import ObjectNames
-from controller.commands.words import quoted
+from controller.commands.terminal.words import quoted
+from controller.commands.writing.manifest import document
+from controller.commands.writing.objectnames import ObjectNames
 
 SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 

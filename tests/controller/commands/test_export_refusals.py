@@ -6,8 +6,8 @@ from collections import Counter
 import pytest
 
 from controller.api import MARK_ATTRIBUTE
-from controller.commands.migrate import export
-from controller.commands.migrate.manifest import LARGEST_OBJECT
+from controller.commands.exporting import export
+from controller.commands.writing.manifest import LARGEST_OBJECT
 from lldap import AttributeSchema, AttributeType, NotAdmin, Target
 from lldap.models import LARGE_VALUE
 from tests.support.bed import Bed

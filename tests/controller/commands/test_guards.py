@@ -4,7 +4,7 @@ import pytest
 
 from controller.access.lockout import count_pending_lock_outs
 from controller.api import PAUSED_ANNOTATION
-from controller.commands.connections import OperatorDeployment
+from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.objects import ObjectChecks

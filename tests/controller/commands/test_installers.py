@@ -5,7 +5,7 @@ import re
 import pytest
 import yaml
 
-from controller.commands.installers import CHART_VALUES, how_to_set, locate_settings
+from controller.commands.cluster.installers import CHART_VALUES, how_to_set, locate_settings
 from controller.commands.plugin.discovery import find_operator
 from tests.controller.commands.plugin.installs import Cluster
 from tests.support.helm import render

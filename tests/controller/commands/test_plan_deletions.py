@@ -5,8 +5,8 @@ import subprocess
 import pytest
 import yaml
 
+from controller.commands.appliers.managers import FLUX
 from controller.commands.plan.formats import as_markdown
-from controller.commands.plan.managers import FLUX
 from controller.commands.plan.result import Action, Blocked, Entry, Plan, PossibleDeletion
 from tests.support import appliers
 from tests.support.docpages import DOCS

@@ -5,8 +5,8 @@ import argparse
 import pytest
 
 from controller.api import PAUSED_ANNOTATION
-from controller.commands.plan.managers import FLUX
-from controller.commands.plan.selector import parse_selector
+from controller.commands.appliers.managers import FLUX
+from controller.commands.appliers.selector import parse_selector
 from tests.support import appliers
 from tests.support.envtest import admin_of
 from tests.support.kustomize import KUBECTL, NO_KUBECTL

@@ -3,8 +3,8 @@
 import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, UNTOUCHED
-from controller.commands import connections
 from controller.commands import release as command
+from controller.commands.cluster import connections
 from informers import StatusError
 from sandbox.lldap.faults import on, refuse
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed

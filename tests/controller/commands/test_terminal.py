@@ -4,8 +4,8 @@ import io
 
 import pytest
 
-from controller.commands import colour
-from controller.commands.progress import Progress
+from controller.commands.terminal import colour
+from controller.commands.terminal.progress import Progress
 from tests.support.clock import FakeClock
 
 

@@ -9,10 +9,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from controller.api import KINDS
+from controller.commands.reading.arguments import Inputs
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
-from controller.commands.validate.arguments import Inputs
-from controller.commands.validate.findings import Findings
-from controller.commands.validate.loading import load_objects
+from controller.commands.reading.findings import Findings
+from controller.commands.reading.loading import load_objects
 from tests.controller.api.test_api_specs import json as any_value
 from tests.controller.api.test_api_specs import nearly
 from tests.support.manifestfiles import group, manifest, stream_of, user, validate

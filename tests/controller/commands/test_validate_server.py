@@ -7,10 +7,10 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
-from controller.commands.validate.arguments import Inputs
-from controller.commands.validate.findings import Findings
-from controller.commands.validate.loading import load_objects
-from controller.commands.validate.objects import check_objects
+from controller.commands.checks.objects import check_objects
+from controller.commands.reading.arguments import Inputs
+from controller.commands.reading.findings import Findings
+from controller.commands.reading.loading import load_objects
 from tests.controller.api.test_crds import ACCEPTED, REFUSED, each
 from tests.controller.crd_samples import SPECS, changed
 from tests.support.appliers import run

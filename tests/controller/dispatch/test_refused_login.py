@@ -2,7 +2,7 @@
 
 import pytest
 
-from controller.commands.connections import AdminCredentials
+from controller.commands.cluster.connections import AdminCredentials
 from lldap import Session
 from tests.support.accounts import LOGIN, calls_of
 from tests.support.bed import Bed

@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 import pytest
 
-from controller.commands.connections import own_credentials
+from controller.commands.cluster.connections import own_credentials
 from controller.configuration.config import load
 from controller.configuration.values import LogFormat, LogLevel
 from controller.kubernetes.resource import Resource

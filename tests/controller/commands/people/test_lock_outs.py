@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from controller.api import PAUSED_ANNOTATION
-from controller.commands.people.applied import is_unapplied_lock_out
+from controller.commands.appliers.applied import is_unapplied_lock_out
 from controller.harness import Resource
 from sandbox.lldap.faults import refuse
 from tests.controller.commands.people.home import Home

@@ -69,7 +69,9 @@ def laptop(tmp_path, capsys, monkeypatch):
         monkeypatch.setenv("KUBECONFIG", laptop.write_kubeconfig(api))
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
         monkeypatch.setattr("controller.commands.servers.Reader", laptop.cluster.reader)
-        monkeypatch.setattr("controller.commands.connections.Argon2", lambda _: laptop.bed.stretch)
+        monkeypatch.setattr(
+            "controller.commands.cluster.connections.Argon2", lambda _: laptop.bed.stretch
+        )
         laptop.lldap_url = lldap.url
         yield laptop
 

@@ -1,0 +1,1 @@
+"""Finds out which tool applies an object, and what that tool has applied."""

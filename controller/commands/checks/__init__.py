@@ -1,0 +1,1 @@
+"""Checks of objects and of lldap that several commands make."""

@@ -1,0 +1,1 @@
+"""Connections to the servers, and the permissions and installer of the operator."""

@@ -1,0 +1,95 @@
+"""Says where a setting goes, for the installer of the operator that a command has found."""
+
+import re
+from typing import Final
+
+from controller.commands.cluster.connections import Installer, OperatorDeployment
+from controller.configuration.config import VARIABLES
+from informers import Object
+
+_PAGE: Final = "docs/run/settings.md"
+_RAW_SETUP: Final = "deploy/install-one-admin.yaml"
+_GENERATED_NAME: Final = re.compile(r"-config(-.+)?-[a-z0-9]{10}$")
+CHART_VALUES: Final = {
+    "LLDAP_URL": "lldap.url",
+    "LLDAP_ADMIN_USERNAME": "lldap.username",
+    "LLDAP_CA_FILE": "lldap.ca",
+    "LLDAP_INSTANCE": "instance",
+    "LLDAP_CLUSTER_ID": "clusterId",
+    "WATCH_NAMESPACES": "watchNamespaces",
+    "LLDAP_VIRTUAL_GROUP_NAMESPACE": "virtualGroupNamespace",
+    "LLDAP_LDAP_URL": "generatedPasswords.ldapUrl",
+    "LLDAP_BASE_DN": "generatedPasswords.baseDn",
+}
+
+
+def find_installer(deployment: Object) -> Installer:
+    """Tell the installer by Helm's label, or by the hash that Kustomize adds to a ConfigMap."""
+    labels = deployment["metadata"].get("labels") or {}
+    if labels.get("app.kubernetes.io/managed-by") == "Helm":
+        return Installer.HELM
+    containers = deployment["spec"]["template"]["spec"]["containers"]
+    sources = (each.get("configMapRef", {}) for c in containers for each in c.get("envFrom", ()))
+    is_generated = any(_GENERATED_NAME.search(each.get("name", "")) for each in sources)
+    return Installer.KUSTOMIZE if is_generated else Installer.MANIFEST
+
+
+def how_to_set(operator: OperatorDeployment | None, **settings: str) -> str:
+    """Give the lines to paste, with their place and the step that makes them count."""
+    pairs = settings.items()
+    if operator is None:
+        return f"set {' and '.join(map('='.join, pairs))} ({_PAGE} says where)"
+    if operator.installer is Installer.HELM:
+        paths = ((*_chart_value(name).rpartition(".")[::2], value) for name, value in pairs)
+        lines = [f'`{k}: "{v}"`' + (above and f" under `{above}`") for above, k, v in paths]
+        return f"in values.yaml, write {', and '.join(lines)}. Then upgrade the Helm release"
+    form = "`- {}={}`" if operator.installer is Installer.KUSTOMIZE else '`{}: "{}"`'
+    return f"write {' and '.join(form.format(*each) for each in pairs)} {_place(operator)}"
+
+
+def how_to_replace(operator: OperatorDeployment | None, cluster: str) -> str:
+    """Say how a rebuilt cluster gets what its predecessor owned."""
+    return f"If this cluster replaces that one, {how_to_set(operator, LLDAP_CLUSTER_ID=cluster)}"
+
+
+def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
+    """Say where the settings go that a message names, unless it says so itself."""
+    # The installers mount the passwords and keys, and the kubeconfig is the user's own.
+    words = dict.fromkeys(re.findall(r"\b[A-Z]+_[A-Z_]+\b", message))
+    names = [each for each in words if each.lower() in VARIABLES and "PASSWORD" not in each]
+    if not names or operator is None or operator.installer.value in message:
+        return ""
+    if operator.installer is Installer.HELM:
+        return "in values.yaml, " + ", ".join(f"{n} is `{_chart_value(n)}`" for n in names)
+    return f"to change {' or '.join(names)}, write it {_place(operator)}"
+
+
+def how_to_allow_secrets(operator: OperatorDeployment | None) -> str:
+    """Say how the operator gets the permission to write Secrets."""
+    component = "deploy/components/generated-passwords"
+    return _choose(operator, "`generatedPasswords.enabled` to true", f"the component {component}")
+
+
+def how_to_get_guards(operator: OperatorDeployment | None) -> str:
+    """Say how to get the setup for one admin."""
+    return _choose(operator, "`setup: one-admin`", "the base deploy/setups/one-admin")
+
+
+def _choose(operator: OperatorDeployment | None, value: str, folder: str) -> str:
+    ways = {
+        Installer.HELM: f"set {value} in values.yaml",
+        Installer.KUSTOMIZE: f"use {folder} in kustomization.yaml",
+        Installer.MANIFEST: f"use {_RAW_SETUP} as the operator's manifest, with your cluster id",
+    }
+    return f"{ways[operator.installer] if operator else ', or '.join(ways.values())}: see {_PAGE}"
+
+
+def _chart_value(name: str) -> str:
+    return CHART_VALUES.get(name, f"settings.{name}")
+
+
+def _place(operator: OperatorDeployment) -> str:
+    if operator.installer is Installer.KUSTOMIZE:
+        return "under `literals` in kustomization.yaml, and apply that"
+    restart = f"kubectl -n {operator.namespace} rollout restart deployment/{operator.name}"
+    return f"into the ConfigMap of the operator's manifest, apply that, and run `{restart}`"

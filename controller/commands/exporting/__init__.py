@@ -1,0 +1,1 @@
+"""Reads from a live lldap what is to become manifests."""

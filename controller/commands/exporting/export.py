@@ -1,0 +1,326 @@
+"""Reads from a live lldap what `lldap-operator export` writes manifests for."""
+
+import glob
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from fnmatch import fnmatchcase
+from itertools import count
+from typing import Final, TypeVar
+
+from controller.access.grants import Source, parse_record, stored_values
+from controller.access.specs import has_disabled_address
+from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
+from controller.commands.cluster.connections import whole_directory
+from controller.commands.exporting.fitting import Fitting
+from controller.commands.terminal.words import quoted
+from controller.commands.writing.declared import Declared
+from controller.commands.writing.existing import Existing
+from controller.commands.writing.manifest import LARGEST_OBJECT
+from controller.commands.writing.manifests import Content, Place
+from controller.commands.writing.profile import editable_attributes
+from controller.commands.writing.report import Report, entry_words, user_words
+from controller.ownership.binned import binned, describe_binned, describe_stay
+from controller.ownership.entries import Entry, name_of
+from lldap import (
+    Attributes,
+    AttributeSchema,
+    Client,
+    Directory,
+    GroupWithMembers,
+    InvalidValue,
+    NotFound,
+    Schema,
+    Target,
+    User,
+)
+from lldap.models import Digest, digested
+from lldap.names import attribute_key, group_key, user_key
+from lldap.values import parse
+
+TOLD_EVERY: Final = 500
+
+_Model = TypeVar("_Model", User, GroupWithMembers)
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """Selects by patterns such as `team-*`, which ignore letter case.
+
+    With patterns for users alone, the groups that they are in belong; for groups alone, their
+    members; of attributes, those in which what is selected has a value. `access_only` leaves out
+    people's profiles, and leavers whom no pattern for users selects.
+    """
+
+    users: Sequence[str] = ()
+    groups: Sequence[str] = ()
+    attributes: Sequence[str] = ()
+    access_only: bool = False
+    names: Sequence[str] = ()
+    """Exact names of users, who come with their groups, and of groups, which come alone."""
+
+
+def read_content(
+    client: Client,
+    own_user: str,
+    selection: Selection,
+    place: Place,
+    report: Report,
+    *,
+    secrets: bool,
+    read_declared: Callable[[], Declared] = Declared,
+    undeclared: bool = False,
+    existing: Existing | None = None,
+) -> Content:
+    """Read the selected part of lldap. Each picture or long text takes one more request.
+
+    `secrets`: each user gets a Secret to fill in. With `undeclared`, what has an object is left
+    out. Raises NotAdmin if `own_user` may not see everything, and what `client` raises.
+    """
+    directory, own = whole_directory(client, own_user), user_key(own_user)
+    # The objects are listed after lldap, or an owner that has just come would seem to be gone.
+    has_operator = MARK_ATTRIBUTE in directory.schema.user
+    declared = read_declared() if undeclared or has_operator else Declared()
+    existing = existing or Existing()
+    existing.match(directory)
+    fitting = Fitting(directory, declared, place, report, existing, undeclared=undeclared)
+    report.note(
+        f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
+        "object manages, and left out"
+    )
+    directory = replace(directory, users=[each for each in directory.users if each.id != own])
+    names = {str(group.id): group.display_name for group in directory.groups}
+    directory = fitting.without_declared_users(_selected(directory, selection, report))
+    keep = bool(selection.users or selection.names) or not selection.access_only
+    directory = fitting.without_leavers(directory, keep=keep)
+    if selection.access_only:  # No picture is read then, or reported as too large.
+        editable = editable_attributes(directory.schema)
+        directory = replace(directory, users=[_without(each, editable) for each in directory.users])
+    directory = _whole(directory, selection, client, report)
+    directory, includes = _without_included_members(directory, names, report)
+    content = Content(
+        directory=_with_attributes(directory, selection, report),
+        passwords={user.id: b"" for user in directory.users} if secrets else {},
+        disabled=_disabled_users(directory, existing, declared, report),
+        access_only=selection.access_only,
+        includes=includes,
+    )
+    return fitting.fit(content)
+
+
+# --- what the operator has done -----------------------------------------------------------------
+
+
+def _without_recycle_bin(directory: Directory, report: Report) -> Directory:
+    """Leave out what is in the recycle bin, which a manifest would restore."""
+    entries: list[Entry] = [*directory.users, *directory.groups]
+    found = {each.uuid: (each, state) for each in entries if (state := binned(each))}
+    for entry, state in found.values():
+        report.note(f"{describe_binned(entry, state)} is in the recycle bin, and left out")
+    return replace(
+        directory,
+        users=[each for each in directory.users if each.uuid not in found],
+        groups=[each for each in directory.groups if each.uuid not in found],
+    )
+
+
+def _disabled_users(
+    directory: Directory, existing: Existing, declared: Declared, report: Report
+) -> set[str]:
+    disabled = {user.id: user for user in directory.users if has_disabled_address(user)}
+    for key, user in sorted(disabled.items()):
+        if not (existing.find_entry(user) or declared.owner(user)):
+            report.note(
+                f"{user_words(key)} is disabled, so lldap has neither its address nor its groups: "
+                "check them against its LldapUser or its former manifest"
+            )
+    return set(disabled)
+
+
+def _without_included_members(
+    directory: Directory, names: Mapping[str, str], report: Report
+) -> tuple[Directory, dict[str, set[str]]]:
+    """Leave out the members that came by includeGroups, and return the groups they came through.
+
+    As memberships of their own they would outlast their reason. `names` are by the groups' ids.
+    """
+    included: dict[str, set[str]] = defaultdict(set)  # Both are by the group's uuid.
+    through: dict[str, set[str]] = defaultdict(set)
+    for user in directory.users:
+        for reasons in parse_record(stored_values(user)).reasons.values():
+            if all(each.source is Source.INCLUDE for each in reasons):
+                included[reasons[0].group_uuid].add(user.id)
+                through[reasons[0].group_uuid] |= {names.get(r.by, r.name) for r in reasons}
+    if through:
+        report.note("includeGroups names only the groups through which somebody is a member now")
+    groups = [each.with_members(each.members - included[each.uuid]) for each in directory.groups]
+    includes = {group_key(each.display_name): through[each.uuid] for each in groups}
+    return replace(directory, groups=groups), includes
+
+
+# --- selection ----------------------------------------------------------------------------------
+
+
+def _selected(directory: Directory, selection: Selection, report: Report) -> Directory:
+    whole, directory = directory, _without_recycle_bin(directory, report)
+    ids = {user.id for user in directory.users}
+    by_name = {group_key(group.display_name): group for group in directory.groups}
+    users = _matching("user", ids, map(user_key, selection.users), report, whole.users)
+    groups = _matching("group", by_name, map(group_key, selection.groups), report, whole.groups)
+    if selection.names:
+        keys = (user_key(e) if user_key(e) in ids else group_key(e) for e in selection.names)
+        entries: list[Entry] = [*whole.users, *whole.groups]
+        named = _matching("name", {*ids, *by_name}, map(glob.escape, keys), report, entries)
+        users &= named
+        groups = {name for name, group in by_name.items() if name in named or group.members & users}
+    elif selection.users and not selection.groups:
+        groups = {name for name, group in by_name.items() if group.members & users}
+    elif selection.groups and not selection.users:
+        users = {user for name in groups for user in by_name[name].members}
+    return replace(
+        directory,
+        users=[user for user in directory.users if user.id in users],
+        groups=[group for name, group in by_name.items() if name in groups],
+    )
+
+
+def _matching(
+    kind: str,
+    names: Collection[str],
+    patterns: Iterable[str],
+    report: Report,
+    entries: Sequence[Entry] = (),
+) -> set[str]:
+    wanted = list(patterns)
+    found = set() if wanted else set(names)
+    for pattern in wanted:
+        matching = {name for name in names if fnmatchcase(name, pattern)}
+        if not matching:
+            report.left_out(f"{kind} {quoted(pattern)}", why_absent(pattern, entries))
+        found |= matching
+    return found
+
+
+def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
+    """Say why nothing has a name: it is misspelt, or its entry is in the recycle bin."""
+    for entry in entries:
+        state = binned(entry)
+        if state and any(fnmatchcase(e, pattern) for e in (name_of(entry), group_key(state.name))):
+            return f"{describe_stay(entry, state)}: apply its former manifest to restore it"
+    return "lldap has none of this name: correct it"
+
+
+# --- values -------------------------------------------------------------------------------------
+
+
+def _without(user: User, names: Collection[str]) -> User:
+    return replace(user, attributes={k: v for k, v in user.attributes.items() if k not in names})
+
+
+def _whole(directory: Directory, selection: Selection, client: Client, report: Report) -> Directory:
+    """Replace the digests of large values by the values, which are read one entry at a time.
+
+    Those that will not be written stay digests: pictures would fill the memory.
+    """
+    reads = count(1)
+    patterns = [*map(attribute_key, selection.attributes or ["*"]), *OPERATOR_ATTRIBUTES]
+
+    def is_needed(name: str, value: Sequence[str]) -> bool:
+        return _size(value) <= LARGEST_OBJECT and any(fnmatchcase(name, each) for each in patterns)
+
+    def without_unneeded(each: _Model) -> _Model:
+        if selection.access_only and isinstance(each, User):
+            each = _without(each, editable_attributes(directory.schema))
+        needed = {name: value for name, value in each.attributes.items() if is_needed(name, value)}
+        return replace(each, attributes={**digested(each.attributes), **needed})
+
+    def completed(
+        found: Iterable[_Model], read: Callable[[_Model], _Model], words: Callable[[_Model], str]
+    ) -> Iterator[_Model]:
+        for each in found:
+            if not any(
+                Digest in map(type, value) and is_needed(name, value)
+                for name, value in each.attributes.items()
+            ):
+                yield each
+                continue
+            if (number := next(reads)) % TOLD_EVERY == 0:  # thousands take minutes
+                report.say(f"accounts and groups with pictures or long texts read: {number}")
+            try:
+                yield without_unneeded(read(each))
+            except NotFound:
+                report.note(f"{words(each)} was deleted in lldap meanwhile")
+
+    users = completed(directory.users, lambda each: client.user(each.id), entry_words)
+    groups = completed(directory.groups, lambda each: client.group(each.id), entry_words)
+    return replace(directory, users=list(users), groups=list(groups))
+
+
+def _size(value: Sequence[str]) -> int:
+    return sum(text.size if isinstance(text, Digest) else len(text) for text in value)
+
+
+def _with_attributes(directory: Directory, selection: Selection, report: Report) -> Directory:
+    """Keep only the attributes that are selected and that objects can declare."""
+    schema = _only(directory.schema, _is_declarable)
+    names = {*schema.user, *schema.group}
+    names = _matching("attribute", names, map(attribute_key, selection.attributes), report)
+    schema = _only(schema, lambda attribute: attribute.name in names)
+    users = [
+        replace(each, attributes=_declarable(each, schema.user, report)) for each in directory.users
+    ]
+    groups = [
+        replace(each, attributes=_declarable(each, schema.group, report))
+        for each in directory.groups
+    ]
+    if (selection.users or selection.groups or selection.names) and not selection.attributes:
+        used = {name for user in users for name in user.attributes}
+        used |= {name for group in groups for name in group.attributes}
+        schema = _only(schema, lambda attribute: attribute.name in used)
+    return Directory(users, groups, schema)
+
+
+def _only(schema: Schema, keep: Callable[[AttributeSchema], bool]) -> Schema:
+    user, group = (
+        {name: attribute for name, attribute in schema.of(target).items() if keep(attribute)}
+        for target in (Target.USER, Target.GROUP)
+    )
+    return Schema(user, group)
+
+
+def _is_declarable(attribute: AttributeSchema) -> bool:
+    """Tell whether it belongs in spec.attributes. Other built-in attributes have fields."""
+    return attribute.name == "avatar" or not (
+        attribute.is_hardcoded or attribute.name in OPERATOR_ATTRIBUTES
+    )
+
+
+def _declarable(
+    of: User | GroupWithMembers, schemas: Mapping[str, AttributeSchema], report: Report
+) -> Attributes:
+    """Return the values that an object can declare without changing them.
+
+    lldap holds values that it would not take: older versions and other tools wrote them. And it
+    holds empty texts that count as none, such as the picture of everybody whom bootstrap.sh created
+    without one: nothing is lost with those.
+    """
+    found = {}
+    for name, schema in schemas.items():
+        value = of.attributes.get(name)
+        if value and _size(value) > LARGEST_OBJECT:
+            report.left_out(
+                f"attribute {quoted(name)} of {entry_words(of)}",
+                f"it has {_size(value)} bytes, and Kubernetes stores at most {LARGEST_OBJECT}: "
+                "make the picture smaller, or leave it to lldap",
+            )
+            continue
+        try:
+            if value is not None and parse(schema, value) is not None:
+                found[name] = value
+        except InvalidValue as error:
+            report.left_out(
+                f"attribute {quoted(name)} of {entry_words(of)}",
+                f"no object can declare the value that lldap holds (it {error.reason}): set or "
+                "remove it there",
+            )
+    return found

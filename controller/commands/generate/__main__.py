@@ -1,0 +1,8 @@
+"""Runs the generators for `make generate`."""
+
+import sys
+
+from controller.commands.generate import main
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,136 @@
+"""The reference pages of reasons, settings, metrics and events."""
+
+from controller.api import KINDS
+from controller.api.reasons import Reason, Rule
+from controller.api.reference import table
+from controller.configuration.config import VARIABLES, Variable, flag_of
+from controller.harness.events import EVENTS_A_SECOND, MAX_UNSENT
+from controller.telemetry.events import EventReason
+from controller.telemetry.metrics import Metrics
+
+REASONS_HEAD = """# Conditions and reasons
+
+Every object has the condition `Ready`. `kubectl get` shows its reason, and with `-o wide` also a
+message that says what to do. Conditions have Kubernetes' usual fields: `type`, `status`, `reason`,
+`message`, `lastTransitionTime` and `observedGeneration`. Other controllers may add conditions.
+
+## Reasons of Ready
+
+The operator reconciles an object as soon as you change it, when a poll finds a change in lldap
+that concerns it, and at every resync. An object that is not Ready is also retried after the time in
+the table. A reason that names no kinds applies to all four."""
+
+OTHER_CONDITIONS = """## GroupsReady
+
+Only an LldapUser with `spec.groups` has this condition. A user that cannot join a group stays
+Ready, because the account itself works. So wait for `GroupsReady` too if a script needs the groups.
+
+| status and reason | meaning |
+| --- | --- |
+| True, `Verified` | The account is in all groups of `spec.groups`. |
+| False, `GroupsMissing` | The account was not added to a group. The message names the group and \
+the cause: usually the group has no LldapGroup, or does not allow the user's namespace. |
+| True, `Disabled` or `Expired` | The account is disabled, and is in no group. |
+| False, `Progressing` | The account is disabled, but is still in a group. See `Ready`. |
+
+## Pending
+
+An LldapMembership has this condition while it waits for its user or its group. The message says
+which of them is missing.
+
+## Conditions for other tools
+
+`Reconciling` (work is in progress) and `Stalled` (the object waits for you) are for tools that use
+kstatus, such as Flux. They repeat the reason of `Ready`."""
+
+CONFIGURATION_HEAD = """# Configuration
+
+Set these as environment variables, or as flags of `lldap-operator run`. A flag overrides its
+variable, and an empty variable counts as not set. If a setting is wrong, the operator reports all
+mistakes and exits with code 2.
+
+- Booleans are `true`, `yes`, `on` or `1`, and `false`, `no`, `off` or `0`. Letter case is ignored,
+  also in choices such as `Always`.
+- A duration is a number of seconds, or has units: `500ms`, `90s`, `10m`, `1h30m`, `1d`.
+- Spaces and quotes around a value are dropped, except around the password. If the password ends
+  with a newline, the operator tries it without the newline first, and then with it."""
+
+METRICS_HEAD = """# Metrics
+
+The operator serves these at `/metrics` on `METRICS_ADDRESS`, for Prometheus and OpenMetrics. Where
+client-go and controller-runtime have the same metric, it has the same name. There are also the
+usual `process_…` metrics. A histogram `x` is exported as `x_bucket`, `x_sum` and `x_count`.
+[Monitoring](../run/monitoring.md) has alerts and a dashboard."""
+
+EVENTS_HEAD = f"""# Events
+
+`kubectl describe` and `kubectl get events` show what the operator did. If an event repeats within
+half an hour, the operator raises its count, up to ten minutes later. If the operator's Role lacks
+`patch` on events, each repeat is a new event instead, and warnings repeat every ten minutes.
+
+The operator sends {EVENTS_A_SECOND} events per second, and queues up to {MAX_UNSENT:,}. Beyond
+that the oldest are lost, and `lldap_operator_events_total` counts them as `dropped`.
+
+A failure is a Warning with the [reason](reasons.md) of the object. These are the other events:"""
+
+
+def reasons_page() -> str:
+    """Return the page of all reasons, with what to do and when the object is retried."""
+    rows = [
+        (
+            f"`{r}`",
+            f"{r.meaning}<br>*Ready is {r.rule.ready}.{_whose(r)}*",
+            f"{r.action}{_retried(r.rule)}",
+        )
+        for r in Reason
+    ]
+    return _page(REASONS_HEAD, table(("reason", "meaning", "what to do"), rows), OTHER_CONDITIONS)
+
+
+def configuration_page() -> str:
+    """Return the page of all settings."""
+    rows = [_variable(*each) for each in VARIABLES.items()]
+    return _page(CONFIGURATION_HEAD, table(("variable and flag", "meaning"), rows))
+
+
+def metrics_page() -> str:
+    """Return the page of all metrics."""
+    rows = [
+        (f"`{m.name}`<br>{m.type}" + (f" by {', '.join(m.labels)}" if m.labels else ""), m.meaning)
+        for m in Metrics(kinds=()).table
+    ]
+    return _page(METRICS_HEAD, table(("name, type and labels", "meaning"), rows))
+
+
+def events_page() -> str:
+    """Return the page of the events that are no failures."""
+    rows = [(f"`{reason}`", reason.type, reason.meaning) for reason in EventReason]
+    return _page(EVENTS_HEAD, table(("reason", "type", "meaning"), rows))
+
+
+def _variable(name: str, variable: Variable) -> tuple[str, str]:
+    flag = "" if variable.secret else f"<br>`{flag_of(name)}`"
+    default = variable.shown_default
+    note = f"R{default[1:]}" if default.startswith("required") else f"Default: {default}"
+    return f"`{name.upper()}`{flag}", f"{variable.meaning}<br>{note}."
+
+
+def _whose(reason: Reason) -> str:
+    return "" if reason.kinds == KINDS else f" For {', '.join(e.kind for e in reason.kinds)}."
+
+
+def _retried(rule: Rule) -> str:
+    """Say when an object that is not Ready is reconciled again if nothing changes."""
+    if rule.ready != "False":
+        return ""
+    if rule.seconds is None:
+        return "<br>*Retried with a back-off of at most 5 min.*"  # This is the queue's own limit.
+    return f"<br>*Retried after {_time(rule.seconds)}.*"
+
+
+def _time(seconds: float) -> str:
+    return f"{seconds / 60:g} min" if seconds >= 60 else f"{seconds:g} s"
+
+
+def _page(*parts: str) -> str:
+    return "\n\n".join(parts) + "\n"

@@ -1,0 +1,351 @@
+"""Finds out, without running Kustomize, which of our objects a kustomization may change.
+
+The answer errs on one side: an object that may change is not checked, and the user is told to
+give `-k`.
+"""
+
+import os
+import re
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from controller.api import GROUP
+from controller.commands.reading.documents import UnreadableError, read_documents
+from controller.commands.reading.files import decode_text, list_in, mapping_in, read_bytes
+from controller.commands.reading.findings import FileObject
+
+KUSTOMIZATION_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+FLUX_GROUP: Final = "kustomize.toolkit.fluxcd.io/"
+
+_INCLUDES: Final = ("resources", "bases", "components")
+_PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902")
+_METADATA_BY_FIELD: Final = {
+    "namePrefix": "metadata.name",
+    "nameSuffix": "metadata.name",
+    "labels": "metadata.labels",
+    "commonLabels": "metadata.labels",
+    "commonAnnotations": "metadata.annotations",
+    "commonMetadata": "metadata.labels",
+}
+_EVERYTHING: Final = ("metadata", "spec")
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Kustomization:
+    """A kustomization.yaml, or the spec of a Flux Kustomization. `folder` has no links in it."""
+
+    file: str
+    folder: Path
+    fields: dict[str, Any]
+    is_flux: bool = False
+
+    def locate(self, name: object) -> Path:
+        """Return the real path of a file or folder that the kustomization names."""
+        return Path(os.path.realpath(self.folder / str(name).replace("\0", "")))
+
+
+@dataclass(frozen=True, slots=True)
+class Unapplied:
+    """Why a file of the inputs may never get to the cluster."""
+
+    why: str
+    only_with_flux: bool = False
+    """The file is outside all paths of Flux, which matters only if Flux has applied it."""
+
+
+class Kustomizations:
+    """The kustomizations among the inputs, and those that they include."""
+
+    def __init__(self, read_objects: Callable[[Path], Sequence[FileObject]]) -> None:
+        """`read_objects` returns our objects in a file, also in one that is not an input."""
+        self._read_objects = read_objects
+        self._by_folder: dict[Path, Kustomization | None] = {}
+        self._given: list[Kustomization] = []
+        self._flux_files: set[Path] = set()
+        self._paths: dict[Kustomization, dict[Path, None]] = {}
+        self._files: dict[Kustomization, list[Path]] = {}
+
+    def add_file(self, file: Path) -> None:
+        """Add a kustomization.yaml of the inputs."""
+        folder = Path(os.path.realpath(file.parent))
+        self._given.append(found := _read(file, folder))
+        self._by_folder[folder] = found
+
+    def add_flux(self, file: Path, spec: dict[str, Any], inputs: Iterable[Path]) -> None:
+        """Add a Flux Kustomization, whose path begins at some folder above its file."""
+        real = Path(os.path.realpath(file))
+        self._flux_files.add(real)
+        path = str(spec.get("path") or "").replace("\0", "").lstrip("/")
+        folder = next((root / path for root in real.parents if os.path.isdir(root / path)), None)  # noqa: PTH112 - it never raises
+        if folder is not None:
+            folder = Path(os.path.realpath(folder))
+            below = [] if self._in(folder) else self._scan(folder, inputs)
+            fields = {"resources": below or [folder], "namespace": spec.get("targetNamespace")}
+            self._given.append(Kustomization(str(file), folder, spec | fields, is_flux=True))
+
+    def add_flux_file(self, file: Path) -> None:
+        """Add the Flux Kustomizations of a file that is not an input."""
+        for body in _mappings(_values(file)):
+            if str(body.get("apiVersion")).startswith(FLUX_GROUP):
+                self.add_flux(file, mapping_in(body, "spec"), ())
+
+    def _scan(self, folder: Path, inputs: Iterable[Path]) -> list[Path]:
+        """List what Flux finds in a folder: YAML files, and subfolders with a kustomization."""
+        found = []
+        for file in (each for each in inputs if each.is_relative_to(folder)):
+            above = (folder / each for each in reversed(file.relative_to(folder).parents))
+            if inner := next(filter(self._in, above), None):
+                found.append(inner)
+            elif file.suffix in {".yaml", ".yml"}:
+                found.append(file)
+        return list(dict.fromkeys(found))
+
+    def find_unapplied(self, files: Collection[Path]) -> dict[Path, Unapplied]:
+        """Return the files to which no chain of kustomizations leads from the top."""
+        flux = [each for each in self._given if each.is_flux]
+        plain = {each.folder: each for each in self._given if not each.is_flux}
+        tops = [each for each in plain.values() if plain.keys().isdisjoint(each.folder.parents)]
+        built = {file for each in tops for file in self._files_of(each)}
+        reached, found = self._reached_by(flux), {}
+        for file in (each for each in files if each not in reached):
+            if above := [each for each in flux if file.is_relative_to(each.folder)]:
+                owner = max(above, key=lambda each: len(each.folder.parts))
+                is_listed = file in self._paths_of(owner)
+                what = "is in no kustomization's resources" if is_listed else "does not reach it"
+                found[file] = Unapplied(f"the Flux Kustomization in {owner.file} {what}")
+            elif file not in built and (top := [e for e in tops if file.is_relative_to(e.folder)]):
+                found[file] = Unapplied(f"{top[0].file} does not include it")
+            elif flux:
+                why = "no Flux Kustomization of the input reaches it"
+                found[file] = Unapplied(why, only_with_flux=True)
+        return found
+
+    def _reached_by(self, flux: Sequence[Kustomization]) -> set[Path]:
+        """Return the files of those Flux Kustomizations that are applied themselves."""
+        files = {each: Path(os.path.realpath(each.file)) for each in flux}
+        folders = {each.folder for each in flux}
+        waiting = [
+            each
+            for each, file in files.items()
+            if file in self._paths_of(each)
+            or ((folders - {each.folder}).isdisjoint(file.parents) and not self.lacking(file))
+        ]
+        reached: set[Path] = set()
+        while waiting:
+            new = self._paths_of(waiting.pop()).keys() - reached
+            reached |= new
+            waiting += [each for each, file in files.items() if file in new]
+        return reached
+
+    def patch_files(self) -> set[Path]:
+        """Return the files that hold patches, which are not whole objects."""
+        reached = {each for given in self._given for each in self._below(given)}
+        patches = {
+            each.locate(name)
+            for each in reached
+            for patch in _patches(each)
+            if (name := patch.get("path"))
+        }
+        return patches.difference(*(self._files_of(each) for each in self._given))
+
+    def mark_changes(self, inputs: Mapping[Path, Sequence[FileObject]]) -> list[Kustomization]:
+        """Mark the fields that a build may change as unknown, and return who changes them."""
+        changing = {}
+        for given in self._given:
+            files = self._files_of(given)
+            objects = [each for file in files for each in self._read_objects(file)]
+            if any(file not in inputs and self._read_objects(file) for file in files):
+                changing[given] = True
+            for component in self._components(given):
+                for each, paths in _changes(component, objects):
+                    each.unknown.update(dict.fromkeys(paths, ""))
+                    changing[given] = True
+            if not objects and any(_names_our_kind(each) for each in _targets(given)):
+                changing[given] = True  # It patches objects of a remote base or of a chart.
+            for each in objects:
+                each.builds.add(given.file)
+        # A file that no kustomization lists may be a patch, so none of its fields is certain.
+        for doubts, paths in (
+            (self._unlisted(inputs), _EVERYTHING),
+            (self._alternatives(inputs), ["metadata.namespace"]),
+        ):
+            for given, doubtful in doubts:
+                for each in doubtful:
+                    each.unknown.update(dict.fromkeys(paths, ""))
+                changing[given] = True
+        return list(changing)
+
+    def lacking(self, file: Path) -> Kustomization | None:
+        """Return the nearest kustomization above a file, unless one above it lists the file."""
+        above = list(self._above(file.parent))
+        is_listed = any(file in self._paths_of(each) for each in above)
+        return above[0] if above and not is_listed else None
+
+    def find_setting(self, field: str, folder: Path) -> Kustomization | None:
+        """Return the kustomization that has the last word on a field for a folder's files."""
+        above = list(self._above(folder))
+        flux = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
+        chain = [*above, *sorted(flux, key=lambda each: len(each.folder.parts))[-1:]]
+        for each in reversed(chain):
+            includes = not above or above[0] in self._below(each) or not self._in(each.folder)
+            if includes and each.fields.get(field):
+                return each
+        return None
+
+    def _above(self, start: Path) -> Iterator[Kustomization]:
+        """Yield the kustomizations of a folder and of those above it in the repository."""
+        for folder in (start, *start.parents):
+            yield from filter(None, [self._in(folder)])
+            if os.path.lexists(folder / ".git"):
+                break
+
+    def _unlisted(
+        self, inputs: Mapping[Path, Sequence[FileObject]]
+    ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
+        """Yield objects that lie in a kustomization's folder and that no build includes."""
+        for file, objects in inputs.items():
+            if objects and not objects[0].builds:
+                owner = next(filter(None, map(self._by_folder.get, file.parents)), None)
+                if owner and self._flux_files.isdisjoint(self._files_of(owner)):
+                    yield owner, objects
+
+    def _alternatives(
+        self, inputs: Mapping[Path, Sequence[FileObject]]
+    ) -> Iterator[tuple[Kustomization, Sequence[FileObject]]]:
+        """Yield objects of one name that no build includes together, as in two overlays."""
+        by_name, by_file = defaultdict(list), {each.file: each for each in self._given}
+        for each in (each for objects in inputs.values() for each in objects if each.builds):
+            by_name[str(each)].append(each)
+        for first, *others in by_name.values():
+            if others and all(first.builds.isdisjoint(each.builds) for each in others):
+                yield by_file[min(first.builds)], [first, *others]
+
+    def _in(self, folder: Path) -> Kustomization | None:
+        if folder not in self._by_folder:
+            files = (folder / name for name in KUSTOMIZATION_NAMES)
+            file = next(filter(os.path.isfile, files), None)
+            self._by_folder[folder] = None if file is None else _read(file, folder)
+        return self._by_folder[folder]
+
+    def _below(self, top: Kustomization, fields: Sequence[str] = _INCLUDES) -> list[Kustomization]:
+        """Return a kustomization and all that it includes, each once even in a cycle."""
+        found = [top]
+        for each in found:
+            for path in _included(each, fields):
+                if (inner := self._in(path)) and inner not in found:
+                    found.append(inner)
+        return found
+
+    def _components(self, top: Kustomization) -> list[Kustomization]:
+        """Return a kustomization and its components, which change its objects too."""
+        return self._below(top, ["components"])
+
+    def _paths_of(self, top: Kustomization) -> dict[Path, None]:
+        """Return in order all that a kustomization includes, whether it exists or not."""
+        if top not in self._paths:
+            paths = (path for each in self._below(top) for path in _included(each, _INCLUDES))
+            self._paths[top] = dict.fromkeys(paths)
+        return self._paths[top]
+
+    def _files_of(self, top: Kustomization) -> list[Path]:
+        if top not in self._files:
+            self._files[top] = list(filter(os.path.isfile, self._paths_of(top)))
+        return self._files[top]
+
+
+def _read(file: Path, folder: Path) -> Kustomization:
+    fields = next(_values(file), None)
+    return Kustomization(str(file), folder, fields if isinstance(fields, dict) else {})
+
+
+def _values(source: Path | str) -> Iterator[Any]:
+    """Yield the documents of a file or text that can be read."""
+    try:
+        text = source if isinstance(source, str) else decode_text(read_bytes(source))
+        yield from (each.value for each in read_documents(text) if each.value is not None)
+    except UnreadableError:
+        return
+
+
+def _included(kustomization: Kustomization, fields: Sequence[str]) -> Iterator[Path]:
+    for field in fields:
+        yield from map(kustomization.locate, list_in(kustomization.fields, field))
+
+
+def _patches(kustomization: Kustomization) -> Iterator[dict[str, Any]]:
+    for field in _PATCHES:
+        for patch in list_in(kustomization.fields, field):
+            if isinstance(patch, str):
+                yield {"patch" if "\n" in patch or "{" in patch else "path": patch}
+            elif isinstance(patch, dict):
+                yield patch
+
+
+def _changes(
+    kustomization: Kustomization, objects: Sequence[FileObject]
+) -> Iterator[tuple[FileObject, Sequence[str]]]:
+    """Yield each object that the kustomization may change, with the fields that may change."""
+    if not objects:
+        return
+    fields, targets = kustomization.fields, list(_targets(kustomization))
+    metadata = [path for field, path in _METADATA_BY_FIELD.items() if fields.get(field)]
+    for each in objects:
+        paths = [*metadata]
+        if fields.get("namespace") and fields["namespace"] != each.resource.namespace:
+            paths.append("metadata.namespace")
+        if any(_may_select(target, each.resource.kind, each.resource.name) for target in targets):
+            paths += _EVERYTHING
+        secret = mapping_in(each.resource.spec, "passwordSecretRef").get("name")
+        if secret and any(_may_select(target, "Secret", str(secret)) for target in targets):
+            paths.append("spec.passwordSecretRef")
+        if paths:
+            yield each, paths
+
+
+def _targets(kustomization: Kustomization) -> Iterator[dict[str, Any]]:
+    """Yield the selectors of all that rewrites objects. An empty selector selects every object."""
+    fields = kustomization.fields
+    if fields.get("transformers"):
+        yield {}
+    for generator in list_in(fields, "secretGenerator"):
+        yield {"kind": "Secret", "name": isinstance(generator, dict) and generator.get("name")}
+    for patch in _patches(kustomization):
+        if isinstance(patch.get("target"), dict):
+            yield patch["target"]
+            continue
+        source = kustomization.locate(patch["path"]) if "path" in patch else str(patch.get("patch"))
+        for body in _mappings(_values(source)):
+            yield {"kind": body.get("kind"), "name": mapping_in(body, "metadata").get("name")}
+    for entry in _mappings(list_in(fields, "replacements")):
+        replacements = _values(kustomization.locate(entry["path"])) if "path" in entry else [entry]
+        for replacement in _mappings(replacements):
+            yield from (mapping_in(e, "select") for e in _mappings(list_in(replacement, "targets")))
+
+
+def _names_our_kind(target: dict[str, Any]) -> bool:
+    return "Lldap" in str(target.get("kind")) or target.get("group") == GROUP
+
+
+def _mappings(values: Iterable[Any]) -> Iterator[dict[str, Any]]:
+    for value in values:
+        entries = value if isinstance(value, list) else [value]
+        yield from (each for each in entries if isinstance(each, dict))
+
+
+def _may_select(target: dict[str, Any], kind: str, name: str) -> bool:
+    """Return whether a selector may match. Its fields are regular expressions."""
+    wanted = {"group": "" if kind == "Secret" else GROUP, "kind": kind}
+    # A name may be the one that the object has after a base gave it a prefix or suffix.
+    given = str(target.get("name") or "")
+    return (name in given or _may_match(given, name)) and all(
+        _may_match(str(target.get(field) or ""), text) for field, text in wanted.items()
+    )
+
+
+def _may_match(pattern: str, text: str) -> bool:
+    """Decide for names and lists of names, such as `(Deployment|Job)`; any other pattern may."""
+    names = pattern.strip("^()$").split("|")
+    return not all(re.fullmatch(r"[\w.-]+", name) for name in names) or text in names

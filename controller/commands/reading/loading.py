@@ -1,0 +1,311 @@
+"""Reads the inputs of a command: the objects of our kinds, and the Secrets that they name."""
+
+import io
+import os
+import re
+import shlex
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import BinaryIO, Final
+
+from controller.api import KINDS
+from controller.commands.reading.arguments import Inputs
+from controller.commands.reading.documents import UnreadableError
+from controller.commands.reading.files import (
+    SUFFIXES,
+    archive_contains,
+    contains,
+    mapping_in,
+    walk_files,
+)
+from controller.commands.reading.findings import NAME_THE_NAMESPACE, FileObject, Findings, Level
+from controller.commands.reading.kustomizations import (
+    FLUX_GROUP,
+    KUSTOMIZATION_NAMES,
+    Kustomization,
+    Kustomizations,
+    Unapplied,
+)
+from controller.commands.reading.kustomize import build_kustomization
+from controller.commands.reading.manifests import (
+    OUR_KINDS,
+    SECRET_KINDS,
+    Manifests,
+    read_manifests,
+)
+
+KINDS_BY_NAME: Final = {kind.kind: kind for kind in KINDS}
+
+_STDIN: Final = "<stdin>"
+_RELEVANT: Final = re.compile(
+    f"{OUR_KINDS.pattern}|{SECRET_KINDS.pattern}|{re.escape(FLUX_GROUP)}v", OUR_KINDS.flags
+)
+_TEMPLATE: Final = re.compile(r"\{\{")
+
+
+@dataclass(slots=True)
+class Loaded:
+    """What the inputs hold. Secrets are by `namespace/name`."""
+
+    objects: list[FileObject] = field(default_factory=list)
+    secrets: dict[str, FileObject] = field(default_factory=dict)
+    hidden_secrets: dict[str, str] = field(default_factory=dict)
+    """The Secrets whose values the inputs do not show, each with the reason."""
+    unread: list[str] = field(default_factory=list)
+    """The files that may declare further objects, but were not read or not understood."""
+    skipped: dict[str, str] = field(default_factory=dict)
+    """The files that seem to have objects which were not read, each with the reason."""
+    unapplied: dict[str, Unapplied] = field(default_factory=dict)
+    """The files that were read, and that Flux or Kustomize may pass over."""
+    needs_build: bool = False
+    """Whether Kustomize or Helm may change, add or leave out one of the objects."""
+
+
+def load_objects(
+    inputs: Inputs, stdin: BinaryIO, findings: Findings, *, may_be_empty: bool = False
+) -> Loaded:
+    """Read all inputs. Finding no object is reported, unless they `may_be_empty`."""
+    loader = _Loader(inputs, findings)
+    loader.read_files()
+    for folder in inputs.kustomize:
+        loader.read_build(folder)
+    if "-" in inputs.paths:
+        loader.add(read_manifests(_STDIN, stdin, inputs))
+    loaded = loader.finish()
+    if not (loaded.objects or may_be_empty or loaded.needs_build or findings.count()):
+        why = f"there is no object of the kinds {', '.join(KINDS_BY_NAME)}: give your manifests"
+        names = (_STDIN if path == "-" else path for path in (*inputs.paths, *inputs.kustomize))
+        level = Level.WARNING if loader.has_left_out else Level.MISTAKE
+        findings.add(" ".join(names), 0, why, level)
+    return loaded
+
+
+class _Loader:
+    """Decides which files are ours, and collects what they hold."""
+
+    def __init__(self, inputs: Inputs, findings: Findings) -> None:
+        self.has_left_out = False
+        """Whether objects may be in what is excluded or named as not checked."""
+        self._loaded = Loaded()
+        self._inputs = inputs
+        self._findings = findings
+        self._by_real_path: dict[Path, Manifests] = {}
+        self._unreadable_secrets: list[tuple[str, str]] = []
+
+    def read_files(self) -> None:
+        """Read the files and folders, except patches and the files of other programs."""
+        kustomizations, files = Kustomizations(self._objects_in), {}
+        listed = self._list_files()
+        self._name_hidden_files(listed)
+        for real, file in listed.items():
+            if file.name in KUSTOMIZATION_NAMES:
+                kustomizations.add_file(file)
+            else:
+                files[real] = self._by_real_path[real] = self._read_file(file)
+        others = {r for r, m in files.items() if not (m.objects or m.flux_kustomizations)}
+        relevant = [real for real in listed if real not in others]
+        for manifests in files.values():
+            for spec in manifests.flux_kustomizations:
+                kustomizations.add_flux(Path(manifests.name), spec, relevant)
+        for patch in kustomizations.patch_files():
+            files.pop(patch, None)
+        if changing := kustomizations.mark_changes({r: m.objects for r, m in files.items()}):
+            self._ask_for_build(changing)
+        else:
+            found = kustomizations.find_unapplied([r for r, m in files.items() if m.objects])
+            self._warn_of_unapplied({files[real].name: each for real, each in found.items()})
+        for manifests in files.values():
+            self.add(manifests)
+        if any(m.objects for real, m in self._by_real_path.items() if real not in listed):
+            self._loaded.unread += [each.file for each in changing[:1]]
+
+    def read_build(self, folder: str) -> None:
+        """Read what Kustomize builds of a folder."""
+        name = f"<kustomize {folder}>"
+        try:
+            built = io.BytesIO(build_kustomization(folder, self._inputs.pipe_from))
+        except UnreadableError as error:
+            self._unreadable(folder, 0, str(error))
+        else:
+            self.add(read_manifests(name, built, self._inputs))
+
+    def add(self, manifests: Manifests) -> None:
+        """Add what a file or stream holds, and report what is wrong with its form."""
+        self._loaded.objects += manifests.objects
+        self._loaded.secrets |= manifests.secrets
+        self._loaded.hidden_secrets |= manifests.hidden_secrets
+        self._unreadable_secrets += [(manifests.name, text) for text in manifests.broken_secrets]
+        for line, why in manifests.errors:
+            self._unreadable(manifests.name, line, why)
+        for line in manifests.embedded:
+            why = "it holds lldap objects as values: pipe in what Helm or your tool makes of them"
+            self._not_checked(manifests.name, line, why)
+
+    def finish(self) -> Loaded:
+        """Report the fields that cannot be checked, and return all that was read."""
+        loaded = self._loaded
+        for each in loaded.objects:
+            for path, variables in each.unknown.items():
+                if variables:
+                    self._findings.not_checked(each, path, f"it has the variable {variables}")
+            if each.is_namespace_assumed and each.knows("metadata.namespace"):
+                why = f"{each.resource.namespace} is assumed. {NAME_THE_NAMESPACE}"
+                self._findings.not_checked(each, "metadata.namespace", why)
+            if self._unreadable_secrets:
+                self._find_unreadable_secret(each)
+        return loaded
+
+    def _find_unreadable_secret(self, user: FileObject) -> None:
+        name = mapping_in(user.resource.spec, "passwordSecretRef").get("name")
+        key = f"{user.resource.namespace}/{name}"
+        if not name or key in self._loaded.secrets:
+            return
+        named = re.compile(rf"name[\"']?:\s*[\"']?{re.escape(str(name))}(?![\w.-])")
+        for file, text in self._unreadable_secrets:
+            if named.search(text):
+                self._loaded.hidden_secrets[key] = (
+                    f"{file} may hold the Secret, and is not valid YAML"
+                )
+
+    def _list_files(self) -> dict[Path, Path]:
+        """Return each file once, by its real path."""
+        files = (file for path in self._given() for file in self._walk(path))
+        return {Path(os.path.realpath(file)): file for file in files}
+
+    def _given(self) -> list[Path]:
+        paths = (Path(path) for path in self._inputs.paths if path != "-")
+        return [path for path in paths if not self._is_excluded(path)]
+
+    def _is_excluded(self, path: Path) -> bool:
+        is_excluded = self._inputs.is_excluded(path)
+        self.has_left_out |= is_excluded
+        return is_excluded
+
+    def _name_hidden_files(self, listed: Collection[Path]) -> None:
+        """Name the hidden manifests, which kubectl applies, and which mostly are another tool's."""
+
+        def is_skipped(path: Path) -> bool:
+            return path.name == ".git" or self._inputs.is_excluded(path)
+
+        for folder in filter(os.path.isdir, self._given()):
+            with suppress(OSError):  # A visible folder that cannot be read is reported already.
+                for file in walk_files(folder, is_skipped, hidden=True):
+                    is_new = file.suffix in SUFFIXES and Path(os.path.realpath(file)) not in listed
+                    if is_new and _may_be_ours(file):
+                        why = "hidden files are not read: give its path, or --exclude it"
+                        self._not_checked(str(file), 0, why)
+
+    def _walk(self, path: Path) -> Iterator[Path]:
+        try:
+            if not path.is_dir():
+                yield path
+                return
+            for file in walk_files(path, self._is_excluded):
+                if file.suffix.lower() in SUFFIXES or file.name in KUSTOMIZATION_NAMES:
+                    yield file
+                elif _chart_of(file) and file.name != "NOTES.txt":
+                    yield file  # Helm renders a template with any name.
+                elif file.suffix == ".tgz" and (file.parent.parent / "Chart.yaml").is_file():
+                    if archive_contains(file, OUR_KINDS):
+                        self._ask_for_helm(file.parent.parent)
+                elif any(suffix.lower() in SUFFIXES for suffix in file.suffixes):
+                    self._warn_of_suffix(file)
+        except OSError as error:
+            why = f"it cannot be read ({error.strerror}): fix that, or give --exclude"
+            self._unreadable(str(error.filename), 0, why)
+
+    def _warn_of_suffix(self, file: Path) -> None:
+        if _may_be_ours(file):
+            why = f"it is not read, since its name ends in {file.suffix}: rename or --exclude it"
+            self._findings.add(str(file), 0, why, Level.WARNING)
+            self._loaded.skipped[str(file)] = "only .yaml, .yml and .json files are read"
+
+    def _read_file(self, file: Path) -> Manifests:
+        name = str(file)
+        if not file.is_file():  # A pipe, as in <(helm template), can be read only once.
+            return read_manifests(name, file, self._inputs)
+        try:
+            if not contains(file, _RELEVANT):
+                return Manifests(name)
+            is_ours = contains(file, OUR_KINDS)
+            if is_ours and (chart := _chart_of(file)) and contains(file, _TEMPLATE):
+                self._ask_for_helm(chart)
+                return Manifests(name)
+        except UnreadableError as error:
+            return Manifests(name, errors=[(0, f"{error}: fix that, or give --exclude")])
+        manifests = read_manifests(name, file, self._inputs)
+        if not is_ours and not manifests.objects:
+            manifests.errors.clear()
+        return manifests
+
+    def _objects_in(self, real: Path) -> Sequence[FileObject]:
+        if real not in self._by_real_path:
+            if self._inputs.is_excluded(real):
+                return ()
+            self._by_real_path[real] = self._read_file(real)
+        return self._by_real_path[real].objects
+
+    def _ask_for_build(self, changing: list[Kustomization]) -> None:
+        first = min(changing, key=lambda each: not each.is_flux)
+        others = f" and {len(changing) - 1} more" if len(changing) > 1 else ""
+        folder, pipe_from = Path(first.file).parent, self._inputs.pipe_from
+        advice = (
+            "-k does not apply a Flux Kustomization. Pipe in Flux's build: "
+            + pipe_from("flux build kustomization NAME --path", os.path.relpath(first.folder))
+            if first.is_flux
+            else f"Give -k with the folder that you apply, such as -k {shlex.quote(str(folder))}, "
+            f"or pipe in your own build: {pipe_from('kubectl kustomize', folder)}"
+        )
+        why = (
+            f"this kustomization{others} may change, add or leave out lldap objects, and what "
+            f"would change is not checked. {advice}"
+        )
+        self._findings.add(first.file, 0, why, Level.WARNING)
+        self._loaded.needs_build = True
+
+    def _warn_of_unapplied(self, files: dict[str, Unapplied]) -> None:
+        self._loaded.unapplied = files
+        first = {each: file for file, each in reversed(files.items())}
+        for each, count in Counter(files.values()).items():
+            if not each.only_with_flux:
+                others = f", like {count - 1} more," if count > 1 else ""
+                why = (
+                    f"this file{others} may not be applied: {each.why}. Add what is missing to a "
+                    "kustomization's resources, or give only the folder that you apply"
+                )
+                self._findings.add(first[each], 0, why, Level.WARNING)
+
+    def _ask_for_helm(self, chart: Path) -> None:
+        why = (
+            "the lldap objects of this chart are not checked. Give --exclude, or pipe in Helm's "
+            f"build with your values: {self._inputs.pipe_from('helm template', chart)}"
+        )
+        self._findings.add(str(chart), 0, why, Level.WARNING)
+        self._loaded.unread.append(str(chart))
+        self._loaded.needs_build = True
+
+    def _not_checked(self, file: str, line: int, why: str) -> None:
+        self._findings.add(file, line, why, Level.NOT_CHECKED)
+        self._loaded.unread.append(file)
+        self._loaded.skipped[file] = why
+        self.has_left_out = True
+
+    def _unreadable(self, file: str, line: int, why: str) -> None:
+        self._loaded.unread.append(file)
+        self._findings.add(file, line, why)
+
+
+def _may_be_ours(file: Path) -> bool:
+    try:
+        return contains(file, OUR_KINDS)
+    except UnreadableError:
+        return True
+
+
+def _chart_of(file: Path) -> Path | None:
+    """Return the folder of the Helm chart whose template the file is."""
+    charts = (folder.parent for folder in file.parents if folder.name == "templates")
+    return next((chart for chart in charts if (chart / "Chart.yaml").is_file()), None)

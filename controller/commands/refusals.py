@@ -1,0 +1,81 @@
+"""Reports why a command for accounts cannot do its job, and names the command that can."""
+
+import argparse
+import functools
+from collections.abc import Callable, Iterable
+from typing import Final, TypeVar
+
+from controller.api.commands import account_command, folder_command, user_command
+from controller.commands.cluster.connections import is_forbidden
+from controller.commands.servers import Servers
+from controller.commands.terminal.output import complain
+from controller.commands.terminal.words import name_or_placeholder, printable
+from controller.harness import Resource
+from controller.kubernetes.resource import instance_of
+from controller.ownership.entries import claim_of
+from informers import ApiFailure
+
+FAILED: Final = 1
+ERROR: Final = 2
+T = TypeVar("T")
+Main = Callable[[argparse.Namespace, Servers], int]
+
+
+class RefusedError(Exception):
+    """The command cannot do its job. The message says what to do."""
+
+
+class Batch:
+    """Goes on with the other accounts when one fails, as kubectl does."""
+
+    code = 0
+
+    def each(self, step: Callable[[T], Resource | None], items: Iterable[T]) -> list[Resource]:
+        """Take a step for each item, report the failures, and return the objects that remain."""
+        results = []
+        for item in items:
+            try:
+                results.append(step(item))
+            except (RefusedError, ApiFailure) as error:
+                self.code = max(self.code, _report(error))
+        return [each for each in results if each is not None]
+
+
+def reporting(main: Main) -> Main:
+    """Turn a command's RefusedError or failed request into a message and an exit code."""
+
+    @functools.wraps(main)
+    def run(arguments: argparse.Namespace, servers: Servers) -> int:
+        try:
+            return main(arguments, servers)
+        except (RefusedError, ApiFailure) as error:
+            return _report(error)
+
+    return run
+
+
+def _report(error: RefusedError | ApiFailure) -> int:
+    if isinstance(error, RefusedError):
+        complain(printable(str(error)))
+        return FAILED
+    advice = "Check with `kubectl version`"
+    if is_forbidden(error):
+        advice = (
+            "Name the object's namespace with -n. You need the ClusterRole "
+            "lldap-operator-help-desk of deploy/plugin-role there"
+        )
+    complain(printable(f"a request to the cluster failed: {error}. {advice}"))
+    return ERROR
+
+
+def command_for(command: str, *users: Resource) -> str:
+    """Return one of these commands for the account, or for any one of several."""
+    name, instance = name_or_placeholder([*map(claim_of, users)]), instance_of(users[0].raw)
+    if len({each.namespace for each in users}) > 1:
+        return account_command(command, name, instance=instance)
+    return user_command(command, name, users[0].namespace, instance)
+
+
+def enable_command(user: Resource) -> str:
+    """Return the command that ends the lock-out, also in the account's file."""
+    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))

@@ -1,0 +1,1 @@
+"""Prints: streams, colour, progress, names and tables."""

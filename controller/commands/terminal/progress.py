@@ -1,0 +1,100 @@
+"""The line on a terminal that shows what a slow command has done so far."""
+
+import sys
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
+from typing import TextIO, cast
+
+from controller.commands.terminal.output import Stream
+from controller.commands.terminal.words import counted
+from controller.process.clock import Clock
+
+QUIET_SECONDS = 2.0
+STEP_SECONDS = 0.25
+_ERASE = "\r\x1b[K"
+
+
+class Progress:
+    """Draws the line when a command has printed nothing for two seconds. It is thread-safe.
+
+    It counts requests as the metrics of a REST client and of a session with lldap.
+    """
+
+    def __init__(self, command: str, terminal: TextIO, clock: Clock) -> None:
+        self._command = command
+        self._terminal = terminal
+        self._clock = clock
+        self._began = self._printed = clock.monotonic()
+        self._requests: Counter[str] = Counter()
+        self._lock = threading.RLock()  # held while anything writes to the terminal
+        self._is_drawn = False
+
+    def request(self, **_: object) -> None:
+        """Count a request to the API server."""
+        self._requests["the cluster"] += 1
+
+    def observe_call(self, operation: str, outcome: str, seconds: float) -> None:  # noqa: ARG002
+        """Count a request to lldap."""
+        self._requests["lldap"] += 1
+
+    def observe_login(self, outcome: str) -> None:
+        """Count a login to lldap."""
+        self.observe_call("login", outcome, 0.0)
+
+    def step(self) -> float:
+        """Draw the line if it is due, and return the seconds until the next step."""
+        with self._lock:
+            now = self._clock.monotonic()
+            if now - self._printed >= QUIET_SECONDS:
+                sent = [
+                    f"{counted(n, 'request')} to {to}" for to, n in dict(self._requests).items()
+                ]
+                words = ", ".join([f"working for {now - self._began:.0f} s", *sent])
+                # Without wrapping, a narrow terminal keeps it on the one line that is erased.
+                self._draw(f"\x1b[?7l{self._command}: {words}\x1b[?7h")
+        return STEP_SECONDS
+
+    @contextmanager
+    def hidden(self) -> Iterator[None]:
+        """Leave the terminal to the block."""
+        with self._lock:
+            if self._is_drawn:
+                self._draw("")
+            try:
+                yield
+            finally:
+                self._printed = self._clock.monotonic()
+
+    @contextmanager
+    def shown(self) -> Iterator[None]:
+        """Show the line during the block, out of the way of whatever the block prints."""
+        ended = threading.Event()
+
+        def run() -> None:
+            while not ended.wait(self.step()):
+                pass
+
+        def guard(use: Callable[[], object]) -> object:
+            with self.hidden():
+                return use()
+
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        try:
+            with (
+                redirect_stdout(cast("TextIO", Stream(sys.stdout, guard))),
+                redirect_stderr(cast("TextIO", Stream(sys.stderr, guard))),
+            ):
+                yield
+        finally:
+            ended.set()
+            thread.join()
+            guard(lambda: None)
+
+    def _draw(self, text: str) -> None:
+        self._is_drawn = bool(text)
+        with suppress(OSError):
+            self._terminal.write(f"{_ERASE}{text}")
+            self._terminal.flush()

@@ -1,0 +1,1 @@
+"""Builds manifests, and writes or edits their files."""

@@ -1,0 +1,265 @@
+"""Finds the manifests that an output folder has already, wherever people have moved them."""
+
+import codecs
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final
+
+from controller.access.specs import has_disabled_address
+from controller.api import (
+    API_VERSION,
+    KINDS,
+    LLDAP_ATTRIBUTE_SCHEMA,
+    LLDAP_GROUP,
+    LLDAP_MEMBERSHIP,
+    LLDAP_USER,
+    PasswordPolicy,
+    Target,
+)
+from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
+from controller.commands.reading.files import (
+    SUFFIXES,
+    decode_text,
+    mapping_in,
+    objects_in,
+    read_bytes,
+    walk_files,
+)
+from controller.commands.reading.placeholders import is_encrypted_text
+from controller.commands.reading.variables import may_become, variables_in
+from controller.commands.writing.manifest import KINDS as KIND_WORDS
+from controller.commands.writing.manifest import SECRET
+from controller.commands.writing.repository import Repository
+from controller.configuration import values
+from controller.harness import Resource
+from controller.kubernetes.cache import attribute_claim, pair, targets_of
+from controller.kubernetes.resource import instance_of
+from controller.ownership.binned import binned
+from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
+from controller.ownership.mark import Mark, mark_of
+from lldap import Directory
+
+FOLDERS: Final = {kind: f"{words.lower().replace(' ', '-')}s" for kind, words in KIND_WORDS.items()}
+_ENCODINGS: Final = {
+    codecs.BOM_UTF8: "utf-8",
+    codecs.BOM_UTF16_LE: "utf-16-le",
+    codecs.BOM_UTF16_BE: "utf-16-be",
+}
+_NAMING_FIELDS: Final = ("username", "userName", "groupName", "attributeName")
+_WRAPPED: Final = (".age", ".asc", ".enc", ".gpg", ".gotmpl", ".j2", ".tmpl", ".tpl")
+_ENCRYPTED: Final = "it is encrypted"
+_TARGETS: Final = {kind.kind: targets_of(kind) for kind in KINDS}
+
+
+class File:
+    """The documents of one file. With an `error` it must not be written."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.documents: list[Document] = []
+        self._byte_order_mark = b""
+        try:
+            content = read_bytes(path)
+            self._byte_order_mark = next(filter(content.startswith, _ENCODINGS), b"")
+            self.documents = list(read_documents(decode_text(content)))
+            self.error = next((each.error for each in self.documents if each.error), None)
+        except UnreadableError as error:
+            self.error = error
+
+    def encode(self, text: str) -> bytes:
+        """Encode a text as the file is encoded."""
+        return self._byte_order_mark + text.encode(_ENCODINGS.get(self._byte_order_mark, "utf-8"))
+
+
+@dataclass(frozen=True, slots=True, eq=False, repr=False)
+class Written:
+    """An object in a file."""
+
+    file: File
+    document: Document
+    body: Fields
+
+    @property
+    def namespace(self) -> str:
+        """The namespace, or "" if it is left to Kustomize, kubectl or a variable."""
+        try:
+            return values.namespace(str(self.body["metadata"].get("namespace") or ""))
+        except ValueError:
+            return ""
+
+
+@dataclass(frozen=True, slots=True)
+class Unread:
+    """A file that may hold any object, or one of which only the kind and name can be read."""
+
+    path: Path
+    why: str
+    kind: str = ""
+    name: str = ""
+
+    def seems_to_hold(self, kind: str, name: str) -> bool:
+        """Tell by the object's metadata, or else by a path such as users/ben.sops.yaml."""
+        if self.kind:
+            return (self.kind, self.name) == (kind, name)
+        others = set(FOLDERS.values()) - {FOLDERS[kind]}
+        return self.path.name.startswith(f"{name}.") and self.path.parent.name not in others
+
+
+class Existing:
+    """Finds an object by what it stands for in lldap, and a Secret by its name."""
+
+    def __init__(self, folder: Path | None = None, instance: str = "") -> None:
+        """Read the folder's manifests, if there is a folder. Raises OSError."""
+        self.repository = Repository(folder) if folder else None
+        paths = list(walk_files(folder)) if folder and folder.is_dir() else []
+        self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
+        self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
+        self.stale: list[Written] = []
+        """The objects for which `match` has found nothing."""
+        self.unread = [
+            Unread(path, "it is encrypted, or a template")
+            for path in paths
+            if path.suffix in _WRAPPED and Path(path.stem).suffix in SUFFIXES
+        ]
+        self.instance = instance
+        self.other_instances: set[str] = set()
+        for file in self.files.values():
+            if file.error:
+                self.unread.append(Unread(file.path, f"line {file.error.line or 1}: {file.error}"))
+            for part, body in ((p, each) for p in file.documents for each in objects_in(p.value)):
+                self._add(Written(file, part, body), instance)
+
+    def _add(self, written: Written, instance: str) -> None:
+        body, path = written.body, written.file.path
+        kind, spec = str(body.get("kind")), mapping_in(body, "spec")
+        fields = ["displayName"] if kind == LLDAP_GROUP.kind else _NAMING_FIELDS
+        if is_encrypted_text(kind):
+            self.unread.append(Unread(path, _ENCRYPTED))
+        elif kind in _TARGETS and any(is_encrypted_text(str(spec.get(e))) for e in fields):
+            name = str(mapping_in(body, "metadata").get("name"))
+            self.unread.append(Unread(path, _ENCRYPTED, kind, name))
+        elif kind == SECRET and isinstance(body.get("metadata"), dict):
+            self._objects[_identity(body)].append(written)
+        elif _is_ours(body):
+            if may_become(label := str(instance_of(body)), instance):
+                self._objects[_identity(body)].append(written)
+            else:
+                self.other_instances.add(label)
+        elif spec and (kind in _TARGETS or body.get("apiVersion") == API_VERSION):
+            self.unread.append(Unread(path, "its apiVersion, kind or metadata has a mistake"))
+
+    def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
+        """Name the unread file that seems to hold an object."""
+        # A broken file at the object's own path stops the writing, which names its mistake.
+        own = (namespace, FOLDERS[kind], f"{name}.yaml")
+        others = (e for e in self.unread if e.why == _ENCRYPTED or e.path.parts[-3:] != own)
+        found = next((each for each in others if each.seems_to_hold(kind, name)), None)
+        return f"{found.path} may hold it, and cannot be read ({found.why})" if found else None
+
+    def match(self, source: Directory) -> None:
+        """Find out which objects are stale, and what those with a variable for a name stand for."""
+        if not self._objects:
+            return
+        known = dict(_identities(source))
+        # A disabled account is in none of its declared groups.
+        dormant = tuple(pair(user.id, "") for user in source.users if has_disabled_address(user))
+        for identity, objects in list(self._objects.items()):
+            kind, claim = identity[0], identity[-1]
+            if kind == SECRET or identity in known or claim.startswith(dormant):
+                continue
+            if not variables_in(claim):
+                self.stale += objects
+                continue
+            for written in objects:
+                name = str(written.body["metadata"].get("name"))
+                meant = [
+                    other
+                    for other, owner in known.items()
+                    if other[0] == kind
+                    and other not in self._objects
+                    and may_become(claim, other[1])
+                    and (not owner or may_become(name, owner))
+                ]
+                if len(meant) == 1:
+                    self._objects[meant[0]].append(written)
+
+    def objects(self, *kinds: str) -> list[Written]:
+        """Return the instance's objects of some kinds, or of all."""
+        found = dict.fromkeys(each for objects in self._objects.values() for each in objects)
+        return [each for each in found if not kinds or each.body["kind"] in kinds]
+
+    def usual_namespace(self) -> str | None:
+        """Return the namespace of the kustomization, else that of most people and groups."""
+        if self.repository and (namespace := self.repository.namespace()):
+            return namespace
+        counts = Counter(
+            each.namespace
+            for each in self.objects(LLDAP_USER.kind, LLDAP_GROUP.kind)
+            if each.namespace
+            and each.body["spec"].get("passwordPolicy") != PasswordPolicy.GENERATE
+            and not is_built_in(_identity(each.body)[-1])
+        )
+        return max(sorted(counts), key=counts.__getitem__, default=None)
+
+    def find_all(self, entry: Entry) -> list[Written]:
+        """Find the objects for an account or group."""
+        return self._objects.get((kind_of(entry).kind, name_of(entry)), [])
+
+    def find_entry(self, entry: Entry) -> Written | None:
+        """Find an object for an account or group."""
+        return next(iter(self.find_all(entry)), None)
+
+    def find_object(self, resource: Resource) -> Written | None:
+        """Find an object by its name in lldap, or by its own if a variable hides that name."""
+        by_name = (
+            each
+            for each in self.objects(resource.kind)
+            if each.body["metadata"].get("name") == resource.name
+            and each.namespace in {resource.namespace, ""}
+            and may_become(_identity(each.body)[-1], _identity(resource.raw)[-1])
+        )
+        return next(by_name, None) or self.find(resource.raw, resource.namespace)
+
+    def find(self, body: Mapping[str, Any], namespace: str) -> Written | None:
+        """Find the written form of a manifest, preferring its namespace and usual folder."""
+        found = self._objects.get(_identity(body), [])
+        if body["kind"] in {SECRET, "LldapMembership"}:  # they count only beside their user
+            found = [each for each in found if each.namespace in {namespace, ""}]
+        usual = FOLDERS[body["kind"]]
+        return min(
+            found,
+            key=lambda each: (each.namespace != namespace, each.file.path.parent.name != usual),
+            default=None,
+        )
+
+
+def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Yield all that an object can stand for; an account or group with its object's likely name."""
+    entries: list[Entry] = [*source.users, *source.groups]
+    for entry in entries:
+        if not binned(entry):
+            mark, name = mark_of(entry.attributes), name_of(entry)
+            yield (kind_of(entry).kind, name), mark.name if isinstance(mark, Mark) else name
+    for group in source.groups:
+        for user in group.members:
+            yield (LLDAP_MEMBERSHIP.kind, pair(user, group.display_name)), ""
+    for target, names in ((Target.USER, source.schema.user), (Target.GROUP, source.schema.group)):
+        for name in names:
+            yield (LLDAP_ATTRIBUTE_SCHEMA.kind, attribute_claim(target, name)), ""
+
+
+def _is_ours(body: Fields) -> bool:
+    metadata, kind = body.get("metadata"), str(body.get("kind"))
+    if not isinstance(metadata, dict) or not isinstance(metadata.get("labels") or {}, dict):
+        return False
+    is_ours = body.get("apiVersion") == API_VERSION and kind in _TARGETS
+    return is_ours and isinstance(body.get("spec"), dict)
+
+
+def _identity(body: Mapping[str, Any]) -> tuple[str, ...]:
+    kind = body["kind"]
+    if kind == SECRET:
+        return kind, str(body["metadata"].get("name"))
+    return kind, *_TARGETS[kind]({"spec": body["spec"]})

@@ -1,0 +1,79 @@
+"""Says what is left to do by hand in a folder after manifests were written into it."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+
+from controller.api import LLDAP_MEMBERSHIP
+from controller.commands.reading.files import is_encrypted
+from controller.commands.reading.variables import find_variables, is_substituted
+from controller.commands.terminal.words import list_names
+from controller.commands.writing.existing import FOLDERS, Existing, Written
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.manifests import Content
+from controller.commands.writing.report import Report
+
+
+def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: Report) -> None:
+    """Name the files that were added to a folder, and say what they lack."""
+    if not paths:
+        return
+    # The first export of a large lldap would fill the screen. Later ones must hide no leaver.
+    names = sorted(map(str, paths))
+    report.say("\n".join(f"new: {e}" for e in (names if existing.files else [list_names(names)])))
+    for text in existing.repository.describe_new(paths) if existing.repository else ():
+        report.note(text)
+    kinds = {each.kind for each in paths.values()}
+    if unread := sorted({f"{e.path} ({e.why})" for e in existing.unread if e.kind in {*kinds, ""}}):
+        report.note(
+            f"these files cannot be read: {list_names(unread)}. Before you commit a new file, "
+            "check that they do not hold the same object, and encrypt it if they are encrypted"
+        )
+    if any(is_encrypted(each.body) for each in existing.objects(*kinds)):
+        report.note("other files are encrypted: encrypt the new ones before you commit")
+    if existing.other_instances and not existing.objects(*kinds):
+        instances = list_names(sorted(existing.other_instances))
+        report.note(f"other files are for the instance {instances}: check --lldap-instance")
+    specs = [e.body.get("spec") for e in existing.objects() if is_substituted(e.body)]
+    variables = sorted({name for _, found in find_variables(specs, "") for name in found})
+    if variables and not all(any(find_variables(each.body, "")) for each in paths.values()):
+        report.note(
+            f"the new files hold real values, while other files use {list_names(variables)}. "
+            "Put the variables in before you commit, and delete a new file if another one "
+            "declares the same under a variable"
+        )
+
+
+def note_stale_files(
+    made: Sequence[Manifest], content: Content, existing: Existing, report: Report
+) -> None:
+    """Name the files whose entry is gone, and the memberships that spec.groups has replaced."""
+    if content.whole is None:
+        if stale := _paths(
+            e for e in existing.stale if e.file.path.parent.name in FOLDERS.values()
+        ):
+            report.note(f"these files stay, although no bootstrap file has their entry: {stale}")
+    elif stale := _paths(existing.stale):
+        report.note(
+            f"these files declare what lldap lacks or has in the recycle bin: {stale}. Apply "
+            "those that are new, and delete those of leavers"
+        )
+    memberships = (
+        existing.find(
+            {
+                "kind": LLDAP_MEMBERSHIP.kind,
+                "spec": {"userName": each.body["spec"]["username"], "groupName": group},
+            },
+            each.namespace,
+        )
+        for each in made
+        for group in each.body.get("spec", {}).get("groups", ())
+    )
+    if replaced := _paths(filter(None, memberships)):
+        report.note(
+            f"spec.groups repeats the LldapMemberships in {replaced}. Apply the users first. Then "
+            "delete those memberships, or taking a group out of spec.groups revokes nothing"
+        )
+
+
+def _paths(objects: Iterable[Written]) -> str:
+    return list_names(sorted({str(each.file.path) for each in objects}))

@@ -1,0 +1,405 @@
+"""Builds the manifests for the content of lldap or of a bootstrap folder."""
+
+import base64
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from controller.access.specs import ALLOWED_NAMESPACES, allows
+from controller.api import (
+    API_VERSION,
+    DEFAULT_INSTANCE,
+    INSTANCE_LABEL,
+    LLDAP_ATTRIBUTE_SCHEMA,
+    LLDAP_GROUP,
+    LLDAP_MEMBERSHIP,
+    LLDAP_USER,
+    MAX_GROUPS,
+    AttributeType,
+    DeletionPolicy,
+    Kind,
+    PasswordPolicy,
+)
+from controller.api import Target as ApiTarget
+from controller.api.names import ProfilePolicy
+from controller.commands.terminal.words import quoted
+from controller.commands.writing import policies
+from controller.commands.writing.declared import Declared
+from controller.commands.writing.existing import Existing
+from controller.commands.writing.manifest import SECRET, Manifest, fit
+from controller.commands.writing.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
+from controller.commands.writing.profile import PROFILE_POLICY, editable_attributes, without_profile
+from controller.commands.writing.report import Report, group_words, user_words
+from controller.harness import Resource
+from controller.kubernetes.cache import attribute_claim, names_in, targets_of
+from controller.login.record import GENERATING
+from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
+from controller.ownership.formerowner import former_emails
+from lldap import Attributes, AttributeSchema, Directory, GroupWithMembers, Target, User
+from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, member_of_problem
+
+PASSWORD_KEY: Final = "password"  # noqa: S105 - the name of a key
+_FILL_IN: Final = f'Empty: put the password into its key "{PASSWORD_KEY}".'
+_KEEPS_SOME: Final = "the manifest of a built-in group keeps the namespaces that have members in it"
+_KEEPS_NOTHING: Final = (
+    "if the object of a built-in group in the cluster allows other namespaces, add them to its "
+    "manifest before you apply, or their users leave the group"
+)
+
+
+# --- what is to become objects, and where -------------------------------------------------------
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Content:
+    """What lldap holds or is to hold, without the operator's own account.
+
+    The `groups_without_manifest` are only named by their members.
+
+    `passwords` by user: b"" is one that somebody has to fill in before the operator uses it, None
+    one whose Secret somebody makes. Of who is not there the operator leaves the password alone.
+
+    `includes` has, by group, the names of the groups that it is known to include. With
+    `has_all_memberships` its users are in no group but those that it has.
+    """
+
+    directory: Directory
+    passwords: Mapping[str, bytes | None] = field(repr=False)
+    groups_without_manifest: Collection[str] = ()
+    has_all_memberships: bool = False
+    disabled: Collection[str] = ()
+    includes: Mapping[str, Collection[str]] = field(default_factory=dict)
+    as_read: Sequence[Entry] = ()
+    """The users and groups with all their attributes, if they were read from lldap."""
+    omitted_memberships: Collection[tuple[str, str]] = ()
+    """The memberships that get no manifest, each as a user and the key of a group."""
+    omitted_schemas: Collection[str] = ()
+    """The claims of the attributes that get no manifest."""
+    allowed_namespaces: Mapping[str, Collection[str]] = field(default_factory=dict)
+    """The namespaces that each group has to go on allowing."""
+    declared: Declared = field(default_factory=Declared)
+    once_created: Collection[str] = ()
+    """The uuids of the accounts and groups that an operator has created."""
+    taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """By kind, the names of the objects that exist, each with the name in lldap that it owns."""
+    deletion_policy: DeletionPolicy | None = None
+    """The policy that was asked for, of all users and groups."""
+    has_guards: bool | None = None
+    """Whether the operator holds mass deletions. Only `adopt` asks, and states each policy."""
+    whole: Directory | None = None
+    """All of lldap, whatever was selected. A bootstrap folder has none."""
+    access_only: bool = False
+    without_password: Collection[str] = ()
+    """The users to whom GenerateOnce would give a first password at once."""
+
+    @property
+    def source(self) -> Directory:
+        """All that lldap or the bootstrap folder has."""
+        return self.whole or self.directory
+
+    @property
+    def editable(self) -> frozenset[str]:
+        """The attributes that belong to a person's profile."""
+        return editable_attributes(self.source.schema)
+
+    @property
+    def admins(self) -> frozenset[str]:
+        """The members of lldap_admin, also if that group was not selected."""
+        found = (e.members for e in self.source.groups if group_key(e.display_name) == LLDAP_ADMIN)
+        return next(found, frozenset())
+
+    @property
+    def members(self) -> dict[str, frozenset[str]]:
+        """The ids of users, by the key of their group."""
+        return {group_key(group.display_name): group.members for group in self.directory.groups}
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """The instance, the namespace of new objects, and that of the built-in groups' objects."""
+
+    instance: str
+    namespace: str
+    virtual_namespace: str
+    operator_namespace: str = ""
+
+
+# --- the objects --------------------------------------------------------------------------------
+
+
+def manifests(
+    content: Content,
+    place: Place,
+    report: Report,
+    *,
+    groups_in_users: bool = False,
+    existing: Existing | None = None,
+) -> list[Manifest]:
+    """Build the manifests of `content` in a stable order, with dependencies first.
+
+    With `groups_in_users` spec.groups of the users has the memberships, as far as there is room.
+    What is `existing` keeps its namespace, and a membership its form. The report learns what the
+    API does not take.
+    """
+    making = _Making(content, place, report, existing or Existing())
+    users = {each.body["spec"]["username"]: each for each in making.users()}
+    memberships = list(making.memberships(users, groups_in_users=groups_in_users))
+    groups = making.groups(users)
+    parts = (making.schemas(), making.secrets(users), groups, users.values(), memberships)
+    return [
+        manifest
+        for part in parts
+        for manifest in sorted(part, key=lambda each: (each.namespace, each.name))
+    ]
+
+
+def _add_to_groups(user: Manifest, group: str) -> bool:
+    """Write the group into the user's spec.groups, if that has room."""
+    groups = user.body["spec"].setdefault("groups", [])
+    if len(groups) == MAX_GROUPS:
+        return False
+    groups.append(group)
+    return True
+
+
+class _Making:
+    """Builds the manifests of one run, and reports what the API server would refuse."""
+
+    def __init__(self, content: Content, place: Place, report: Report, existing: Existing) -> None:
+        self._content = content
+        self._place = place
+        self._report = report
+        self._existing = existing
+        self._spared = content.admins if content.access_only else frozenset()
+        self._applications = policies.former_applications(content.as_read)
+        self._privileged = policies.privileged_users(content.source)
+        self._groups = {group_key(each.display_name): each for each in content.directory.groups}
+        self._names = self._object_names(LLDAP_GROUP, "group").give(
+            self._groups.keys() - BUILT_IN_GROUPS
+        )
+        self._names |= {name: name.replace("_", "-") for name in BUILT_IN_GROUPS}
+
+    def _object_names(self, kind: Kind, stem: str, longest: int = LONGEST) -> ObjectNames:
+        return ObjectNames(stem, longest, self._content.taken_names.get(kind.kind))
+
+    def schemas(self) -> Iterator[Manifest]:
+        for target in Target:
+            prefix = target.name.lower()
+            attributes = {
+                f"{prefix}-{name}": attribute
+                for name, attribute in self._content.directory.schema.of(target).items()
+                if not attribute.is_hardcoded
+                and attribute_claim(ApiTarget[target.name], name)
+                not in self._content.omitted_schemas
+            }
+            for key, name in (
+                self._object_names(LLDAP_ATTRIBUTE_SCHEMA, prefix).give(attributes).items()
+            ):
+                spec = _schema_spec(target, attributes[key])
+                if self._content.has_guards is not None:
+                    spec[policies.POLICY] = policies.RETAIN_SCHEMA
+                words = f"attribute {quoted(attributes[key].name)} of {prefix}s"
+                yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, words)
+
+    def groups(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
+        for key, group in sorted(self._groups.items()):
+            words = group_words(group.display_name)
+            if problem := member_of_problem(group.display_name):
+                self._report.note(f"{words}: {problem}")
+            joining = {users[user].namespace for user in group.members if user in users}
+            for made in self._group(key, words):
+                live = self._content.declared.built_in(key)
+                needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
+                if needed or key not in BUILT_IN_GROUPS:  # the operator makes these itself
+                    self._allow(made, key, needed, words)
+                    yield made
+
+    def _allow(self, group: Manifest, key: str, needed: set[str], words: str) -> None:
+        """Let the group allow the needed namespaces, and keep what is known of its object."""
+        spec, live = group.body["spec"], self._content.declared.built_in(key)
+        listed = names_in(live.spec, ALLOWED_NAMESPACES) if live else []
+        guests = {*needed, *listed, *self._content.allowed_namespaces.get(key, ())}
+        if guests := guests - {group.namespace}:
+            spec[ALLOWED_NAMESPACES] = sorted(guests)
+            self._report.note(
+                f"{words} allows {', '.join(sorted(guests))}: whoever may write objects there can "
+                "put accounts into it"
+            )
+        if live is None and key in BUILT_IN_GROUPS:
+            self._report.note(_KEEPS_SOME if self._content.as_read else _KEEPS_NOTHING)
+
+    def _group(self, key: str, words: str) -> Iterator[Manifest]:
+        if key in BUILT_IN_GROUPS:
+            name, namespace = virtual_name(self._place.instance, key), self._place.virtual_namespace
+            yield from self._made(LLDAP_GROUP, name, {"displayName": key}, words, namespace)
+        elif key not in self._content.groups_without_manifest:
+            spec = _group_spec(self._groups[key]) | self._deletion_spec(self._groups[key])
+            if included := self._content.includes.get(key):
+                spec["includeGroups"] = sorted(included)
+            yield from self._made(LLDAP_GROUP, self._names[key], spec, words)
+
+    def users(self) -> Iterator[Manifest]:
+        users = {user.id: user for user in self._content.directory.users}
+        names = self._object_names(LLDAP_USER, "user", LONGEST_OF_USERS).give(users)
+        editable = self._content.editable
+        noted = {each.uuid: former_emails(each) for each in self._content.as_read}
+        for key, user in sorted(users.items()):
+            spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
+            if self._content.access_only:
+                spec = without_profile(spec, editable)
+                spec[PROFILE_POLICY] = ProfilePolicy.INITIAL_ONLY.value
+            if key in self._content.disabled:
+                spec |= {"email": min(noted.get(user.uuid) or [user.email]), "disabled": True}
+            yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
+
+    def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
+        if self._content.has_guards is not None:
+            if former := self._applications.get(entry.uuid):
+                self._report.note(
+                    f"{user_words(str(entry.id))} was the application {former.key}. To keep its "
+                    f"Secret, write namespace: {former.namespace} and passwordPolicy: Generate "
+                    "into the new file, or use the former file instead"
+                )
+                return {policies.POLICY: policies.RETAIN_APPLICATION}
+            stated = policies.DELETE if self._content.has_guards else policies.RETAIN_UNGUARDED
+            is_privileged = entry.id in self._privileged
+            return {policies.POLICY: policies.RETAIN_PRIVILEGED if is_privileged else stated}
+        policy = self._content.deletion_policy
+        if policy and entry.id in self._spared:
+            policy = DeletionPolicy.RETAIN
+        is_new = not (
+            self._existing.find_entry(entry)
+            or self._content.declared.claimant(kind_of(entry), name_of(entry))
+        )
+        if policy is None and is_new and entry.uuid in self._content.once_created:
+            policy = DeletionPolicy.RETAIN
+            self._report.note(
+                "accounts and groups that an operator has created get deletionPolicy: Retain, so "
+                "that they too stay when their objects are deleted"
+            )
+        return {"deletionPolicy": policy.value} if policy else {}
+
+    def _password_spec(self, user: str, name: str) -> dict[str, Any]:
+        password = self._content.passwords.get(user, b"")
+        policy = PasswordPolicy.IGNORE if password == b"" else PasswordPolicy.MANAGE
+        spec: dict[str, Any] = {"passwordPolicy": policy.value}
+        if user in self._content.passwords:
+            spec["passwordSecretRef"] = {"name": f"{name}-password", "key": PASSWORD_KEY}
+        elif self._content.access_only and user not in self._content.without_password:
+            # It leaves the password alone as Ignore does, and allows `reset-password`.
+            spec["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE.value
+        return spec
+
+    def secrets(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
+        for key, user in users.items():
+            password = self._content.passwords.get(key)
+            # An empty Secret must not take the place of one that the operator writes.
+            is_generated = user.replaces and user.replaces.spec.get("passwordPolicy") in GENERATING
+            if password is not None and not is_generated:
+                yield _secret(user, password)
+
+    def memberships(
+        self, users: Mapping[str, Manifest], *, groups_in_users: bool
+    ) -> Iterator[Manifest]:
+        names = self._object_names(LLDAP_MEMBERSHIP, "membership")
+        edges = [(user, key) for key, group in self._groups.items() for user in group.members]
+        edges = [edge for edge in edges if edge not in self._content.omitted_memberships]
+        for user_id, key in sorted(edge for edge in edges if edge[0] in users):
+            user, group = users[user_id], self._groups[key].display_name
+            words = f"{user_words(user_id)} in {group_words(group)}"
+            name = names.give_pair(user.name, self._names[key])
+            spec = {"userName": user_id, "groupName": group}
+            written = self._existing.find(user.body, user.namespace)
+            known = written.body["spec"] if written else user.replaces.spec if user.replaces else {}
+            names_groups = groups_in_users or self._content.access_only or "groups" in known
+            for made in self._made(LLDAP_MEMBERSHIP, name, spec, words, user.namespace):
+                # A name in spec.groups would outlast the membership's expiry and its deletion.
+                there = self._existing.find(made.body, made.namespace)
+                stays = there and (not groups_in_users or there.body["spec"].get("expiresAt"))
+                if stays or made.replaces or not (names_groups and _add_to_groups(user, group)):
+                    yield made
+
+    def _made(
+        self, kind: Kind, name: str, spec: dict[str, Any], words: str, namespace: str = ""
+    ) -> Iterator[Manifest]:
+        """Yield the object, unless the API server would refuse it or an unread file has it."""
+        namespace = namespace or self._namespace_of(kind, spec)
+        live, sought = None, {"kind": kind.kind, "spec": spec}
+        if not self._existing.find(sought, namespace):
+            if live := self._find_live(kind, spec):
+                name, namespace = live.name, live.namespace
+            if hidden := self._existing.describe_hidden(kind.kind, namespace, name):
+                self._report.left_out(words, f"{hidden}: change that file by hand")
+                return
+        metadata: dict[str, Any] = {"name": name, "namespace": namespace}
+        if self._place.instance != DEFAULT_INSTANCE:
+            metadata["labels"] = {INSTANCE_LABEL: self._place.instance}
+        body = {
+            "apiVersion": API_VERSION,
+            "kind": kind.kind,
+            "metadata": metadata,
+            "spec": spec,
+        }
+        if fit(kind, body, words, self._report):
+            yield Manifest(body, replaces=live)
+
+    def _find_live(self, kind: Kind, spec: dict[str, Any]) -> Resource | None:
+        (claim,) = targets_of(kind)({"spec": spec})
+        if kind is LLDAP_GROUP and claim in BUILT_IN_GROUPS:
+            return self._content.declared.built_in(claim)
+        return self._content.declared.claimant(kind, claim)
+
+    def _namespace_of(self, kind: Kind, spec: dict[str, Any]) -> str:
+        wanted = self._place.namespace
+        written = self._existing.find({"kind": kind.kind, "spec": spec}, wanted)
+        if written is None or written.namespace in {wanted, ""}:
+            return wanted
+        self._report.note(f"objects that the folder has in {written.namespace} stay there")
+        return written.namespace
+
+
+def _schema_spec(target: Target, attribute: AttributeSchema) -> dict[str, Any]:
+    return {
+        "attributeName": attribute.name,
+        "attributeType": AttributeType[attribute.attribute_type.name].value,
+        "target": ApiTarget[target.name].value,
+        "isList": attribute.is_list,
+        "isVisible": attribute.is_visible,
+        "isEditable": attribute.is_editable,
+    }
+
+
+def _group_spec(group: GroupWithMembers) -> dict[str, Any]:
+    return {"displayName": group.display_name, "attributes": _entries(group.attributes)}
+
+
+def _user_spec(user: User) -> dict[str, Any]:
+    names = {
+        "displayName": user.display_name,
+        "firstName": user.first_name,
+        "lastName": user.last_name,
+    }
+    return {
+        "username": user.id,
+        "email": user.email,
+        **{name: text for name, text in names.items() if text},
+        "attributes": _entries(user.attributes),
+    }
+
+
+def _entries(attributes: Attributes) -> list[dict[str, Any]]:
+    return [{"name": name, "value": list(value)} for name, value in sorted(attributes.items())]
+
+
+def _secret(user: Manifest, password: bytes) -> Manifest:
+    """Build a user's Secret. An empty one has no key, so that applying it again keeps its data."""
+    name = user.body["spec"]["passwordSecretRef"]["name"]
+    body: dict[str, Any] = {
+        "apiVersion": "v1",
+        "kind": SECRET,
+        "metadata": {"name": name, "namespace": user.namespace},
+        "type": "Opaque",
+    }
+    if not password:
+        return Manifest(body, _FILL_IN)
+    return Manifest({**body, "data": {PASSWORD_KEY: base64.b64encode(password).decode()}})

@@ -1,0 +1,60 @@
+"""Chooses the deletionPolicy that `adopt` and `create` write, so that a file says what it does."""
+
+from collections.abc import Iterable
+from typing import Final
+
+from controller.api import DeletionPolicy
+from controller.commands.writing.manifest import Commented
+from controller.configuration.config import Config
+from controller.login.record import Stage, read_record
+from controller.ownership.adoption import last_owner
+from controller.ownership.entries import Entry, is_built_in
+from controller.ownership.mark import Mark
+from lldap import Directory, User
+
+APPLICATION_PREFIX: Final = "svc-"
+POLICY: Final = "deletionPolicy"
+DELETE: Final = DeletionPolicy.DELETE.value
+_RETAIN: Final = DeletionPolicy.RETAIN.value
+# One pruned file is no mass deletion, so the guard would not hold it.
+RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
+RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
+RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
+RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
+# A built-in group can have no policy. The operator makes a deleted object again without its list.
+NEVER_PRUNED: Final = {
+    "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
+
+WHAT_DELETING_DOES: Final = (
+    "Deleting a person or group ends the access after the delay; a mass deletion is held.\n"
+    "Files that say Retain, as those of admins and applications do, leave lldap as it is."
+)
+NO_GUARDS: Final = "the operator is not known to have the recycle bin and to hold mass deletions"
+ALL_RETAINED: Final = (
+    f"All new files say Retain, because {NO_GUARDS}.\n"
+    "Deleting one changes nothing in lldap, so disable a person who leaves."
+)
+
+
+def has_guards(config: Config) -> bool:
+    """Tell whether mass deletions are held. Valid settings then have the bin and the delay too."""
+    return config.lldap_mass_deletion_threshold > 0
+
+
+def privileged_users(directory: Directory) -> set[str]:
+    """Return the members of the built-in groups."""
+    groups = (each for each in directory.groups if is_built_in(each.display_name))
+    return {user for each in groups for user in each.members}
+
+
+def former_applications(entries: Iterable[Entry]) -> dict[str, Mark]:
+    """Return by uuid the last owner of each account that looks as `create application` makes it."""
+    return {
+        each.uuid: owner
+        for each in entries
+        if isinstance(each, User) and each.id.startswith(APPLICATION_PREFIX)
+        if (record := read_record(each)) and record.stage is Stage.MANAGED
+        if (owner := last_owner(each))
+    }
