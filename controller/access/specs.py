@@ -10,10 +10,7 @@ from controller.api.group import NEVER_FOR_ALL
 from controller.api.names import ALL_NAMESPACES
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
-from controller.kubernetes.resource import has_expired as has_expired  # noqa: PLC0414
 from controller.kubernetes.resource import in_dry_run
-from controller.login.disabled import disabled_reason as disabled_reason  # noqa: PLC0414
-from controller.login.disabled import inherited_lock_out as inherited_lock_out  # noqa: PLC0414
 from controller.ownership.entries import (
     DISABLED_DOMAIN,
     claim_of,

@@ -11,16 +11,10 @@ from controller.access.grants import Source
 from controller.access.lockout import seems_locked_out
 from controller.access.plan import AccessPlan, plan_access
 from controller.access.privileges import gives_rights, owner_state_of
-from controller.access.specs import (
-    allows,
-    group_name_of,
-    has_expired,
-    is_exact,
-    spares,
-)
+from controller.access.specs import allows, group_name_of, is_exact, spares
 from controller.access.verdict import Answer, Cause, Decision, State, Verdict
 from controller.harness import Resource
-from controller.kubernetes.resource import expiry_of, is_suspended
+from controller.kubernetes.resource import expiry_of, has_expired, is_suspended
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned, binned_groups
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of

@@ -2,12 +2,12 @@
 
 import datetime
 
-from controller.access.specs import disabled_reason
 from controller.api.commands import folder_command
 from controller.api.reasons import Reason
 from controller.commands.appliers.managers import Method, fields_of, find_appliers, last_applied
 from controller.commands.reading.files import mapping_in
 from controller.harness import Resource
+from controller.login.disabled import disabled_reason
 
 
 def applies_disabled(user: Resource) -> bool:

@@ -5,13 +5,7 @@ import datetime
 from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK
 from controller.access.grants import parse_record, stored_values
 from controller.access.privileges import gives_rights
-from controller.access.specs import (
-    disabled_reason,
-    has_disabled_address,
-    inherited_lock_out,
-    is_blank,
-    named_groups,
-)
+from controller.access.specs import has_disabled_address, is_blank, named_groups
 from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
 from controller.api.commands import folder_command
 from controller.api.shared import parse_expiry
@@ -26,6 +20,7 @@ from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import is_suspended
+from controller.login.disabled import disabled_reason, inherited_lock_out
 from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of, name_of, virtual_groups

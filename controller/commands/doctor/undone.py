@@ -4,7 +4,6 @@ import datetime
 from typing import NamedTuple
 
 from controller.access.lockout import seems_locked_out
-from controller.access.specs import disabled_reason
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.commands import folder_command
 from controller.api.names import RESET_PASSWORD_ANNOTATION, UndoneType
@@ -14,6 +13,7 @@ from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
 from controller.commands.refusals import command_for
 from controller.commands.terminal.words import counted, list_names, name_or_placeholder
 from controller.harness import Resource
+from controller.login.disabled import disabled_reason
 from controller.login.record import ResetResult, password_date, read_record
 from controller.ownership.binned import binned, format_time
 from controller.ownership.entries import claim_of, name_of

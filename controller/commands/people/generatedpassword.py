@@ -4,7 +4,6 @@ import base64
 import datetime
 from typing import Final
 
-from controller.access.specs import has_expired
 from controller.api import PasswordPolicy
 from controller.api.names import RESET_PASSWORD_ANNOTATION, Origin, PasswordState
 from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
@@ -24,6 +23,7 @@ from controller.commands.refusals import (
 from controller.commands.servers import Servers
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
+from controller.kubernetes.resource import has_expired
 from controller.kubernetes.secrets import Secrets
 from controller.login.record import GENERATING, reset_digest
 from controller.login.resets import UNDONE

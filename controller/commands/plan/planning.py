@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from controller.access.specs import inherited_lock_out
 from controller.api import KINDS, LLDAP_USER
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
@@ -25,6 +24,7 @@ from controller.commands.reading.findings import Findings
 from controller.commands.reading.loading import Loaded
 from controller.commands.sources import PlanClock, Sources
 from controller.harness import Resource
+from controller.login.disabled import inherited_lock_out
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
 
