@@ -10,7 +10,7 @@ from controller.telemetry.metrics import Metrics
 from tests.support.envtest import ROOT
 from tests.support.helm import render
 from tests.support.kustomize import build, one
-from tests.support.promql import alerts, panels, rule_file, uses
+from tests.support.promql import DASHBOARD, alerts, panels, rule_file, uses
 from tests.tools.cache import promtool
 
 RUNBOOKS = ROOT / "docs" / "run" / "runbooks"
@@ -149,9 +149,9 @@ def test_the_panels_show_this_operator_and_no_other_controller(tmp_path, pod, sh
             "eval_time": "10m",
             "exp_samples": [{"labels": "{}", "value": 1}] if shown else [],
         }
-        for _, text in panels()
+        for title, text in panels()
         if not any(name.startswith("lldap_") for name in uses(text).series - {BUILD_INFO})
-        and uses(text).series != {BUILD_INFO}
+        and title not in {"Operator", "Version"}
     ]
     assert len(queries) > 10
     series = [build_info, *_shared_series(pod, "0+5x10")]
@@ -169,7 +169,7 @@ def test_the_panels_leave_out_the_standby_and_count_a_series_that_begins_at_1(tm
     }
     shown = {
         "Objects in the queue": 2,
-        "Pending lock-outs": 3,
+        "Pending lock-outs over time": 3,
         "Deleted objects that stayed in lldap": 1,
     }
     series = [
@@ -186,4 +186,91 @@ def test_the_panels_leave_out_the_standby_and_count_a_series_that_begins_at_1(tm
         for title, value in shown.items()
     ]
     case = {"interval": "1m", "input_series": series, "promql_expr_test": queries}
+    assert "SUCCESS" in _run_cases([case], tmp_path)
+
+
+# --- the first row of the dashboard --------------------------------------------------------------
+
+TILES = {panel["title"]: panel for panel in DASHBOARD["panels"] if panel["type"] != "row"}
+LEADS, GATE = "leader_election_master_status", "lldap_operator_gate_open"
+LOCK_OUTS, HELD = "lldap_operator_pending_lockouts", "lldap_operator_held_deletions"
+NOT_READY, AGE = "lldap_operator_objects", "lldap_operator_mirror_age_seconds"
+ALONE = {BUILD_INFO: 1, GATE: 1, NOT_READY: 0, LOCK_OUTS: 0, HELD: 0, AGE: 9}
+LEADER = {**ALONE, LEADS: 1}
+# A standby never calls lldap, and reports an open gate.
+STANDBY = {**ALONE, LEADS: 0, AGE: "NaN"}
+DEAD = dict.fromkeys(LEADER, "stale")
+
+
+def _scrapes(pod, last, namespace="o"):
+    """The series of a replica that was healthy, and has the values `last` in minute 10."""
+    for name, value in last.items():
+        labels = f'namespace="{namespace}", pod="{pod}"'
+        labels += ', kind="LldapUser", ready="False"' if name == NOT_READY else ""
+        yield {"series": f"{name}{{{labels}}}", "values": f"{LEADER[name]}x9 {value}"}
+
+
+def _tile_query(title, samples):
+    return {
+        "expr": dict(panels())[title].replace("$namespace", "o|p").replace("$__range", "6h"),
+        "eval_time": "10m",
+        "exp_samples": [{"labels": labels, "value": value} for labels, value in samples.items()],
+    }
+
+
+def _colour(tile, value):
+    """Without data, Grafana takes the colour of the mapping for null, or of the base threshold."""
+    field = tile["fieldConfig"]["defaults"]
+    base, *steps = field["thresholds"]["steps"]
+    if value is None:
+        assert field["mappings"][0]["options"]["result"]["color"] == base["color"]
+        return base["color"]
+    return [step["color"] for step in steps if step["value"] <= value][-1]
+
+
+def test_only_five_tiles_are_open_and_they_show_the_present():
+    titles = ["Operator", "lldap", "Objects not Ready", "Pending lock-outs", "Held deletions"]
+    assert list(TILES) == titles
+    assert all(row["collapsed"] for row in DASHBOARD["panels"][1 + len(TILES) :])
+    targets = [target for tile in TILES.values() for target in tile["targets"]]
+    assert all(target["instant"] and not target["range"] for target in targets)
+
+
+SITUATIONS = {
+    "healthy": ([LEADER, STANDBY], [1, 1, 0, 0, 0], "green green green green green"),
+    "no election": ([ALONE], [1, 1, 0, 0, 0], "green green green green green"),
+    "dead": ([DEAD], [0, *[None] * 4], "red orange orange orange orange"),
+    "only a standby": ([DEAD, STANDBY], [0, *[None] * 4], "red orange orange orange orange"),
+    "never scraped": ([], [None] * 5, "red orange orange orange orange"),
+    "lldap dead": ([{**LEADER, GATE: 0}, STANDBY], [1, 0, 0, 0, 0], "green red green green green"),
+    "lldap never read": (
+        [{**LEADER, GATE: 0, AGE: "NaN"}],
+        [1, 0, 0, 0, None],
+        "green red green green orange",
+    ),
+    "work for the admin": (
+        [{**LEADER, NOT_READY: 2, LOCK_OUTS: 1, HELD: 3}, {**STANDBY, NOT_READY: 2, LOCK_OUTS: 4}],
+        [1, 1, 2, 1, 3],
+        "green green red red red",
+    ),
+}
+
+
+@pytest.mark.parametrize(("replicas", "values", "colours"), SITUATIONS.values(), ids=SITUATIONS)
+def test_a_tile_is_green_only_if_a_working_replica_says_so(tmp_path, replicas, values, colours):
+    assert list(map(_colour, TILES.values(), values)) == colours.split()
+    series = [each for pod, last in enumerate(replicas) for each in _scrapes(pod, last)]
+    series += _shared_series("another", "1x10")
+    queries = []
+    for title, value in zip(TILES, values, strict=True):
+        labels = '{kind="LldapUser"}' if title == "Objects not Ready" else '{namespace="o"}'
+        queries.append(_tile_query(title, {} if value is None else {labels: value}))
+    case = {"interval": "1m", "input_series": series, "promql_expr_test": queries}
+    assert "SUCCESS" in _run_cases([case], tmp_path)
+
+
+def test_a_healthy_instance_does_not_hide_a_dead_one(tmp_path):
+    series = [*_scrapes("a", LEADER), *_scrapes("b", DEAD, namespace="p")]
+    query = _tile_query("Operator", {'{namespace="o"}': 1, '{namespace="p"}': 0})
+    case = {"interval": "1m", "input_series": series, "promql_expr_test": [query]}
     assert "SUCCESS" in _run_cases([case], tmp_path)

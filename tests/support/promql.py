@@ -9,6 +9,7 @@ import yaml
 from tests.support.kustomize import DEPLOY
 
 RULES = DEPLOY / "monitoring/rules/prometheusrule.yaml"
+DASHBOARD = json.loads((DEPLOY / "monitoring/dashboard/dashboard.json").read_text())
 KEYWORDS = {"and", "or", "unless", "by", "without", "on", "ignoring", "bool"}
 GROUPING = re.compile(r"\b(?:by|without|on|ignoring)\s*\(([^)]*)\)")
 SELECTOR = re.compile(r"([a-z_][a-z0-9_]*)\s*\{([^}]*)\}")
@@ -49,7 +50,7 @@ def rule_file():
 
 def panels():
     """Title and expression of what the dashboard shows."""
-    board = json.loads((DEPLOY / "monitoring" / "dashboard" / "dashboard.json").read_text())
-    for panel in board["panels"]:
-        for target in panel.get("targets", ()):
-            yield panel["title"], target["expr"]
+    for outer in DASHBOARD["panels"]:
+        for panel in outer.get("panels", [outer]):  # A collapsed row contains its panels.
+            for target in panel["targets"]:
+                yield panel["title"], target["expr"]
