@@ -58,6 +58,8 @@ GROWTH = (
         0.8,
         at_least=True,
     ),
+    Target(WITH_GROUPS.name, "CPU against bare calls", _against("bare calls", "CPU s"), 3),
+    Target(WITH_GROUPS.name, "peak MiB", _own("peak MiB"), 105),
     Target(settled.QUIET, "median against bare calls", _against("its bare calls", "p50 ms"), 2),
     *(
         Target(

@@ -421,6 +421,7 @@ def main():
         ("quick start", test.first_steps.quick_start),
         ("three installers", test.first_steps.installers),
         ("start page and rebuild", test.first_steps.start_page),
+        ("standby during a hold", test.first_steps.standby),
         ("publish and install", test.first_steps.release_notes),
         (f"install {FIRST_RELEASE}", test.first_release),
         (f"upgrade from {FIRST_RELEASE}", test.upgrade_first),

@@ -24,7 +24,7 @@ from tests.docs.test_start import (
     START,
     WITH_HELM,
 )
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import DOCS, ROOT, blocks, standby_edits
 
 HAND_MADE = {
     "kubernetes": ["lldap_admin"],
@@ -38,6 +38,7 @@ HAND_MADE = {
 APPLY = "kubectl apply --server-side -R -f accounts"
 _, INGRESS, MAIL, DUMP, NEW_CLUSTER, RESTORE = (each.text for each in blocks(DOCS / "run/lldap.md"))
 POLL_SECONDS = 20
+DELAY_SECONDS = 30
 
 
 def password_of(name):
@@ -206,6 +207,45 @@ class FirstSteps:
         assert self._lldap.content().items() >= accounts.items(), f"lldap changed at {when}"
         for name, password in passwords.items():
             assert self._lldap.login(name, password), f"{name} is locked out at {when}"
+
+    def standby(self):
+        if not isinstance(self._place, OwnCluster):
+            return "not tried: needs CLUSTER"
+        with self._lldap_with_people():
+            reader = self._reader()
+            delay = f"settings: {{LLDAP_DELETION_DELAY_SECONDS: {DELAY_SECONDS}s}}"
+            reader.replacements["clusterId:"] = f"{standby_edits()[0]}\n{delay}\nclusterId:"
+            reader.go(START, stop=ADOPT)
+            self._operator.wait_rolled_out()
+            ready = "kubectl -n people wait --for=condition=Ready lldapusers --all --timeout=120s"
+            reader.type(f"kubectl lldap adopt --output accounts\n{APPLY}\n{ready}")
+            passwords = {name: password_of(name) for name in ("bob", "ida", "kim")}
+            accounts = {name: self._lldap.content()[name] for name in passwords}
+
+            def are_held():
+                said = reader.type("kubectl lldap deletions")
+                return all(re.search(f"user/{name} .*can still log in", said) for name in passwords)
+
+            reader.type(f"kubectl -n people delete lldapuser {' '.join(passwords)}")
+            wait(are_held, "three deletions are held", pause=2.0)
+            leader = self._operator.leader()
+            (standby,) = {pod["name"] for pod in self._operator.pods()} - {leader}
+            self._place.kill(leader)
+            killed = time.monotonic()
+            # Otherwise the container would start again, and compete for the Lease.
+            self._operator.kubectl("delete", "pod", leader, "--wait=false")
+            reader.type("kubectl lldap disable jon --output accounts")
+            taken = time.monotonic() - killed
+            assert not self._lldap.login("jon", password_of("jon"))
+            assert self._operator.leader() == standby
+            time.sleep(DELAY_SECONDS)
+            assert are_held()
+            self._check_access(accounts, passwords, "the end of the delay")
+            reader.type(f"{APPLY}\n{ready}")
+            assert "no deletion is held" in reader.type("kubectl lldap deletions")
+            self._check_access(accounts, passwords, "the revert")
+            assert self._lldap.content()["jon"].groups == []
+        return f"a leaver is out {taken:.0f} s after the leader was killed; the hold outlasts that"
 
     def release_notes(self):
         if not isinstance(self._place, OwnCluster):

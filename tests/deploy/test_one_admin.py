@@ -11,7 +11,7 @@ from tests.deploy.test_chart import comparable
 from tests.deploy.test_folders import settings_of
 from tests.deploy.test_gitops import saved_file
 from tests.deploy.test_rights import asked, config, granted
-from tests.support.docpages import ROOT
+from tests.support.docpages import ROOT, standby_edits
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.helm import HelmError, render
 from tests.support.kustomize import build, one, overlay
@@ -38,14 +38,21 @@ def test_the_values_and_the_overlay_make_the_same_objects(tmp_path, values, fold
     assert comparable(render(**values)) == comparable(overlay(tmp_path, json.dumps(kustomization)))
 
 
-def test_the_three_installers_of_the_manual_give_the_same_settings_and_permissions(tmp_path):
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_the_manuals_three_installers_give_the_same_settings_and_permissions(tmp_path, replicas):
     values = saved_file("start.md")
     values["lldap"]["existingSecret"] = ""
     kustomization = saved_file("run/install.md")
     kustomization["resources"].append("../deploy/crds")
-    built = overlay(tmp_path, json.dumps(kustomization).replace("../deploy", "DEPLOY"))
     edited = RAW.read_text().replace("image: ", "image: registry.example.org/")
+    if replicas == 2:
+        for_helm, for_kustomize, for_raw = standby_edits()
+        values |= yaml.safe_load(for_helm)
+        kustomization |= yaml.safe_load(for_kustomize)
+        edited = edited.replace("replicas: 1", for_raw)
+    built = overlay(tmp_path, json.dumps(kustomization).replace("../deploy", "DEPLOY"))
     raw = list(yaml.safe_load_all(edited))
+    assert one(raw, "Deployment")["spec"]["replicas"] == replicas
     assert settings_of(raw).items() > {**ONE_ADMIN, "LLDAP_CLUSTER_ID": "home"}.items()
     assert comparable(raw) == comparable(built)
     raw.remove(one(raw, "Namespace"))

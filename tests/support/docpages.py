@@ -129,3 +129,8 @@ def anchors(page):
 def _anchor(title):
     kept = re.sub(r"[^\w\s-]", "", title.replace("`", "")).strip().lower()
     return re.sub(r"[-\s]+", "-", kept)
+
+
+def standby_edits():
+    """Return the manual's line for a second replica: for Helm, Kustomize and the raw manifest."""
+    return re.findall(r"\| `(replica[^`]+)` \|", (DOCS / "run/settings.md").read_text())
