@@ -6,6 +6,7 @@ that somebody put into the wrong variable, a URL may hold one.
 """
 
 import codecs
+import errno
 import os
 import re
 import ssl
@@ -191,6 +192,19 @@ def password_in(content: bytes) -> str:
     if not all(password_readings(text)):
         raise ValueError("the file that it names is empty. Write the password into it.")
     return text.removesuffix("\n").removesuffix("\r")
+
+
+def exists(path: Path) -> bool:
+    """Like `Path.exists`, but raise OSError for a path without access, also on Python 3.14."""
+    try:
+        path.stat()
+    except ValueError:  # No file has a NUL in its name.
+        return False
+    except OSError as error:
+        if error.errno in {errno.ENOENT, errno.ENOTDIR, errno.ELOOP}:
+            return False
+        raise
+    return True
 
 
 def decoded(content: bytes) -> str:

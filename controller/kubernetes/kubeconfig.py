@@ -19,7 +19,7 @@ from urllib3.exceptions import InsecureRequestWarning
 from urllib3.util import Url
 
 from controller.configuration.config import ConfigError, mistaken
-from controller.configuration.values import MAX_FILE_BYTES
+from controller.configuration.values import MAX_FILE_BYTES, exists
 from controller.kubernetes.context import Context
 from controller.kubernetes.execplugin import run_plugin
 from informers.server import Server, TlsContexts, http_url
@@ -205,7 +205,7 @@ def _choose_credentials(user: ConfigNode, cluster: ConfigNode, where: str) -> fl
 def _files(paths: str) -> Iterator[str]:
     """List the files that `paths` names, without missing and empty ones, as kubectl does."""
     named = [Path(each).expanduser() for each in paths.split(os.pathsep) if each]
-    if not (found := [each for each in named if each.exists()]):
+    if not (found := [each for each in named if exists(each)]):
         why = f"names {paths}, where no file is. Name a kubeconfig that can be used"
         raise mistaken("KUBECONFIG", why)
     for file in found:

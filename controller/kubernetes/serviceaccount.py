@@ -8,6 +8,7 @@ from kubernetes.client import Configuration
 from kubernetes.config import ConfigException, incluster_config, load_incluster_config
 
 from controller.configuration.config import mistaken
+from controller.configuration.values import exists
 from informers.server import Server, TlsContexts, http_url
 
 
@@ -15,7 +16,7 @@ def is_mounted() -> bool:
     """Tell whether this process runs in a Pod that has the files of a service account."""
     variables = incluster_config.SERVICE_HOST_ENV_NAME, incluster_config.SERVICE_PORT_ENV_NAME
     files = incluster_config.SERVICE_TOKEN_FILENAME, incluster_config.SERVICE_CERT_FILENAME
-    return all(map(os.environ.get, variables)) and all(Path(each).is_file() for each in files)
+    return all(map(os.environ.get, variables)) and all(exists(Path(each)) for each in files)
 
 
 def load_service_account(contexts: TlsContexts) -> Server:

@@ -10,10 +10,11 @@ from typing import Final
 
 from controller.commands.migrate.jsontext import NotJson, Number, read_json
 from controller.commands.reading.documents import Fields, UnreadableError, read_documents
-from controller.commands.reading.files import decode_text, objects_in, read_bytes
+from controller.commands.reading.files import decode_text, is_dir, objects_in, read_bytes
 from controller.commands.reading.placeholders import describe_placeholder
 from controller.commands.terminal.words import quoted
 from controller.commands.writing.report import Report
+from controller.configuration.values import exists
 from lldap.names import attribute_key
 
 GROUP_SCHEMAS: Final = "group-schemas"
@@ -162,7 +163,7 @@ class BootstrapFolder:
         try:
             self._folders = {part: self._folder(part, folders.get(part)) for part in PARTS}
             usual = (path / part for part in PARTS)
-            is_one = any(folder.is_dir() for folder in (*self._folders.values(), *usual))
+            is_one = any(is_dir(folder) for folder in (*self._folders.values(), *usual))
         except OSError as error:
             raise FolderError(f"{error.filename}: {error.strerror}") from None
         if not is_one:
@@ -215,7 +216,7 @@ class BootstrapFolder:
         exact = list(self._candidates(name))
         for path in (*exact, *self._endings(name)):
             try:
-                if path.is_file():
+                if exists(path) and path.is_file():
                     if path not in exact:
                         self._stand_in(path, name)
                     self._used.add(path.resolve())
@@ -241,20 +242,20 @@ class BootstrapFolder:
     def _folder(self, part: str, given: str | None) -> Path:
         if not given:  # bootstrap.sh takes an empty variable for an unset one.
             return self._path / part
-        folder = next((path for path in self._candidates(given) if path.is_dir()), None)
+        folder = next(filter(is_dir, self._candidates(given)), None)
         if folder is not None:
             return folder
         if part in self._required:
             raise FolderError(f"{given}: there is no such folder. Correct --{part}")
         # The variable has the path in a container, which may have had the folder anywhere.
-        if folder := next(filter(Path.is_dir, self._endings(given)), None):
+        if folder := next(filter(is_dir, self._endings(given)), None):
             self._report.note(
                 f"{PARTS[part]} names {quoted(given)}, which is not here: "
                 f"{quoted(str(folder))} is read in its place"
             )
             return folder
         missing = f"there is no folder {quoted(given)}"
-        if (self._path / part).is_dir():
+        if is_dir(self._path / part):
             why = f"{PARTS[part]} names another one, and {missing}: correct or unset the variable"
             self._report.left_out(f"folder {quoted(part)}", why)
             self._used.add((self._path / part).resolve())
@@ -331,7 +332,7 @@ def _kind_of(fields: Mapping[str, object], part: str) -> tuple[str, tuple[str, .
 
 def _entries(folder: Path) -> list[Path]:
     try:
-        return sorted(folder.iterdir()) if folder.is_dir() or folder.is_symlink() else []
+        return sorted(folder.iterdir()) if is_dir(folder) or folder.is_symlink() else []
     except OSError as error:
         raise FolderError(f"{folder}: {error.strerror}") from None
 
@@ -339,7 +340,7 @@ def _entries(folder: Path) -> list[Path]:
 def _is_visible_file(path: Path) -> bool:
     """Return whether to read a path. A broken link is read, so that it gets reported."""
     try:
-        return not path.name.startswith(".") and (path.is_file() or not path.exists())
+        return not path.name.startswith(".") and (not exists(path) or path.is_file())
     except OSError as error:
         raise FolderError(f"{path.parent}: {error.strerror}") from None
 

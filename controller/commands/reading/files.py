@@ -9,10 +9,15 @@ from pathlib import Path
 from typing import Any, BinaryIO, Final
 
 from controller.commands.reading.documents import Fields, UnreadableError
-from controller.configuration.values import decoded
+from controller.configuration.values import decoded, exists
 
 MAX_MANIFEST_BYTES: Final = 64 * 2**20
 SUFFIXES: Final = (".yaml", ".yml", ".json")
+
+
+def is_dir(path: Path) -> bool:
+    """Return whether a path is a folder. Raises OSError for a path without access."""
+    return exists(path) and path.is_dir()
 
 
 def walk_files(
@@ -28,9 +33,9 @@ def walk_files(
         seen.add(real)
         visible = (path for path in current.iterdir() if hidden or not path.name.startswith("."))
         paths = sorted(path for path in visible if not is_excluded(path))
-        waiting += reversed([path for path in paths if path.is_dir()])
+        waiting += reversed([path for path in paths if is_dir(path)])
         # A link that leads nowhere is given too: reading it says so. A FIFO would never end.
-        yield from (path for path in paths if path.is_file() or not path.exists())
+        yield from (path for path in paths if not exists(path) or path.is_file())
 
 
 def read_bytes(source: Path | BinaryIO) -> bytes:

@@ -1,5 +1,6 @@
 """Runs Kustomize for `-k`."""
 
+import os
 import shutil
 import subprocess
 from collections.abc import Callable
@@ -18,8 +19,8 @@ def build_kustomization(folder: str, pipe_from: Callable[[str, str], str]) -> by
 
     `pipe_from` writes the command line with which users give their own build of a folder.
     """
-    if not Path(folder).is_dir():
-        raise UnreadableError(0, "-k needs a folder with a kustomization.yaml")
+    if not os.path.isdir(folder):  # noqa: PTH112 - it never raises
+        raise UnreadableError(0, "-k needs a readable folder with a kustomization.yaml")
     program = next(filter(shutil.which, _PROGRAMS), None)
     if program is None:
         why = (

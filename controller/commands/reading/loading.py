@@ -18,6 +18,7 @@ from controller.commands.reading.files import (
     SUFFIXES,
     archive_contains,
     contains,
+    is_dir,
     mapping_in,
     walk_files,
 )
@@ -200,7 +201,7 @@ class _Loader:
 
     def _walk(self, path: Path) -> Iterator[Path]:
         try:
-            if not path.is_dir():
+            if not is_dir(path):
                 yield path
                 return
             for file in walk_files(path, self._is_excluded):

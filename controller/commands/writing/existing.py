@@ -22,6 +22,7 @@ from controller.commands.reading.documents import Document, Fields, UnreadableEr
 from controller.commands.reading.files import (
     SUFFIXES,
     decode_text,
+    is_dir,
     mapping_in,
     objects_in,
     read_bytes,
@@ -113,7 +114,7 @@ class Existing:
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
         """Read the folder's manifests, if there is a folder. Raises OSError."""
         self.repository = Repository(folder) if folder else None
-        paths = list(walk_files(folder)) if folder and folder.is_dir() else []
+        paths = list(walk_files(folder)) if folder and is_dir(folder) else []
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
         self.stale: list[Written] = []

@@ -1,0 +1,40 @@
+"""A path without access never counts as absent, which it does for pathlib since Python 3.14."""
+
+import errno
+import os
+from pathlib import Path
+
+import pytest
+
+from controller.commands.cli import main
+from controller.commands.table import PLUGIN
+
+
+@pytest.mark.parametrize(
+    ("line", "forbidden"),
+    [
+        ("validate accounts", "accounts/people"),
+        ("import-bootstrap old", "old/group-configs"),
+        ("import-bootstrap old --output accounts", "accounts"),
+        ("import-bootstrap old --output accounts", "accounts/people"),
+        ("doctor --kubeconfig accounts/config", "accounts/config"),
+    ],
+)
+def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, capsys, line, forbidden):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("LLDAP_VIRTUAL_GROUP_NAMESPACE", "lldap-operator")
+    for folder in ("accounts/people", "old/user-configs"):
+        Path(folder).mkdir(parents=True)
+    Path("old/user-configs/a.json").write_text('{"id": "a", "email": "a@example.org"}')
+    real_stat = os.stat
+
+    def stat(path, **options):  # A mode of 0 would not stop root.
+        if str(path) == forbidden:
+            raise PermissionError(errno.EACCES, "Permission denied", forbidden)
+        return real_stat(path, **options)
+
+    monkeypatch.setattr(os, "stat", stat)
+    assert main(line.split(), PLUGIN) != 0
+    said = "".join(capsys.readouterr())
+    assert forbidden in said
+    assert "Permission denied" in said
