@@ -2,12 +2,14 @@
 
 import argparse
 import io
+import sys
 from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from controller.api import LLDAP_USER
 from controller.commands.exporting import export
+from controller.commands.exporting.consequences import note_variables
 from controller.commands.flags.migrate import add_adopt
 from controller.commands.servers import Servers
 from controller.commands.writing import policies
@@ -16,7 +18,7 @@ from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content, Place, manifests
 from controller.commands.writing.output import Folder
-from controller.commands.writing.report import Report
+from controller.commands.writing.report import Report, user_words
 from controller.configuration.config import (
     ConfigError,
     mistaken,
@@ -34,12 +36,17 @@ def adopted_user(
     """Return the LldapUser that `adopt` would write, if any. Raises ConfigError and LldapError."""
     add_adopt(parser := argparse.ArgumentParser())
     given = argparse.Namespace(command="adopt", namespace=namespace)
-    arguments, silent = parser.parse_args(["--", username], given), Report(io.StringIO())
+    arguments, silent = parser.parse_args(["--", username], given), Report(said := io.StringIO())
     existing = folder.existing if folder else Existing()
     place = find_place(arguments, servers, existing)
     content = read_lldap(arguments, servers, place, existing, silent)
     made = manifests(content, place, silent, existing=existing)
-    return next((each for each in made if each.kind == LLDAP_USER.kind), None)
+    if user := next((each for each in made if each.kind == LLDAP_USER.kind), None):
+        # The other notes are about the files of groups, which the caller does not write.
+        lines = said.getvalue().splitlines(keepends=True)
+        sys.stderr.writelines(each for each in lines if user_words(username) in each)
+        note_variables([user], Report(sys.stderr))
+    return user
 
 
 def read_declared(servers: Servers, report: Report, *, attributes: bool = False) -> Declared:

@@ -31,6 +31,11 @@ def note_consequences(
             "deleting an LldapMembership takes the person out of the group at once, without the "
             "recycle bin's delay, also if they were in it before. --groups-in-users avoids that"
         )
+    note_variables(made, report)
+
+
+def note_variables(made: Sequence[Manifest], report: Report) -> None:
+    """Warn of text from lldap that looks like a variable. People can edit their own."""
     if texts := [f"{e.kind} {e.name}" for e in made if any(find_variables(e.body, ""))]:
         report.note(
             "lldap has a text of the form ${NAME} for these, which Flux would replace with the "

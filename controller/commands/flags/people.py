@@ -46,7 +46,10 @@ def add_enable(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `enable`."""
     parser.add_argument("names", nargs="+", metavar="NAME", help="Usernames in lldap.")
     parser.add_argument(
-        "--output", type=values.folder, metavar="DIR", help="Also edit their files."
+        "--output",
+        type=values.folder,
+        metavar="DIR",
+        help="Also edit their files. May be one file.",
     )
     _add_search(parser)
 

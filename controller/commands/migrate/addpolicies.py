@@ -5,7 +5,7 @@ from controller.commands.reading.variables import variables_in
 from controller.commands.terminal.words import counted
 from controller.commands.writing import policies
 from controller.commands.writing.existing import Written
-from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.output import Folder
 from controller.commands.writing.report import Report
 from controller.kubernetes.cache import names_in
 from controller.ownership.entries import is_built_in
@@ -15,7 +15,7 @@ from lldap import Directory, User
 
 def add_policies(folder: Folder, directory: Directory, report: Report) -> None:
     """Give each user and group the policy that `adopt` or `create` would have written."""
-    existing, added = folder.existing, 0
+    existing, changes = folder.existing, {}
     existing.match(directory)
     accounts = {each: user for user in directory.users for each in existing.find_all(user)}
     privileged = policies.privileged_users(directory)
@@ -30,13 +30,11 @@ def add_policies(folder: Folder, directory: Directory, report: Report) -> None:
             why = "a variable hides whose account it is: edit it by hand"
             report.left_out(policies.POLICY, f"{written.file.path}: {why}")
             continue
-        try:
-            added += folder.set_field(written, policies.POLICY, _choose(written, user, privileged))
-        except OutputError as error:
-            report.left_out(policies.POLICY, str(error))
-    for each in existing.unread:
-        if each.kind in {LLDAP_USER.kind, LLDAP_GROUP.kind, ""}:
-            report.left_out(policies.POLICY, f"{each.path} cannot be read ({each.why})")
+        policy = _choose(written, user, privileged)
+        changes[written] = {**written.body, "spec": {**spec, policies.POLICY: policy}}
+    added = len(folder.edit_all(changes))
+    for each in existing.find_unread(LLDAP_USER.kind, LLDAP_GROUP.kind):
+        report.left_out(policies.POLICY, f"{each.path} cannot be read ({each.why})")
     verb = "to add" if folder.dry_run else "added"
     report.say(f"{policies.POLICY} {verb} to {counted(added, 'object')}")
     if added:

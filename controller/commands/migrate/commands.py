@@ -81,8 +81,8 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
 
 def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
     path, config = arguments.output, servers.config
-    if not (path and path.is_dir()) or arguments.names or arguments.invite or arguments.namespace:
-        why = "needs --output with the folder of your files, and takes no NAME, -n or --invite."
+    if not (path and path.exists()) or arguments.names or arguments.invite or arguments.namespace:
+        why = "needs --output with your folder or file, and takes no NAME, -n or --invite."
         raise mistaken("--add-policies", why)
     # Retain throughout would keep the leavers whom these files delete today.
     if not policies.has_guards(config):

@@ -9,11 +9,11 @@ from controller.access.lockout import is_locked_out
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
-from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
 from controller.commands.appliers.managers import application_of
 from controller.commands.exporting.adoption import adopted_user
 from controller.commands.people.accounts import UNREADABLE
-from controller.commands.people.files import CHANGE_CAUSE, Files, may_be_skipped
+from controller.commands.people.files import Files, may_be_skipped
 from controller.commands.people.users import (
     PASSING,
     NoObjectError,

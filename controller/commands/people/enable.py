@@ -6,7 +6,7 @@ from functools import partial
 from controller.api import PasswordPolicy
 from controller.api.names import GROUPS_READY, PasswordState
 from controller.api.reasons import Reason
-from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
 from controller.commands.appliers.managers import application_of
 from controller.commands.people.files import Files
 from controller.commands.people.generatedpassword import (
@@ -53,6 +53,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     require_unexpired(user, servers.clock.now())
     _settle_file(files, user)
     is_file_unknown = user.spec.get("disabled") and not files.path
+    may_be_undone = is_file_unknown and (application_of(user.raw) or applies_disabled(user))
     was_deleted = reason_of(user) == Reason.DELETED_IN_LLDAP
     user = _unlock(users, user)
     lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
@@ -64,21 +65,21 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
         )
     for line in lines:
         complain(printable(line))
-    if not (is_file_unknown and application_of(user.raw)):
+    if not may_be_undone:
         _print_password(servers, users, user)
 
 
 def _settle_file(files: Files, user: Resource) -> None:
     """Edit the file, and raise RefusedError as long as a sync would lock the account out again."""
-    refusal = f"{claim_of(user)} was not enabled"
+    refusal, tool = f"{claim_of(user)} was not enabled", application_of(user.raw)
     try:
         is_unsynced = files.path and files.enable(user)
     except OutputError as error:
+        annotate = f", set the annotation `{CHANGE_CAUSE}: {files.cause}`" if tool else ""
         raise RefusedError(
-            f"{refusal}: {error}. Take `disabled` out of its file, apply or push that, and run "
-            f"{command_for('enable', user)}"
+            f"{refusal}: {error}. Take `disabled` out of the file that sets it{annotate}, apply or "
+            f"push that, and run {command_for('enable', user)}"
         ) from None
-    tool = application_of(user.raw)
     if tool and (is_unsynced or (user.spec.get("disabled") and applies_disabled(user))):
         step = "Push the edit first, and repeat this command after the sync"
         if not files.path:

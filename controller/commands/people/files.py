@@ -6,22 +6,20 @@ nor removing the field changes it, so an edit also changes an annotation to make
 
 import sys
 from functools import cache, partial
-from typing import Final
 
-from controller.commands.appliers.applied import applies_disabled
+from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled, cause_of
 from controller.commands.appliers.managers import application_of
 from controller.commands.reading.files import mapping_in
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
-from controller.commands.terminal.words import printable
-from controller.commands.writing.existing import Written
+from controller.commands.terminal.words import list_names, printable
+from controller.commands.writing.existing import Existing, Written
 from controller.commands.writing.output import Folder, OutputError
 from controller.commands.writing.report import Report
+from controller.commands.writing.source import describe_other_sources
 from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
 from controller.ownership.binned import format_time
-
-CHANGE_CAUSE: Final = "kubernetes.io/change-cause"
 
 
 class Files:
@@ -34,20 +32,23 @@ class Files:
 
     def disable(self, user: Resource) -> None:
         """Put `disabled: true` into the user's file."""
-        written = self._find(user)
-        spec, cause = written.body["spec"], _cause_of(written.body)
-        if may_be_skipped(user) and (not spec.get("disabled") or cause == _cause_of(user.raw)):
+        written = self._find(user, "spec")
+        spec, cause = written.body["spec"], cause_of(written.body)
+        if may_be_skipped(user) and (not spec.get("disabled") or cause == cause_of(user.raw)):
             cause = self.cause
         self._edit(user, written, {**spec, "disabled": True}, cause)
 
     def enable(self, user: Resource) -> bool:
         """Take `disabled` out of the user's file. Return whether a sync has yet to apply that."""
-        written = self._find(user)
-        spec, cause = dict(written.body["spec"]), _cause_of(written.body)
+        written = self._find(user, "disabled")
+        spec, cause = dict(written.body["spec"]), cause_of(written.body)
         is_applied = user.spec.get("disabled") and applies_disabled(user)
-        is_synced = cause == _cause_of(user.raw)
-        if not (spec.pop("disabled", None) or is_applied):
-            return not is_synced
+        is_synced = cause == cause_of(user.raw)
+        if not spec.pop("disabled", None):
+            if not is_applied:  # With several sources, the annotation may be in any of them.
+                return not (is_synced or describe_other_sources(self._existing(user), written))
+            if not application_of(user.raw) or (is_synced and cause.startswith("enabled at ")):
+                raise OutputError(f"the last apply had `disabled`, but {written.file.path} has not")
         if cause.startswith("disabled at "):
             cause = ""
         elif is_synced and application_of(user.raw):
@@ -55,16 +56,23 @@ class Files:
         self._edit(user, written, spec, cause)
         return True
 
-    def _find(self, user: Resource) -> Written:
-        existing = self.folder_of(instance_of(user.raw)).existing
-        if written := existing.find_object(user):
-            return written
-        errors = (f" ({each.path}: {each.error})" for each in existing.files.values() if each.error)
-        raise OutputError(f"no readable file in {self.path} has {user.key}{next(errors, '')}")
+    def _existing(self, user: Resource) -> Existing:
+        return self.folder_of(instance_of(user.raw)).existing
+
+    def _find(self, user: Resource, field: str) -> Written:
+        """Find the only source of a field. Even a file that needs no edit may be the wrong one."""
+        existing = self._existing(user)
+        if not (written := existing.find_object(user)):
+            unread = list_names([f"{e.path} ({e.why})" for e in existing.find_unread(user.kind)])
+            where = f". It may be in {unread}" if unread else ""
+            raise OutputError(f"no readable file in {self.path} has {user.key}{where}")
+        if why := describe_other_sources(existing, written, field):
+            raise OutputError(why)
+        return written
 
     def _edit(self, user: Resource, written: Written, spec: Object, cause: str) -> None:
         metadata = dict(written.body["metadata"])
-        if cause != _cause_of(written.body):
+        if cause != cause_of(written.body):
             notes = {**mapping_in(metadata, "annotations"), CHANGE_CAUSE: cause}
             metadata["annotations"] = notes
             if not cause:
@@ -80,7 +88,3 @@ class Files:
 def may_be_skipped(user: Resource) -> bool:
     """Tell whether Git may have `disabled: true` without the object showing that."""
     return bool(application_of(user.raw)) and not applies_disabled(user)
-
-
-def _cause_of(body: Object) -> str:
-    return str(mapping_in(body["metadata"], "annotations").get(CHANGE_CAUSE, ""))

@@ -9,6 +9,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
@@ -19,6 +20,7 @@ from controller.commands.reading.findings import FileObject
 
 KUSTOMIZATION_NAMES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 FLUX_GROUP: Final = "kustomize.toolkit.fluxcd.io/"
+RENAMING: Final = ("namePrefix", "nameSuffix")
 
 _INCLUDES: Final = ("resources", "bases", "components")
 _PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902")
@@ -56,6 +58,15 @@ class Unapplied:
     """The file is outside all paths of Flux, which matters only if Flux has applied it."""
 
 
+@dataclass(frozen=True, slots=True)
+class _Rewrite:
+    """A patch, replacement, transformer or generator. An empty target selects every object."""
+
+    file: Path
+    target: dict[str, Any]
+    content: object = None
+
+
 class Kustomizations:
     """The kustomizations among the inputs, and those that they include."""
 
@@ -67,6 +78,8 @@ class Kustomizations:
         self._flux_files: set[Path] = set()
         self._paths: dict[Kustomization, dict[Path, None]] = {}
         self._files: dict[Kustomization, list[Path]] = {}
+        self._below = cache(self._find_below)
+        self._rewrites = cache(lambda each: list(_rewrites(each)))
 
     def add_file(self, file: Path) -> None:
         """Add a kustomization.yaml of the inputs."""
@@ -163,7 +176,7 @@ class Kustomizations:
                 for each, paths in _changes(component, objects):
                     each.unknown.update(dict.fromkeys(paths, ""))
                     changing[given] = True
-            if not objects and any(_names_our_kind(each) for each in _targets(given)):
+            if not objects and any(_names_our_kind(each.target) for each in _rewrites(given)):
                 changing[given] = True  # It patches objects of a remote base or of a chart.
             for each in objects:
                 each.builds.add(given.file)
@@ -184,16 +197,26 @@ class Kustomizations:
         is_listed = any(file in self._paths_of(each) for each in above)
         return above[0] if above and not is_listed else None
 
-    def find_setting(self, field: str, folder: Path) -> Kustomization | None:
-        """Return the kustomization that has the last word on a field for a folder's files."""
+    def find_settings(self, field: str, folder: Path) -> list[Kustomization]:
+        """Return who has the last word on a field for a folder's files, in each of its builds."""
         above = list(self._above(folder))
-        flux = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
-        chain = [*above, *sorted(flux, key=lambda each: len(each.folder.parts))[-1:]]
-        for each in reversed(chain):
-            includes = not above or above[0] in self._below(each) or not self._in(each.folder)
-            if includes and each.fields.get(field):
-                return each
-        return None
+        around = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
+        flux = max(around, key=lambda each: len(each.folder.parts), default=None)
+        if flux and flux.fields.get(field) and not self._in(flux.folder):
+            return [flux]
+        setting = (e for e in dict.fromkeys([*above, *self._given]) if e.fields.get(field))
+        found = [each for each in setting if above and above[0] in self._below(each)]
+        return [each for each in found if not any(each in self._below(e)[1:] for e in found)]
+
+    def find_patches(self, file: Path, kind: str, name: str) -> Iterator[tuple[Path, object]]:
+        """Yield the file and the content of all that may rewrite one object of a file."""
+        for top in dict.fromkeys([*self._above(file.parent), *self._given]):
+            is_scanned = not self._in(top.folder) and file.is_relative_to(top.folder)
+            if is_scanned or file in self._paths_of(top):
+                may_rename = any(e.fields.keys() & RENAMING for e in self._below(top))
+                for each in (e for part in self._components(top) for e in self._rewrites(part)):
+                    if _may_select(each.target, kind, name, may_rename=may_rename):
+                        yield each.file, each.content
 
     def _above(self, start: Path) -> Iterator[Kustomization]:
         """Yield the kustomizations of a folder and of those above it in the repository."""
@@ -230,7 +253,9 @@ class Kustomizations:
             self._by_folder[folder] = None if file is None else _read(file, folder)
         return self._by_folder[folder]
 
-    def _below(self, top: Kustomization, fields: Sequence[str] = _INCLUDES) -> list[Kustomization]:
+    def _find_below(
+        self, top: Kustomization, fields: Sequence[str] = _INCLUDES
+    ) -> list[Kustomization]:
         """Return a kustomization and all that it includes, each once even in a cycle."""
         found = [top]
         for each in found:
@@ -241,7 +266,7 @@ class Kustomizations:
 
     def _components(self, top: Kustomization) -> list[Kustomization]:
         """Return a kustomization and its components, which change its objects too."""
-        return self._below(top, ["components"])
+        return self._below(top, ("components",))
 
     def _paths_of(self, top: Kustomization) -> dict[Path, None]:
         """Return in order all that a kustomization includes, whether it exists or not."""
@@ -290,7 +315,7 @@ def _changes(
     """Yield each object that the kustomization may change, with the fields that may change."""
     if not objects:
         return
-    fields, targets = kustomization.fields, list(_targets(kustomization))
+    fields, targets = kustomization.fields, [each.target for each in _rewrites(kustomization)]
     metadata = [path for field, path in _METADATA_BY_FIELD.items() if fields.get(field)]
     for each in objects:
         paths = [*metadata]
@@ -305,24 +330,25 @@ def _changes(
             yield each, paths
 
 
-def _targets(kustomization: Kustomization) -> Iterator[dict[str, Any]]:
-    """Yield the selectors of all that rewrites objects. An empty selector selects every object."""
-    fields = kustomization.fields
-    if fields.get("transformers"):
-        yield {}
-    for generator in list_in(fields, "secretGenerator"):
-        yield {"kind": "Secret", "name": isinstance(generator, dict) and generator.get("name")}
+def _rewrites(kustomization: Kustomization) -> Iterator[_Rewrite]:
+    fields, own = kustomization.fields, Path(kustomization.file)
+    for text in map(str, list_in(fields, "transformers")):
+        yield _Rewrite(own, {}, [*_values(text if "\n" in text else kustomization.locate(text))])
+    for generator in _mappings(list_in(fields, "secretGenerator")):
+        yield _Rewrite(own, {"kind": "Secret", "name": generator.get("name")})
     for patch in _patches(kustomization):
+        file = kustomization.locate(patch["path"]) if "path" in patch else own
+        bodies = list(_mappings(_values(file if "path" in patch else str(patch.get("patch")))))
         if isinstance(patch.get("target"), dict):
-            yield patch["target"]
+            yield _Rewrite(file, patch["target"], bodies)
             continue
-        source = kustomization.locate(patch["path"]) if "path" in patch else str(patch.get("patch"))
-        for body in _mappings(_values(source)):
-            yield {"kind": body.get("kind"), "name": mapping_in(body, "metadata").get("name")}
+        for body in bodies:
+            name = mapping_in(body, "metadata").get("name")
+            yield _Rewrite(file, {"kind": body.get("kind"), "name": name}, body)
     for entry in _mappings(list_in(fields, "replacements")):
         replacements = _values(kustomization.locate(entry["path"])) if "path" in entry else [entry]
-        for replacement in _mappings(replacements):
-            yield from (mapping_in(e, "select") for e in _mappings(list_in(replacement, "targets")))
+        for target in _mappings(list_in(each, "targets") for each in _mappings(replacements)):
+            yield _Rewrite(own, mapping_in(target, "select"), target)
 
 
 def _names_our_kind(target: dict[str, Any]) -> bool:
@@ -335,12 +361,12 @@ def _mappings(values: Iterable[Any]) -> Iterator[dict[str, Any]]:
         yield from (each for each in entries if isinstance(each, dict))
 
 
-def _may_select(target: dict[str, Any], kind: str, name: str) -> bool:
+def _may_select(target: dict[str, Any], kind: str, name: str, *, may_rename: bool = True) -> bool:
     """Return whether a selector may match. Its fields are regular expressions."""
     wanted = {"group": "" if kind == "Secret" else GROUP, "kind": kind}
     # A name may be the one that the object has after a base gave it a prefix or suffix.
     given = str(target.get("name") or "")
-    return (name in given or _may_match(given, name)) and all(
+    return ((may_rename and name in given) or _may_match(given, name)) and all(
         _may_match(str(target.get(field) or ""), text) for field, text in wanted.items()
     )
 

@@ -35,6 +35,7 @@ from controller.commands.reading.manifests import (
     OUR_KINDS,
     SECRET_KINDS,
     Manifests,
+    may_be_ours,
     read_manifests,
 )
 
@@ -195,7 +196,7 @@ class _Loader:
             with suppress(OSError):  # A visible folder that cannot be read is reported already.
                 for file in walk_files(folder, is_skipped, hidden=True):
                     is_new = file.suffix in SUFFIXES and Path(os.path.realpath(file)) not in listed
-                    if is_new and _may_be_ours(file):
+                    if is_new and may_be_ours(file):
                         why = "hidden files are not read: give its path, or --exclude it"
                         self._not_checked(str(file), 0, why)
 
@@ -219,7 +220,7 @@ class _Loader:
             self._unreadable(str(error.filename), 0, why)
 
     def _warn_of_suffix(self, file: Path) -> None:
-        if _may_be_ours(file):
+        if may_be_ours(file):
             why = f"it is not read, since its name ends in {file.suffix}: rename or --exclude it"
             self._findings.add(str(file), 0, why, Level.WARNING)
             self._loaded.skipped[str(file)] = "only .yaml, .yml and .json files are read"
@@ -297,13 +298,6 @@ class _Loader:
     def _unreadable(self, file: str, line: int, why: str) -> None:
         self._loaded.unread.append(file)
         self._findings.add(file, line, why)
-
-
-def _may_be_ours(file: Path) -> bool:
-    try:
-        return contains(file, OUR_KINDS)
-    except UnreadableError:
-        return True
 
 
 def _chart_of(file: Path) -> Path | None:

@@ -10,6 +10,7 @@ from controller.api import API_VERSION, GROUP, KINDS
 from controller.commands.reading.arguments import Inputs
 from controller.commands.reading.documents import Document, Fields, UnreadableError, read_documents
 from controller.commands.reading.files import (
+    contains,
     decode_text,
     is_encrypted,
     is_list,
@@ -57,6 +58,14 @@ class Manifests:
     errors: list[tuple[int, str]] = field(default_factory=list)
     embedded: list[int] = field(default_factory=list)
     """The lines of documents that hold our objects as values, as those of a Helm chart can."""
+
+
+def may_be_ours(file: Path) -> bool:
+    """Tell whether a file mentions one of our kinds, or cannot be searched."""
+    try:
+        return contains(file, OUR_KINDS)
+    except UnreadableError:
+        return True
 
 
 def read_manifests(name: str, source: Path | BinaryIO, inputs: Inputs) -> Manifests:

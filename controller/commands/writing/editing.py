@@ -6,6 +6,7 @@ Libraries that load and dump with comments indent anew, and drop the comments of
 import bisect
 import json
 import re
+from contextlib import suppress
 from itertools import pairwise
 from typing import Any
 
@@ -15,13 +16,17 @@ from controller.commands.reading.documents import Document, read_documents
 from controller.commands.writing.manifest import block_lines, flow_text
 
 
-def edit_document(document: Document, wanted: object) -> str | None:
-    """Return the document's text changed to `wanted`, or None if anchors prevent that."""
-    try:
+class NotEditableError(Exception):
+    """The edit would change more than it should. The message says what is in the way."""
+
+
+def edit_document(document: Document, wanted: object) -> str:
+    """Return the document's text changed to `wanted`. Raises NotEditableError."""
+    with suppress(yaml.YAMLError):
         text = _Editor(document).edit(wanted)
-    except yaml.YAMLError:
-        return None
-    return text if next(read_documents(text)).value == wanted else None
+        if next(read_documents(text)).value == wanted:
+            return text
+    raise NotEditableError("as with anchors")
 
 
 class _Editor:
@@ -88,6 +93,9 @@ class _Editor:
 
     def _replace(self, node: yaml.Node, new: object) -> None:
         start, end = node.start_mark.index, self._end(node)
+        is_flow = isinstance(node, yaml.CollectionNode) and node.flow_style
+        if is_flow and re.search(r"\n|[\s\[,]\*\w", self._text[start:end]):
+            raise NotEditableError("as JSON or flow style would lose its line breaks or aliases")
         text = json.dumps(new, ensure_ascii=False) if self._document.is_json else flow_text(new)
         # After a bare colon, and for a list whose dashes stand right below their key.
         gap = " " if start == end or _is_block(node) else ""

@@ -23,11 +23,13 @@ from controller.commands.reading.files import (
     SUFFIXES,
     decode_text,
     is_dir,
+    is_encrypted,
     mapping_in,
     objects_in,
     read_bytes,
     walk_files,
 )
+from controller.commands.reading.manifests import may_be_ours
 from controller.commands.reading.placeholders import is_encrypted_text
 from controller.commands.reading.variables import may_become, variables_in
 from controller.commands.writing.manifest import KINDS as KIND_WORDS
@@ -49,7 +51,8 @@ _ENCODINGS: Final = {
     codecs.BOM_UTF16_BE: "utf-16-be",
 }
 _NAMING_FIELDS: Final = ("username", "userName", "groupName", "attributeName")
-_WRAPPED: Final = (".age", ".asc", ".enc", ".gpg", ".gotmpl", ".j2", ".tmpl", ".tpl")
+_CIPHERTEXTS: Final = (".age", ".asc", ".enc", ".gpg")
+_WRAPPED: Final = (*_CIPHERTEXTS, ".gotmpl", ".j2", ".tmpl", ".tpl")
 _ENCRYPTED: Final = "it is encrypted"
 _TARGETS: Final = {kind.kind: targets_of(kind) for kind in KINDS}
 
@@ -90,6 +93,11 @@ class Written:
         except ValueError:
             return ""
 
+    @property
+    def is_encrypted(self) -> bool:
+        """Whether sops has encrypted the object, or the List that it is in."""
+        return is_encrypted(self.body) or is_encrypted(self.document.value)
+
 
 @dataclass(frozen=True, slots=True)
 class Unread:
@@ -112,9 +120,11 @@ class Existing:
     """Finds an object by what it stands for in lldap, and a Secret by its name."""
 
     def __init__(self, folder: Path | None = None, instance: str = "") -> None:
-        """Read the folder's manifests, if there is a folder. Raises OSError."""
-        self.repository = Repository(folder) if folder else None
+        """Read the manifests of a folder or of one file, if there is any. Raises OSError."""
         paths = list(walk_files(folder)) if folder and is_dir(folder) else []
+        if folder and folder.is_file():
+            paths, folder = [folder], folder.parent
+        self.repository = Repository(folder) if folder else None
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
         self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
         self.stale: list[Written] = []
@@ -150,6 +160,17 @@ class Existing:
                 self.other_instances.add(label)
         elif spec and (kind in _TARGETS or body.get("apiVersion") == API_VERSION):
             self.unread.append(Unread(path, "its apiVersion, kind or metadata has a mistake"))
+
+    def find_unread(self, *kinds: str) -> list[Unread]:
+        """Return the unread files that may hold such objects, without those of other programs."""
+        return [
+            each
+            for each in self.unread
+            if each.kind in {*kinds, ""}
+            and (
+                each.why == _ENCRYPTED or each.path.suffix in _CIPHERTEXTS or may_be_ours(each.path)
+            )
+        ]
 
     def describe_hidden(self, kind: str, namespace: str, name: str) -> str | None:
         """Name the unread file that seems to hold an object."""
@@ -203,6 +224,10 @@ class Existing:
             and not is_built_in(_identity(each.body)[-1])
         )
         return max(sorted(counts), key=counts.__getitem__, default=None)
+
+    def find_copies(self, written: Written) -> list[Written]:
+        """Find the objects that stand for the same as a written one, which is among them."""
+        return self._objects[_identity(written.body)]
 
     def find_all(self, entry: Entry) -> list[Written]:
         """Find the objects for an account or group."""

@@ -4,7 +4,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from controller.api import LLDAP_MEMBERSHIP
-from controller.commands.reading.files import is_encrypted
 from controller.commands.reading.variables import find_variables, is_substituted
 from controller.commands.terminal.words import list_names
 from controller.commands.writing.existing import FOLDERS, Existing, Written
@@ -23,12 +22,12 @@ def note_new_files(paths: Mapping[Path, Manifest], existing: Existing, report: R
     for text in existing.repository.describe_new(paths) if existing.repository else ():
         report.note(text)
     kinds = {each.kind for each in paths.values()}
-    if unread := sorted({f"{e.path} ({e.why})" for e in existing.unread if e.kind in {*kinds, ""}}):
+    if unread := sorted({f"{e.path} ({e.why})" for e in existing.find_unread(*kinds)}):
         report.note(
             f"these files cannot be read: {list_names(unread)}. Before you commit a new file, "
             "check that they do not hold the same object, and encrypt it if they are encrypted"
         )
-    if any(is_encrypted(each.body) for each in existing.objects(*kinds)):
+    if any(each.is_encrypted for each in existing.objects(*kinds)):
         report.note("other files are encrypted: encrypt the new ones before you commit")
     if existing.other_instances and not existing.objects(*kinds):
         instances = list_names(sorted(existing.other_instances))

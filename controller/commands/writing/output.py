@@ -11,10 +11,11 @@ from typing import Any, Final, TextIO
 
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_USER, InvalidSpec
 from controller.api.specs import find_violations
-from controller.commands.reading.files import is_encrypted, objects_in
+from controller.commands.reading.documents import Document
+from controller.commands.reading.files import mapping_in, objects_in
 from controller.commands.reading.variables import find_variables
 from controller.commands.terminal.words import counted, list_names
-from controller.commands.writing.editing import edit_document
+from controller.commands.writing.editing import NotEditableError, edit_document
 from controller.commands.writing.existing import FOLDERS, Existing, File, Written
 from controller.commands.writing.leftovers import note_new_files, note_stale_files
 from controller.commands.writing.manifest import SECRET, Manifest
@@ -22,16 +23,15 @@ from controller.commands.writing.manifests import Content
 from controller.commands.writing.merging import Merger
 from controller.commands.writing.placeholders import has_placeholder
 from controller.commands.writing.report import Report
+from controller.commands.writing.source import describe_obstacle
 
 _SPECS: Final = {kind.kind: kind.spec for kind in KINDS}
 _SUFFIX: Final = ".yaml"
 OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
-_ENCRYPTED: Final = "the file is encrypted: change it with sops"
-_NOT_EDITABLE: Final = "it cannot be edited in place, as with anchors: change it by hand"
 
-_Updates = Sequence[tuple[Written, Manifest]]
+_Changes = dict[Written, dict[str, Any]]
 
 
 class OutputError(Exception):
@@ -53,7 +53,7 @@ class Folder:
     """Writes `NAMESPACE/KIND/NAME.yaml` below a path, and skips files that would not change."""
 
     def __init__(self, path: Path, instance: str, report: Report, *, dry_run: bool = False) -> None:
-        """Reads what is there. Raises OutputError."""
+        """Reads what is there. If `path` is a file, it can only be edited. Raises OutputError."""
         self.dry_run = dry_run
         self._path = path
         self._report = report
@@ -64,6 +64,8 @@ class Folder:
 
     def check(self) -> None:
         """Create the folder, to fail before lldap is read. Raises OutputError."""
+        if self._path in self.existing.files:
+            return
         try:
             self._path.mkdir(parents=True, exist_ok=True)
         except OSError as error:
@@ -75,26 +77,23 @@ class Folder:
         """Write what is new or differs, or only say so. Raises OutputError."""
         merger = Merger(content)
         created: dict[Path, Manifest] = {}
-        updates: dict[File, list[tuple[Written, Manifest]]] = defaultdict(list)
+        merged: _Changes = {}
         for manifest in manifests:
             path = self._path_of(manifest)
             if written := self.existing.find(manifest.body, manifest.namespace):
-                updates[written.file].append((written, manifest))
+                _require_readable(written.file)
+                merged[written] = self._merge(written, manifest, merger)
             elif path in self.existing.files:
                 self._report_occupied(self.existing.files[path], manifest)
             else:
                 created[path] = manifest
-        texts = {file: self._updated_text(file, each, merger) for file, each in updates.items()}
-        changed = {file: text for file, text in texts.items() if text is not None}
-        if not self.dry_run:
-            for path, manifest in created.items():
-                write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
-            for file, text in changed.items():
-                is_secret = any(manifest.kind == SECRET for _, manifest in updates[file])
-                write_file(file.path, file.encode(text), is_secret=is_secret)
+        for path, manifest in created.items():
+            self._create(path, manifest)
+        changed = {each.file for each in self.edit_all(merged)}
+        kept = {each.file for each in merged} - changed
         files = f"{counted(len(created), 'new file')} and {counted(len(changed), 'changed file')}"
         verb = "to write" if self.dry_run else "written"
-        self._report.say(f"{files} {verb}, {len(texts) - len(changed)} as they were")
+        self._report.say(f"{files} {verb}, {len(kept)} as they were")
         note_new_files(created, self.existing, self._report)
         if changed:
             paths = list_names(sorted(str(file.path) for file in changed))
@@ -110,8 +109,7 @@ class Folder:
             raise OutputError(hidden)
         if os.path.lexists(path):
             raise OutputError(f"{path}: it holds something else: rename or delete the file")
-        if not self.dry_run:
-            write_file(path, manifest.text().encode(), is_secret=False)
+        self._create(path, manifest)
         note_new_files({path: manifest}, self.existing, self._report)
 
     def set_field(self, written: Written, name: str, value: object) -> bool:
@@ -123,25 +121,30 @@ class Folder:
 
     def edit(self, written: Written, wanted: dict[str, Any]) -> bool:
         """Change an object in its file, and return whether it differed. Raises OutputError."""
-        file, body = written.file, written.body
-        if wanted == body:
+        if wanted == written.body:
             return False
-        _require_readable(file)
-        if is_encrypted(body):
-            raise OutputError(f"{file.path}: {_ENCRYPTED}")
-        for name, old in body["spec"].items():
+        for name, old in written.body["spec"].items():
             if isinstance(old, str) and has_placeholder(old) and wanted["spec"].get(name) != old:
-                raise OutputError(f"{file.path}: spec.{name} is a variable: change its value")
-        document = written.document
-        text = edit_document(document, _with_objects(document.value, {id(body): wanted}))
-        if text is None:
-            raise OutputError(f"{file.path}:{document.line}: {_NOT_EDITABLE}")
-        if not self.dry_run:
-            whole = "".join(text if each is document else each.text for each in file.documents)
-            write_file(file.path, file.encode(whole), is_secret=False)
-        document.text = text
-        body.update(wanted)
+                raise OutputError(
+                    f"{written.file.path}: spec.{name} is a variable: change its value"
+                )
+        if refused := self._edit_file(written.file, {written: wanted}):
+            raise OutputError(refused[written])
         return True
+
+    def edit_all(self, changes: _Changes) -> list[Written]:
+        """Return the objects that were edited, and report the others. Raises OutputError."""
+        by_file: dict[File, _Changes] = defaultdict(dict)
+        for written, wanted in changes.items():
+            if wanted != written.body:
+                by_file[written.file][written] = wanted
+        edited: list[Written] = []
+        for file, its_changes in by_file.items():
+            refused = self._edit_file(file, its_changes)
+            edited += (each for each in its_changes if each not in refused)
+            for written, why in refused.items():
+                self._report.left_out(_describe_change(written.body, changes[written]), why)
+        return edited
 
     def name_of(self, manifest: Manifest) -> str | None:
         """Return the name that the object has in this folder, or None if it has no usable one."""
@@ -166,19 +169,34 @@ class Folder:
             why = f"{file.path} holds something else, and stays: rename or delete the file"
             self._report.left_out(f"{manifest.kind} {manifest.name}", why)
 
-    def _updated_text(self, file: File, updates: _Updates, merger: Merger) -> str | None:
-        """Return the file's new text, or None if it stays as it is."""
-        _require_readable(file)
-        merged = {id(written.body): self._merge(written, each, merger) for written, each in updates}
-        texts = []
-        for document in file.documents:
-            wanted = _with_objects(document.value, merged)
-            is_same = wanted is document.value or wanted == document.value
-            text = document.text if is_same else edit_document(document, wanted)
-            if text is None:
-                self._report.left_out(f"changes of {file.path}:{document.line}", _NOT_EDITABLE)
-            texts.append(text or document.text)
-        return None if texts == [each.text for each in file.documents] else "".join(texts)
+    def _create(self, path: Path, manifest: Manifest) -> None:
+        if self._path in self.existing.files:
+            why = f"{manifest.kind} {manifest.name} needs a new file: give --output a folder"
+            raise OutputError(f"{self._path} is one file, and {why}")
+        if not self.dry_run:
+            write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
+
+    def _edit_file(self, file: File, changes: _Changes) -> dict[Written, str]:
+        """Edit each document only once, as a List may be long. Return the reasons of refusals."""
+        refused = {e: why for e in changes if (why := describe_obstacle(self.existing, e))}
+        by_document: dict[Document, list[Written]] = defaultdict(list)
+        for written in (each for each in changes if each not in refused):
+            by_document[written.document].append(written)
+        texts = {}
+        for document, objects in by_document.items():
+            wanted = _with_objects(document.value, {id(e.body): changes[e] for e in objects})
+            try:
+                texts[document] = edit_document(document, wanted)
+            except NotEditableError as error:
+                why = f"it cannot be edited in place, {error}: change it by hand"
+                refused |= dict.fromkeys(objects, f"{file.path}:{document.line}: {why}")
+        if texts and not self.dry_run:
+            whole = file.encode("".join(texts.get(each, each.text) for each in file.documents))
+            write_file(file.path, whole, is_secret=any(e.body["kind"] == SECRET for e in changes))
+        for written in changes.keys() - refused.keys():
+            written.document.text = texts[written.document]
+            written.body.update(changes[written])
+        return refused
 
     def _merge(self, written: Written, manifest: Manifest, merger: Merger) -> dict[str, Any]:
         what = f"changes of {manifest.kind} {manifest.name} in {written.file.path}"
@@ -189,10 +207,15 @@ class Folder:
         for path in misfits:
             why = f"{path} differs whatever its variable stands for: change the field by hand"
             self._report.left_out(what, why)
-        if merged != written.body and is_encrypted(written.body):
-            self._report.left_out(what, _ENCRYPTED)
-            return written.body
         return merged
+
+
+def _describe_change(body: dict[str, Any], wanted: dict[str, Any]) -> str:
+    """Say what to write. Other values than a policy may be private, or a whole picture."""
+    old, new = mapping_in(body, "spec"), mapping_in(wanted, "spec")
+    names = [name for name in old | new if old.get(name) != new.get(name)]
+    fields = [f"`{e}: {new.get(e)}`" if e.endswith("Policy") else f"spec.{e}" for e in names]
+    return f"{', '.join(fields) or 'changes'} of {body['kind']} {body['metadata'].get('name')}"
 
 
 def _mistake_in(body: Mapping[str, Any]) -> InvalidSpec | None:
@@ -226,6 +249,8 @@ def write_file(path: Path, content: bytes, *, is_secret: bool) -> None:
         try:
             with os.fdopen(handle, "wb") as file:
                 file.write(content)
+            if target.exists() and not is_secret:
+                temporary.chmod(mode)  # The umask is meant for new files.
             temporary.replace(target)
         except BaseException:
             temporary.unlink(missing_ok=True)

@@ -12,13 +12,18 @@ from typing import Final
 
 from controller.commands.reading.documents import UnreadableError
 from controller.commands.reading.files import SUFFIXES, contains, walk_files
-from controller.commands.reading.kustomizations import Kustomizations
+from controller.commands.reading.kustomizations import (
+    FLUX_GROUP,
+    KUSTOMIZATION_NAMES,
+    RENAMING,
+    Kustomizations,
+)
 from controller.commands.terminal.words import list_names
 from controller.commands.writing.manifest import Manifest
 from controller.configuration import values
 
 MAX_SEARCHED_FILES: Final = 20_000
-_TARGET_NAMESPACE: Final = re.compile("targetNamespace")
+_FLUX: Final = re.compile(re.escape(f"{FLUX_GROUP}v"))
 
 
 class Repository:
@@ -30,10 +35,11 @@ class Repository:
         self._root = next(work_trees, Path.cwd() if real.is_relative_to(Path.cwd()) else real)
 
     def namespace(self) -> str | None:
-        """Return the namespace into which a kustomization puts the folder's objects."""
-        found = self._kustomizations.find_setting("namespace", self._folder)
+        """Return the namespace into which kustomizations put the objects, if they agree."""
+        found = self.kustomizations.find_settings("namespace", self._folder)
+        names = {str(each.fields["namespace"]) for each in found}
         try:
-            return values.namespace(str(found.fields["namespace"])) if found else None
+            return values.namespace(names.pop()) if len(names) == 1 else None
         except ValueError:
             return None
 
@@ -44,21 +50,24 @@ class Repository:
 
     def describe_new(self, files: Mapping[Path, Manifest]) -> Iterator[str]:
         """Say which of the new files a kustomization would move, rename or leave out."""
-        found, named = self._kustomizations, defaultdict(list)
+        found, named = self.kustomizations, defaultdict(list)
         for path, manifest in sorted(files.items()):
             file = Path(os.path.realpath(path))
-            moving = found.find_setting("namespace", file.parent)
-            if moving and (namespace := moving.fields["namespace"]) != manifest.namespace:
+            settings = found.find_settings("namespace", file.parent)
+            moving = [each for each in settings if each.fields["namespace"] != manifest.namespace]
+            for each in moving:
                 what = (
-                    f"moves objects and their Secrets from {manifest.namespace} to {namespace}. "
-                    f"To use them in {manifest.namespace}, let another kustomization apply"
+                    f"moves objects and their Secrets from {manifest.namespace} to "
+                    f"{each.fields['namespace']}. To use them in {manifest.namespace}, let "
+                    "another kustomization apply"
                 )
-                named[moving.file, what].append(str(path))
-            elif lacking := found.lacking(file):
+                named[each.file, what].append(str(path))
+            is_misplaced = any(file.is_relative_to(each.folder) for each in moving)
+            if not is_misplaced and (lacking := found.lacking(file)):
                 what = "applies only what it lists. Add to its resources"
                 named[lacking.file, what].append(str(file.relative_to(lacking.folder)))
-            for field in ("namePrefix", "nameSuffix"):
-                if renaming := found.find_setting(field, file.parent):
+            for field in RENAMING:
+                for renaming in found.find_settings(field, file.parent):
                     what = (
                         f"has a {field}. It also renames generated Secrets, while a built-in "
                         "group or an invited object must keep its name. Check"
@@ -72,14 +81,17 @@ class Repository:
         found: list[Path] = []
         with suppress(OSError):
             files = walk_files(self._root, lambda e: not os.access(e, os.R_OK) or e.is_symlink())
-            found += (e for e in islice(files, MAX_SEARCHED_FILES) if e.suffix in SUFFIXES)
+            found += islice(files, MAX_SEARCHED_FILES)
         return found
 
     @cached_property
-    def _kustomizations(self) -> Kustomizations:
+    def kustomizations(self) -> Kustomizations:
+        """All kustomizations, because an overlay anywhere may include the folder."""
         found = Kustomizations(lambda _: ())
         for file in self._files:
             with suppress(UnreadableError):
-                if contains(file, _TARGET_NAMESPACE):
+                if file.name in KUSTOMIZATION_NAMES:
+                    found.add_file(file)
+                elif file.suffix in SUFFIXES and contains(file, _FLUX):
                     found.add_flux_file(file)
         return found

@@ -116,6 +116,10 @@ def test_a_command_works_or_names_the_step_that_makes_it_work(home, state, line)
         assert advice in said
         follow(home, advice, said)
     said = home.must(line)
+    if (state, line) == ("disabled in the file", "enable bob"):
+        assert not home.logs_in("bob", said), "the next apply would destroy that password"
+        said = home.must(re.search("`kubectl lldap (.*?)`", said)[1])
+        home.apply()
     for _ in range(2):
         if line.startswith("disable"):
             assert home.is_out("bob")
