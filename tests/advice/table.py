@@ -282,6 +282,10 @@ REPAIRS = [
         "built-in groups", has_members("lldap_admin", "admin", "alice", "tom"), ["tom"]),
 
     # The recycle bin
+    *(Row("checks/marks how_to_restore adopt", [*IN_BIN, remove_file], output(line),
+          "in the recycle bin", is_ready(), BOB, then=[apply])
+      for line in ("enable bob", "recreate bob", "reset-password bob", "export --user bob",
+                   "create user bob --email b@example.org")),
     Row("commands/deletions _list deletions", HELD, output("deletions"),
         "can still log in", is_out(*THREE), THREE),
     Row("people/accounts _advise_in_bin deletions", HELD, output("disable bob"),

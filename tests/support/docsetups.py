@@ -59,7 +59,7 @@ def one_admin(bed):
 def moved_in(bed):
     """The family has objects with the policies that `adopt` writes."""
     one_admin(bed)
-    _declare(bed, "LldapGroup", "family", displayName="family", deletionPolicy="Delete")
+    _declare(bed, "LldapGroup", "family", displayName="family", deletionPolicy="Retain")
     for user, groups in FAMILY.items():
         spec = {
             "username": user,

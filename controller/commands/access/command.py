@@ -12,6 +12,7 @@ from controller.api import LLDAP_USER
 from controller.commands.access import formats
 from controller.commands.access.report import build_report, find_undeclared
 from controller.commands.access.snapshot import read_snapshot
+from controller.commands.checks.marks import how_to_restore
 from controller.commands.servers import Servers
 from controller.commands.sources import Sources, connect_sources
 from controller.commands.terminal.output import complain, say
@@ -85,8 +86,7 @@ def _lines(declared: Declarations, arguments: argparse.Namespace) -> Iterator[st
     if arguments.group is not None and (group := mirror.group_by_name(arguments.group)) is None:
         for each in binned_groups(mirror, arguments.group):
             if state := binned(each):
-                again = f"To restore it, apply LldapGroup {state.mark.key} again"
-                raise UnknownNameError(f"{describe_stay(each, state)}. {again}")
+                raise UnknownNameError(f"{describe_stay(each, state)}. {how_to_restore(state)}")
         raise _unknown("group", arguments.group, (each.display_name for each in mirror.groups()))
     rows = build_report(declared, user, group)
     if arguments.output != "text":

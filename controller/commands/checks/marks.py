@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Iterator
 
+from controller.api.commands import folder_command
+from controller.ownership.binned import Binned
 from controller.ownership.mark import Invitation, Mark, mark_of
 from lldap import Directory, Group, User
 
@@ -24,6 +26,12 @@ def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group,
         mark = mark_of(target.attributes)
         if isinstance(mark, Invitation) and mark.instance == instance:
             yield target, mark
+
+
+def how_to_restore(state: Binned) -> str:
+    """Say how an entry leaves the recycle bin, also if its file is lost."""
+    adopt = folder_command("adopt", state.name, instance=state.mark.instance)
+    return f"To restore it, apply its file, or the one that {adopt} writes"
 
 
 def words_of(target: User | Group) -> str:

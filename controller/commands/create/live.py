@@ -9,6 +9,7 @@ from controller.access.specs import group_name_of, is_blank
 from controller.api import LLDAP_GROUP
 from controller.api.commands import folder_command
 from controller.api.reasons import Reason
+from controller.commands.checks.marks import how_to_restore
 from controller.commands.cluster.connections import listed, whole_directory
 from controller.commands.servers import Servers
 from controller.commands.writing.report import Report, entry_words
@@ -70,7 +71,7 @@ class Live:
         for entry in (each for each in self.entries if kind_of(each).kind == new.kind):
             if (state := binned(entry)) and group_key(state.name) == name:
                 stay = describe_stay(entry, state)
-                yield f"{stay}. Choose another name, or apply its former file to restore it"
+                yield f"{stay}. {how_to_restore(state)}. Otherwise choose another name"
             elif name_of(entry) == name:
                 adopt = folder_command("adopt", name, instance=self.instance)
                 yield (

@@ -33,14 +33,17 @@ _PLACE: Final = ("lldap_instance", "lldap_virtual_group_namespace")
 def adopted_user(
     servers: Servers, username: str, folder: Folder | None, namespace: str | None
 ) -> Manifest | None:
-    """Return the LldapUser that `adopt` would write, if any. Raises ConfigError and LldapError."""
+    """Return the LldapUser that `adopt` would write, unless the account is in the recycle bin.
+
+    Raises ConfigError and LldapError.
+    """
     add_adopt(parser := argparse.ArgumentParser())
     given = argparse.Namespace(command="adopt", namespace=namespace)
     arguments, silent = parser.parse_args(["--", username], given), Report(said := io.StringIO())
     existing = folder.existing if folder else Existing()
     place = find_place(arguments, servers, existing)
     content = read_lldap(arguments, servers, place, existing, silent)
-    made = manifests(content, place, silent, existing=existing)
+    made = [] if content.restored else manifests(content, place, silent, existing=existing)
     if user := next((each for each in made if each.kind == LLDAP_USER.kind), None):
         # The other notes are about the files of groups, which the caller does not write.
         lines = said.getvalue().splitlines(keepends=True)

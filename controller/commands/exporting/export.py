@@ -11,9 +11,11 @@ from typing import Final, TypeVar
 from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
+from controller.commands.checks.marks import how_to_restore
 from controller.commands.cluster.connections import whole_directory
 from controller.commands.exporting.fitting import Fitting
-from controller.commands.terminal.words import quoted
+from controller.commands.exporting.restoring import find_restored, with_former_names
+from controller.commands.terminal.words import list_names, quoted
 from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import LARGEST_OBJECT
@@ -83,14 +85,18 @@ def read_content(
     declared = read_declared() if undeclared or has_operator else Declared()
     existing = existing or Existing()
     existing.match(directory)
+    directory = with_former_names(directory) if selection.names else directory
     fitting = Fitting(directory, declared, place, report, existing, undeclared=undeclared)
-    report.note(
-        f"{user_words(own)} is the account that logged in: taken for the operator's own, which no "
-        "object manages, and left out"
-    )
+    if not (undeclared and selection.access_only) or own in map(user_key, selection.names):
+        report.note(
+            f"{user_words(own)} is the account that logged in: taken for the operator's own, which "
+            "no object manages, and left out"
+        )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     names = {str(group.id): group.display_name for group in directory.groups}
-    directory = fitting.without_declared_users(_selected(directory, selection, report))
+    selected = _selected(directory, selection, report)
+    restored = dict(find_restored(selected, directory, declared, existing, report))
+    directory = fitting.without_declared_users(_without_recycle_bin(selected, but=restored))
     keep = bool(selection.users or selection.names) or not selection.access_only
     directory = fitting.without_leavers(directory, keep=keep)
     if selection.access_only:  # No picture is read then, or reported as too large.
@@ -104,6 +110,7 @@ def read_content(
         disabled=_disabled_users(directory, existing, declared, report),
         access_only=selection.access_only,
         includes=includes,
+        restored=restored,
     )
     return fitting.fit(content)
 
@@ -111,23 +118,21 @@ def read_content(
 # --- what the operator has done -----------------------------------------------------------------
 
 
-def _without_recycle_bin(directory: Directory, report: Report) -> Directory:
-    """Leave out what is in the recycle bin, which a manifest would restore."""
-    entries: list[Entry] = [*directory.users, *directory.groups]
-    found = {each.uuid: (each, state) for each in entries if (state := binned(each))}
-    for entry, state in found.values():
-        report.note(f"{describe_binned(entry, state)} is in the recycle bin, and left out")
+def _without_recycle_bin(directory: Directory, *, but: Collection[str]) -> Directory:
+    """Leave out the bin's memberships, and its entries `but` for those with these uuids."""
+    ids = {each.id for each in directory.users if binned(each)}
+    groups = (each for each in directory.groups if each.uuid in but or not binned(each))
     return replace(
         directory,
-        users=[each for each in directory.users if each.uuid not in found],
-        groups=[each for each in directory.groups if each.uuid not in found],
+        users=[each for each in directory.users if each.uuid in but or each.id not in ids],
+        groups=[each.with_members(each.members - ids) for each in groups],
     )
 
 
 def _disabled_users(
     directory: Directory, existing: Existing, declared: Declared, report: Report
 ) -> set[str]:
-    disabled = {user.id: user for user in directory.users if has_disabled_address(user)}
+    disabled = {u.id: u for u in directory.users if has_disabled_address(u) and not binned(u)}
     for key, user in sorted(disabled.items()):
         if not (existing.find_entry(user) or declared.owner(user)):
             report.note(
@@ -162,14 +167,24 @@ def _without_included_members(
 
 
 def _selected(directory: Directory, selection: Selection, report: Report) -> Directory:
-    whole, directory = directory, _without_recycle_bin(directory, report)
+    entries: list[Entry] = [*directory.users, *directory.groups]
+    in_bin = [describe_binned(each, state) for each in entries if (state := binned(each))]
+    if in_bin and not selection.names:
+        report.note(
+            f"in the recycle bin, and left out: {list_names(in_bin)}. To restore one, give its "
+            "name to adopt"
+        )
+    wanted = set(map(group_key, selection.names))
+    asked_for = {
+        e.uuid for e in entries if (s := binned(e)) and name_of(e) in wanted & {group_key(s.name)}
+    }
+    whole, directory = directory, _without_recycle_bin(directory, but=asked_for)
     ids = {user.id for user in directory.users}
     by_name = {group_key(group.display_name): group for group in directory.groups}
     users = _matching("user", ids, map(user_key, selection.users), report, whole.users)
     groups = _matching("group", by_name, map(group_key, selection.groups), report, whole.groups)
     if selection.names:
         keys = (user_key(e) if user_key(e) in ids else group_key(e) for e in selection.names)
-        entries: list[Entry] = [*whole.users, *whole.groups]
         named = _matching("name", {*ids, *by_name}, map(glob.escape, keys), report, entries)
         users &= named
         groups = {name for name, group in by_name.items() if name in named or group.members & users}
@@ -206,7 +221,7 @@ def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
     for entry in entries:
         state = binned(entry)
         if state and any(fnmatchcase(e, pattern) for e in (name_of(entry), group_key(state.name))):
-            return f"{describe_stay(entry, state)}: apply its former manifest to restore it"
+            return f"{describe_stay(entry, state)}. {how_to_restore(state)}"
     return "lldap has none of this name: correct it"
 
 
@@ -247,7 +262,7 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
             if (number := next(reads)) % TOLD_EVERY == 0:  # thousands take minutes
                 report.say(f"accounts and groups with pictures or long texts read: {number}")
             try:
-                yield without_unneeded(read(each))
+                yield without_unneeded(replace(read(each), display_name=each.display_name))
             except NotFound:
                 report.note(f"{words(each)} was deleted in lldap meanwhile")
 

@@ -14,6 +14,7 @@ from controller.commands.writing.report import Report, entry_words, group_words
 from controller.kubernetes.cache import attribute_claim
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.mark import Mark, Origin, mark_of
 from controller.ownership.ownerstate import OwnerState
@@ -97,7 +98,8 @@ class Fitting:
         leavers = {
             user.id
             for user in selected.users
-            if last_owner(user) and not (self._is_declared(user) or self._existing.find_entry(user))
+            if last_owner(user) and not binned(user)
+            if not (self._is_declared(user) or self._existing.find_entry(user))
         }
         if leavers:
             result = (

@@ -7,49 +7,53 @@ from controller.commands.writing import policies
 from controller.commands.writing.existing import Written
 from controller.commands.writing.output import Folder
 from controller.commands.writing.report import Report
+from controller.configuration.config import Config
 from controller.kubernetes.cache import names_in
-from controller.ownership.entries import is_built_in
+from controller.ownership.entries import Entry, is_built_in
 from controller.ownership.mark import Mark, Origin, mark_of
-from lldap import Directory, User
+from lldap import Directory
 
 
-def add_policies(folder: Folder, directory: Directory, report: Report) -> None:
+def add_policies(folder: Folder, directory: Directory, config: Config, report: Report) -> None:
     """Give each user and group the policy that `adopt` or `create` would have written."""
     existing, changes = folder.existing, {}
     existing.match(directory)
-    accounts = {each: user for user in directory.users for each in existing.find_all(user)}
+    entries: list[Entry] = [*directory.users, *directory.groups]
+    found = {each: entry for entry in entries for each in existing.find_all(entry)}
     privileged = policies.privileged_users(directory)
     for written in existing.objects(LLDAP_USER.kind, LLDAP_GROUP.kind):
-        spec, user = written.body["spec"], accounts.get(written)
+        spec, entry = written.body["spec"], found.get(written)
         is_user = written.body["kind"] == LLDAP_USER.kind
         name = spec.get("username" if is_user else "displayName")
         # An object without that name is a patch. A built-in group can have no policy.
         if spec.get(policies.POLICY) or not name or (not is_user and is_built_in(str(name))):
             continue
-        if is_user and user is None and variables_in(name):
-            why = "a variable hides whose account it is: edit it by hand"
+        if entry is None and variables_in(name):
+            why = "a variable hides its name in lldap: edit it by hand"
             report.left_out(policies.POLICY, f"{written.file.path}: {why}")
             continue
-        policy = _choose(written, user, privileged)
+        policy = _choose(written, entry, privileged)
         changes[written] = {**written.body, "spec": {**spec, policies.POLICY: policy}}
-    added = len(folder.edit_all(changes))
+    added = [changes[each]["spec"] for each in folder.edit_all(changes)]
     for each in existing.find_unread(LLDAP_USER.kind, LLDAP_GROUP.kind):
         report.left_out(policies.POLICY, f"{each.path} cannot be read ({each.why})")
     verb = "to add" if folder.dry_run else "added"
-    report.say(f"{policies.POLICY} {verb} to {counted(added, 'object')}")
-    if added:
-        report.say(policies.WHAT_DELETING_DOES)
+    report.say(f"{policies.POLICY} {verb} to {counted(len(added), 'object')}")
+    report.say("\n".join(policies.describe_policies(added, config)))
 
 
-def _choose(written: Written, user: User | None, privileged: set[str]) -> str:
+def _choose(written: Written, entry: Entry | None, privileged: set[str]) -> str:
     spec = written.body["spec"]
     password = spec.get("passwordPolicy") or PasswordPolicy.MANAGE
     if password == PasswordPolicy.GENERATE:
         return policies.RETAIN_APPLICATION
-    mark = mark_of(user.attributes) if user else None
-    is_created = user is None or (isinstance(mark, Mark) and mark.origin is Origin.CREATED)
+    mark = mark_of(entry.attributes) if entry else None
+    is_created = entry is None or (isinstance(mark, Mark) and mark.origin is Origin.CREATED)
+    if written.body["kind"] == LLDAP_GROUP.kind:
+        return policies.DELETE if is_created else policies.RETAIN_GROUP
     if is_created and password != PasswordPolicy.MANAGE:  # Manage may be an application's.
         return policies.DELETE
     # A disabled account has its groups only in the file.
-    is_member = (user and user.id in privileged) or any(map(is_built_in, names_in(spec, "groups")))
+    names_built_in = any(map(is_built_in, names_in(spec, "groups")))
+    is_member = names_built_in or (entry and entry.id in privileged)
     return policies.RETAIN_PRIVILEGED if is_member else policies.DELETE

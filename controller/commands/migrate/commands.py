@@ -89,7 +89,8 @@ def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Repor
         why = f"{policies.NO_GUARDS}. Install the setup for one admin first."
         raise mistaken("--add-policies", why)
     folder = Folder(path, config.lldap_instance, report, dry_run=arguments.dry_run)
-    add_policies(folder, whole_directory(servers.client, config.lldap_admin_username), report)
+    directory = whole_directory(servers.client, config.lldap_admin_username)
+    add_policies(folder, directory, config, report)
 
 
 def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: Report) -> None:
@@ -122,7 +123,9 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
     elif not arguments.dry_run:
         print_documents(made, out)
     if made and content.has_guards is not None:
-        report.say(policies.WHAT_DELETING_DOES if content.has_guards else policies.ALL_RETAINED)
+        specs = [e.body["spec"] for e in made if not existing.find(e.body, e.namespace)]
+        lines = policies.describe_policies(specs, servers.config)
+        report.say("\n".join(lines) if content.has_guards else policies.ALL_RETAINED)
     if arguments.invite:
         named = [(each, folder.name_of(each) if folder else each.name) for each in made]
         wanted = invitations_for(content.as_read, [(m, n) for m, n in named if n], place.instance)

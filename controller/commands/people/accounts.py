@@ -7,6 +7,7 @@ from typing import Final
 
 from controller.access.specs import named_groups
 from controller.api.commands import command_line, folder_command
+from controller.commands.checks.marks import how_to_restore
 from controller.commands.servers import Servers
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import Resource
@@ -109,6 +110,6 @@ def _advise_in_bin(account: User, state: Binned, *, locks: bool) -> str:
         return f"Its deletion is held, so it can still log in. To lock it out, run {confirm}"
     until = f", and can log in until {format_time(state.lock_out_at)}" if locks else ""
     return (
-        f"The {describe_stay(account, state)}{until}. Apply the file of LldapUser "
-        f"{state.mark.key} again, and repeat this command"
+        f"The {describe_stay(account, state)}{until}. {how_to_restore(state)}. "
+        "Then repeat this command"
     )

@@ -42,6 +42,12 @@ def counted(number: int, thing: str) -> str:
     return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
 
 
+def duration(seconds: float) -> str:
+    """`5 minutes`, `90 seconds`."""
+    minutes, rest = divmod(round(seconds), 60)
+    return counted(round(seconds), "second") if rest else counted(minutes, "minute")
+
+
 def list_names(names: Sequence[str]) -> str:
     """Join the first names with commas, and count the rest."""
     more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""

@@ -31,7 +31,7 @@ class Declared:
         *,
         attributes: bool = False,
     ) -> None:
-        self._rules = rules
+        self.rules = rules
         self._by_key: dict[tuple[str, str], Resource] = {}
         self._by_claim: dict[tuple[str, str], Resource] = {}
         for kind, resource in objects:
@@ -57,7 +57,7 @@ class Declared:
         """Return whose the entry is."""
         is_owned = self.owner(entry) is not None
         is_named = self.claimant(kind_of(entry), name_of(entry)) is not None
-        return owner_state(entry, self._rules, is_owned=is_owned, is_named=is_named)
+        return owner_state(entry, self.rules, is_owned=is_owned, is_named=is_named)
 
     def has_object(self, entry: Entry) -> bool:
         """Tell whether an object owns or names the entry. An owner that is out of sight counts."""
@@ -82,7 +82,7 @@ class Declared:
     def is_gone(self, entry: Entry) -> bool:
         """Tell whether the entry's owner attribute names an object that is known to be deleted."""
         is_owned = self.owner(entry) is not None
-        return owner_state(entry, self._rules, is_owned=is_owned) is OwnerState.ABANDONED
+        return owner_state(entry, self.rules, is_owned=is_owned) is OwnerState.ABANDONED
 
     def admits(self, group: Group, namespace: str) -> bool:
         """Tell whether the group's object is known to be open to the namespace."""
@@ -90,22 +90,22 @@ class Declared:
         if found is not None:
             return allows(found, namespace)
         mark = mark_of(group.attributes)
-        return self._rules is None and isinstance(mark, Mark) and mark.namespace == namespace
+        return self.rules is None and isinstance(mark, Mark) and mark.namespace == namespace
 
     def built_in(self, group: str) -> Resource | None:
         """Return the object of a built-in group."""
-        if self._rules is None:
+        if self.rules is None:
             return None
-        name = virtual_name(self._rules.instance, group)
-        return self._by_key.get((LLDAP_GROUP.kind, f"{self._rules.virtual_group_namespace}/{name}"))
+        name = virtual_name(self.rules.instance, group)
+        return self._by_key.get((LLDAP_GROUP.kind, f"{self.rules.virtual_group_namespace}/{name}"))
 
     def is_recorded_here(self, reason: Grant, instance: str) -> bool:
         """Tell whether this operator may have recorded the reason, and so means its namespace."""
         if reason.author is None:
             return True
-        if self._rules is None:
+        if self.rules is None:
             return reason.author.instance == instance
-        return self._rules.answers_for(*reason.author)
+        return self.rules.answers_for(*reason.author)
 
     def taken_names(self, namespace: str, entries: Iterable[Entry]) -> dict[str, dict[str, str]]:
         """Return by kind the names of the namespace's objects, with the entry that each owns."""

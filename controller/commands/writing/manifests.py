@@ -3,7 +3,7 @@
 import base64
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from controller.access.specs import ALLOWED_NAMESPACES, allows
 from controller.api import (
@@ -29,7 +29,7 @@ from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import SECRET, Manifest, fit
 from controller.commands.writing.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
 from controller.commands.writing.profile import PROFILE_POLICY, editable_attributes, without_profile
-from controller.commands.writing.report import Report, group_words, user_words
+from controller.commands.writing.report import Report, entry_words, group_words, user_words
 from controller.harness import Resource
 from controller.kubernetes.cache import attribute_claim, names_in, targets_of
 from controller.login.record import GENERATING
@@ -48,6 +48,14 @@ _KEEPS_NOTHING: Final = (
 
 
 # --- what is to become objects, and where -------------------------------------------------------
+
+
+class Restored(NamedTuple):
+    """The object for an entry of the recycle bin, with the fields that the bin remembers."""
+
+    namespace: str
+    name: str
+    spec: Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,6 +99,8 @@ class Content:
     access_only: bool = False
     without_password: Collection[str] = ()
     """The users to whom GenerateOnce would give a first password at once."""
+    restored: Mapping[str, Restored] = field(default_factory=dict)
+    """By uuid, the entries of the recycle bin that get a manifest."""
 
     @property
     def source(self) -> Directory:
@@ -236,7 +246,7 @@ class _Making:
             spec = _group_spec(self._groups[key]) | self._deletion_spec(self._groups[key])
             if included := self._content.includes.get(key):
                 spec["includeGroups"] = sorted(included)
-            yield from self._made(LLDAP_GROUP, self._names[key], spec, words)
+            yield from self._made_for(self._groups[key], self._names[key], spec)
 
     def users(self) -> Iterator[Manifest]:
         users = {user.id: user for user in self._content.directory.users}
@@ -244,19 +254,27 @@ class _Making:
         editable = self._content.editable
         noted = {each.uuid: former_emails(each) for each in self._content.as_read}
         for key, user in sorted(users.items()):
-            spec, words = _user_spec(user) | self._password_spec(key, names[key]), user_words(key)
+            spec = _user_spec(user) | self._password_spec(key, names[key])
             if self._content.access_only:
                 spec = without_profile(spec, editable)
                 spec[PROFILE_POLICY] = ProfilePolicy.INITIAL_ONLY.value
             if key in self._content.disabled:
                 spec |= {"email": min(noted.get(user.uuid) or [user.email]), "disabled": True}
-            yield from self._made(LLDAP_USER, names[key], spec | self._deletion_spec(user), words)
+            yield from self._made_for(user, names[key], spec | self._deletion_spec(user))
+
+    def _made_for(self, entry: Entry, name: str, spec: dict[str, Any]) -> Iterator[Manifest]:
+        namespace = ""
+        if restored := self._content.restored.get(entry.uuid):
+            namespace, name, spec = restored.namespace, restored.name, {**spec, **restored.spec}
+        return self._made(kind_of(entry), name, spec, entry_words(entry), namespace)
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
         if self._content.has_guards is not None:
+            if not isinstance(entry, User):
+                return {policies.POLICY: policies.RETAIN_GROUP}
             if former := self._applications.get(entry.uuid):
                 self._report.note(
-                    f"{user_words(str(entry.id))} was the application {former.key}. To keep its "
+                    f"{user_words(entry.id)} was the application {former.key}. To keep its "
                     f"Secret, write namespace: {former.namespace} and passwordPolicy: Generate "
                     "into the new file, or use the former file instead"
                 )

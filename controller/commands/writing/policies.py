@@ -1,13 +1,15 @@
 """Chooses the deletionPolicy that `adopt` and `create` write, so that a file says what it does."""
 
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, Final
 
 from controller.api import DeletionPolicy
+from controller.commands.terminal.words import duration, list_names
 from controller.commands.writing.manifest import Commented
 from controller.configuration.config import Config
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
+from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in
 from controller.ownership.mark import Mark
 from lldap import Directory, User
@@ -19,6 +21,7 @@ _RETAIN: Final = DeletionPolicy.RETAIN.value
 # One pruned file is no mass deletion, so the guard would not hold it.
 RETAIN_APPLICATION: Final = Commented(_RETAIN, "all logins to the application depend on it")
 RETAIN_PRIVILEGED: Final = Commented(_RETAIN, "an admin or an application may depend on it")
+RETAIN_GROUP: Final = Commented(_RETAIN, "Delete would take the group from all its members")
 RETAIN_SCHEMA: Final = Commented(_RETAIN, "Delete would erase everybody's values")
 RETAIN_UNGUARDED: Final = Commented(_RETAIN, "Delete needs the recycle bin and its guard")
 # A built-in group can have no policy. The operator makes a deleted object again without its list.
@@ -27,10 +30,6 @@ NEVER_PRUNED: Final = {
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
 }
 
-WHAT_DELETING_DOES: Final = (
-    "Deleting a person or group ends the access after the delay; a mass deletion is held.\n"
-    "Files that say Retain, as those of admins and applications do, leave lldap as it is."
-)
 NO_GUARDS: Final = "the operator is not known to have the recycle bin and to hold mass deletions"
 ALL_RETAINED: Final = (
     f"All new files say Retain, because {NO_GUARDS}.\n"
@@ -41,6 +40,23 @@ ALL_RETAINED: Final = (
 def has_guards(config: Config) -> bool:
     """Tell whether mass deletions are held. Valid settings then have the bin and the delay too."""
     return config.lldap_mass_deletion_threshold > 0
+
+
+def describe_policies(specs: Sequence[Mapping[str, Any]], config: Config) -> Iterator[str]:
+    """Say what deleting the files with these specs does while the guards are on."""
+    when = f"after {duration(config.lldap_deletion_delay_seconds)}; a mass deletion is held"
+    deleted = [each for each in specs if each.get(POLICY) == DELETE]
+    if any("username" in each for each in deleted):
+        yield f"Deleting a person destroys the password {when}."
+        yield (
+            "adopt cannot tell a hand-made service account from a person: "
+            f"write {POLICY}: {_RETAIN} into its file."
+        )
+    if any("username" not in each for each in deleted):
+        yield f"Deleting a group that says Delete takes it from all its members {when}."
+    names = (e.get("username") or e.get("displayName") for e in specs if e.get(POLICY) == _RETAIN)
+    if retained := sorted(str(each) for each in names if each):
+        yield f"These say Retain, so deleting them leaves lldap as it is: {list_names(retained)}."
 
 
 def privileged_users(directory: Directory) -> set[str]:
@@ -56,5 +72,5 @@ def former_applications(entries: Iterable[Entry]) -> dict[str, Mark]:
         for each in entries
         if isinstance(each, User) and each.id.startswith(APPLICATION_PREFIX)
         if (record := read_record(each)) and record.stage is Stage.MANAGED
-        if (owner := last_owner(each))
+        if (owner := last_owner(each)) and not binned(each)
     }

@@ -17,7 +17,7 @@ from tests.support.migration import apply_text, export
 from tests.support.oneadmin import PAST_THE_DELAY, command, has_own_password, one_admin_bed, wait
 
 BOB = Path("accounts/people/users/bob.yaml")
-ADOPTED = {"alice": "Retain", "gitea": "Retain", "bob": "Delete", "family": "Delete"}
+ADOPTED = {"alice": "Retain", "gitea": "Retain", "bob": "Delete", "family": "Retain"}
 
 
 @pytest.fixture
@@ -53,7 +53,11 @@ def apply(bed):
 def test_deleting_a_file_does_what_it_says(bed):
     Directory(bed).make_attribute("room")
     code, said = run(bed, "adopt")
-    assert (code, said.count("Retain")) == (0, 1)
+    assert (code, "logged in" in said) == (0, False)
+    assert "Deleting a person destroys the password after 5 minutes" in said
+    assert "service account from a person: write deletionPolicy: Retain" in said
+    assert "leaves lldap as it is: alice, family, gitea." in said
+    assert "Retain # Delete would take the group from all its members" in texts()["family"]
     assert policies() == ADOPTED | {"user-room": "Retain"}
     assert "Retain # an admin or an application" in texts()["gitea"]
     assert validate(paths=["accounts"])[1][-1] == "5 objects, 0 mistakes, 0 warnings"
@@ -85,6 +89,7 @@ def test_policies_are_added_only_when_asked_and_nothing_else_changes(bed):
     run(bed, "adopt")
     assert policies() == dict.fromkeys(ADOPTED)
     run(bed, "create application wiki -n apps")
+    run(bed, "create group choir")
     run(bed, "create user carol --email c@example.org --group lldap_admin")
     for file in Path().rglob("*.yaml"):
         file.write_text(without_policy(file.read_text()))
@@ -96,7 +101,7 @@ def test_policies_are_added_only_when_asked_and_nothing_else_changes(bed):
     assert (run(bed, "adopt --add-policies --dry-run")[0], texts()) == (0, before)
     assert run(bed, "adopt --add-policies")[0] == 0
     created = {"carol": "Delete", "svc-wiki": "Retain", "default--lldap-strict-readonly": None}
-    assert policies() == ADOPTED | created
+    assert policies() == ADOPTED | created | {"choir": "Delete"}
     assert {name: without_policy(each) for name, each in texts().items()} == before
     BOB.write_text(BOB.read_text().replace("Delete", "Retain"))
     assert "added to 0 objects" in run(bed, "adopt --add-policies")[1]

@@ -250,5 +250,4 @@ def test_the_recycle_bin_and_the_operators_attributes_are_left_out(seconds):
         {"userName": "ida", "groupName": "devs"}
     ]
     assert "kubernetes-" not in run.text
-    assert "note: user gone is in the recycle bin, and left out" in run.notes
-    assert "note: group old is in the recycle bin, and left out" in run.notes
+    assert "note: in the recycle bin, and left out: user gone, group old." in run.said

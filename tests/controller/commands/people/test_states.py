@@ -50,7 +50,7 @@ def make_in_the_web_ui(home):
 DISABLE = run("disable bob --yes")
 RETAIN = (edit(deletionPolicy="Retain"), delete("bob"))
 NEVER_DECLARED = (*RETAIN, remove_the_file, delete_in_lldap, make_in_the_web_ui)
-WORKS, APPLY, LATER, SCHEMA = "", "Apply the file", "Put a later time", "LldapAttributeSchema"
+WORKS, APPLY, LATER, SCHEMA = "", "lldap adopt bob", "Put a later time", "LldapAttributeSchema"
 ENABLE, RECREATE, ADOPT = "lldap enable", "lldap recreate", "lldap adopt"
 UNPAUSE = "annotate lldapuser bob"
 
