@@ -1,5 +1,6 @@
 """The cached objects of one kind, with indexes."""
 
+import builtins  # In the annotations of Store, `list` means its method since Python 3.14.
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
@@ -29,7 +30,7 @@ class Store:
         with self._lock:
             return self._objects.get(key)
 
-    def keys(self) -> list[str]:
+    def keys(self) -> builtins.list[str]:
         """Return all keys, unordered."""
         with self._lock:
             return list(self._objects)
@@ -42,12 +43,12 @@ class Store:
         with self._lock:
             return [self._objects[key] for key in self._indexes[name].keys(value)]
 
-    def keys_by_index(self, name: str, value: str) -> list[str]:
+    def keys_by_index(self, name: str, value: str) -> builtins.list[str]:
         """Return the keys of the objects that `by_index` returns."""
         with self._lock:
             return list(self._indexes[name].keys(value))
 
-    def index_values(self, name: str) -> list[str]:
+    def index_values(self, name: str) -> builtins.list[str]:
         """Return all values in index `name`. Raises KeyError for an unknown index."""
         with self._lock:
             return self._indexes[name].values()

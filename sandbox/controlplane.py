@@ -19,7 +19,7 @@ import requests
 import yaml
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
-from kubernetes import client
+from kubernetes.client import ApiClient, Configuration
 
 ASSETS_VARIABLE = "KUBEBUILDER_ASSETS"  # the folder of the two programs, as envtest has it
 OPERATOR_NAMESPACE = "lldap-operator"
@@ -201,9 +201,9 @@ class ControlPlane:
             server.wait()
         self._servers.clear()
 
-    def configuration(self, user: User) -> client.Configuration:
+    def configuration(self, user: User) -> Configuration:
         """Return what the kubernetes package needs to act as `user`."""
-        configuration = client.Configuration()
+        configuration = Configuration()
         configuration.host = self.url
         configuration.ssl_ca_cert = str(self.ca_file)
         configuration.api_key = {"authorization": f"Bearer {user.token}"}
@@ -211,9 +211,9 @@ class ControlPlane:
         return configuration
 
     @contextmanager
-    def client(self, user: User) -> Iterator[client.ApiClient]:
+    def client(self, user: User) -> Iterator[ApiClient]:
         """Give an ApiClient that acts as `user`; its kept-alive connections end with the block."""
-        with client.ApiClient(self.configuration(user)) as api:
+        with ApiClient(self.configuration(user)) as api:
             try:
                 yield api
             finally:

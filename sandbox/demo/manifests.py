@@ -1,7 +1,7 @@
 """Reads the shipped manifests and applies them to an API server."""
 
 import base64
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -98,7 +98,7 @@ class Cluster:
             return False
         return True
 
-    def list(self, kind: Kind) -> list[Document]:
+    def list(self, kind: Kind) -> Sequence[Document]:
         """List all objects of a kind. Raises ApiFailure."""
         found: list[Document] = self._rest.get(f"/apis/{API_VERSION}/{kind.plural}")["items"]
         return found

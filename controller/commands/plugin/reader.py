@@ -1,5 +1,6 @@
 """Reads objects of the cluster, and says which permission is missing when that is refused."""
 
+from collections.abc import Sequence
 from urllib.parse import quote
 
 from controller.commands.cluster.connections import pages
@@ -47,7 +48,7 @@ class Reader:
                 self._read[right] = None
         return self._read[right]
 
-    def list(self, group: str, resource: str, namespace: str = "") -> list[Object]:
+    def list(self, group: str, resource: str, namespace: str = "") -> Sequence[Object]:
         """Return all objects of a resource. There are none if the server does not serve it."""
         right = Right("list", group, resource, namespace=namespace)
         try:
