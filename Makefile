@@ -95,8 +95,8 @@ gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, and Flux if KUSTO
 	$(BIN)/python -m tests.tools.argocd
 	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
 
-machines: ## the demo on each Python that is promised, installed in each way, and the quick tests; PYTHONS=
-	@$(PYTHON) -m tests.machines
+machines: ## the demo on each Python that is promised, installed in each way, and the tests without root or .git; PYTHONS=, ONLY=3.14
+	@$(PYTHON) -m tests.machines $(ONLY)
 
 ##@ Long runs
 

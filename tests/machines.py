@@ -1,9 +1,12 @@
-"""`make machines`: the README's command and an installation, on every Python that we promise.
+"""`make machines`: the README's commands and an installation, on every Python that we promise.
 
 Each line is one machine that somebody may have. PYTHONS names interpreters that are not on PATH.
+Arguments choose versions of Python. Root runs the archive's case as `nobody`, who must be able to
+start that interpreter.
 """
 
 import os
+import pwd
 import re
 import subprocess
 import sys
@@ -16,21 +19,25 @@ SETUP = (ROOT / "setup.cfg").read_text()
 DOCKERFILE = (ROOT / "Dockerfile").read_text()
 OLDEST = re.search(r"python_requires = >=(.+)", SETUP)[1]
 IN_IMAGE = re.search(r"python:(\d+\.\d+)", DOCKERFILE)[1]
+NEWEST = "3.14"
+VERSIONS = (OLDEST, IN_IMAGE, NEWEST)
 # Not `--version`: pyenv's stand-ins answer for a Python that they cannot start.
 ABOUT = """
 import ensurepip, sys
 print(sys.executable, "%d.%d" % sys.version_info[:2], ensurepip.version())
 """
 LOGIN = "alice logs in with the password"
+# Of the caller's environment, commands get only these variables and those of pip.
+KEPT = {"PATH", "LANG", "PYTEST_ADDOPTS"}
 LARGEST_MIB = 200
-SECONDS = 3600
+SECONDS = 7200
 
 
 class FailedError(Exception):
     """A command did not do what is promised; the text is what it said."""
 
 
-def main():
+def main(versions):
     found = interpreters()
     with tempfile.TemporaryDirectory(prefix="machines-") as name:
         machine = Machine(Path(name))
@@ -40,7 +47,9 @@ def main():
             (OLDEST, "a wheel, lowest dependencies", machine.wheel_with_lowest),
             (IN_IMAGE, "pip install git+file://, newest dependencies", machine.git_with_newest),
             (IN_IMAGE, "make quick in that clone", machine.quick),
+            (NEWEST, "make demo and make test in an archive, without root", archive_without_root),
         ]
+        cases = [each for each in cases if each[0] in versions]
         outcomes = [case(found.get(version), version, what, job) for version, what, job in cases]
     return 1 if False in outcomes or not any(outcomes) else 0
 
@@ -49,7 +58,7 @@ def interpreters():
     """For each version the Python whose environments begin with the oldest pip."""
     folders = [Path(folder) for folder in os.environ["PATH"].split(os.pathsep)]
     folders += Path.home().glob(".pyenv/versions/*/bin")
-    paths = [folder / f"python{version}" for folder in folders for version in (OLDEST, IN_IMAGE)]
+    paths = [folder / f"python{version}" for folder in folders for version in VERSIONS]
     paths += map(Path, os.environ.get("PYTHONS", "").split())
     found = {}
     for path in filter(Path.is_file, paths):
@@ -76,6 +85,19 @@ def case(interpreter, version, what, job):
     return good
 
 
+def archive_without_root(python):
+    with tempfile.TemporaryDirectory(prefix="machines-") as name:
+        machine = Machine(Path(name))
+        archive, source = machine.folder / "source.tar", machine.folder / "source"
+        machine.run("git", "archive", "--prefix=source/", "--output", archive, "HEAD", cwd=ROOT)
+        machine.give_up_root()
+        machine.run("tar", "-xf", archive, cwd=machine.folder)
+        demo = machine.demo_in(source, python)
+        tests = machine.run("make", "test", f"PYTHON={python}", cwd=source).splitlines()
+        skips = [line for line in tests if re.match(r"\d+ skipped: ", line)]
+        return "\n  ".join([demo, *skips, tests[-1].strip("= ")])
+
+
 class Machine:
     """A folder to install into, and a home with nothing in it."""
 
@@ -83,22 +105,32 @@ class Machine:
         self.folder = folder
         self.home = folder / "home"
         self.home.mkdir()
+        self.account = {}
+        self.environ = {k: v for k, v in os.environ.items() if k in KEPT or k[:4] == "PIP_"}
+
+    def give_up_root(self):
+        if os.geteuid() == 0:
+            nobody = pwd.getpwnam("nobody")
+            for path in (*self.folder.iterdir(), self.folder):
+                os.chown(path, nobody.pw_uid, nobody.pw_gid)
+            self.account = {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
+            self.environ["PATH"] = f"/usr/local/bin:{os.defpath}"  # Root's may lead into its home.
 
     def run(self, *command, cwd=None):
-        """What it prints. Nothing of the caller's environment but the way to the packages."""
-        kept = {k: v for k, v in os.environ.items() if k in {"PATH", "LANG"} or k[:4] == "PIP_"}
+        """What it prints."""
         done = subprocess.run(
             list(map(str, command)),
             cwd=cwd or self.home,
-            env={**kept, "HOME": str(self.home)},
+            env={**self.environ, "HOME": str(self.home)},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
             timeout=SECONDS,
             check=False,
+            **self.account,
         )
         if done.returncode:
-            raise FailedError(done.stdout[-5000:])
+            raise FailedError(done.stdout)
         return done.stdout
 
     def clone(self, name):
@@ -107,11 +139,13 @@ class Machine:
         return folder
 
     def demo(self, python):
-        clone = self.clone(f"clone-{Path(python).name}")
-        said = self.run("make", "demo", f"PYTHON={python}", cwd=clone)
+        return self.demo_in(self.clone(f"clone-{Path(python).name}"), python)
+
+    def demo_in(self, source, python):
+        said = self.run("make", "demo", f"PYTHON={python}", cwd=source)
         if LOGIN not in said or "warning" in said.lower():
             raise FailedError(said)
-        size = self.run("du", "-sm", clone / ".venv").split()[0]
+        size = self.run("du", "-sm", source / ".venv").split()[0]
         if int(size) > LARGEST_MIB:
             raise FailedError(f".venv has {size} MiB")
         return f"logged in, {size} MiB"
@@ -145,4 +179,4 @@ class Machine:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:] or VERSIONS))
