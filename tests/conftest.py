@@ -4,12 +4,14 @@ import gc
 import os
 import signal
 import threading
-from pathlib import Path
+import warnings
 
 import pytest
 from hypothesis import settings
 
+from lldap.opaque import ristretto255
 from tests.support.garbage import collect_rarely
+from tests.support.system import open_sockets
 
 settings.register_profile("default", deadline=None)
 settings.register_profile("ci", deadline=None, derandomize=True)
@@ -37,6 +39,12 @@ def pytest_configure():
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
+def pytest_sessionstart():
+    """rbcl does not close a temporary file when it is imported, and Python 3.14 warns of that."""
+    with warnings.catch_warnings(action="ignore", category=ResourceWarning):
+        ristretto255.load()
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
     """Files with slow tests first: so no worker has a long one alone in the end."""
@@ -58,30 +66,18 @@ def pytest_runtest_makereport():
     return report
 
 
-def _open_sockets():
-    found = set()
-    for entry in Path("/proc/self/fd").iterdir():
-        try:
-            target = str(entry.readlink())
-        except OSError:
-            continue
-        if target.startswith("socket:"):
-            found.add(target)
-    return found
-
-
 @pytest.fixture(autouse=True)
 def nothing_left_behind():
     """Fails a test that leaves a thread or a socket behind."""
     threads = set(threading.enumerate())
-    sockets = _open_sockets()
+    sockets = open_sockets()
     yield
     left = [t for t in threading.enumerate() if t not in threads]
     for thread in left:
         thread.join(5.0)
     left = [t for t in left if t.is_alive()]
     assert not left, f"threads left behind: {[t.name for t in left]}"
-    if _open_sockets() - sockets:
+    if open_sockets() - sockets:
         gc.collect()
-        leaked = _open_sockets() - sockets
+        leaked = open_sockets() - sockets
         assert not leaked, f"sockets left behind: {sorted(leaked)}"

@@ -30,3 +30,16 @@ jobs:
           cache-dependency-path: tests/tools/modules/*/go.sum
       - run: make lldap-server
       - run: .ci/run "$STAGE"
+  # This job has not run yet, so a release does not wait for it.
+  macos:
+    if: github.ref_type != 'tag'
+    runs-on: macos-15
+    timeout-minutes: 60
+    env:
+      HYPOTHESIS_PROFILE: ci
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: make demo
+      - run: make quick

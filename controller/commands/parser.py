@@ -122,7 +122,7 @@ def new_parser(
         description=f"Prints the script that completes {PROGRAM} and kubectl-lldap. kubectl's own "
         "completion covers kubectl lldap.",
         epilog="examples:\n"
-        + "\n".join(f"  source <({program} completion {shell})" for shell in SHELLS),
+        + "\n".join(f'  eval "$({program} completion {shell})"' for shell in SHELLS),
     )
     completion.add_argument("shell", choices=SHELLS)
     version = commands.add_parser(

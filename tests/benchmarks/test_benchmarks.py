@@ -12,6 +12,7 @@ from benchmarks.bed import bed
 from benchmarks.lldap_server import LLDAP_URL, ROOT
 from benchmarks.plan import Contest
 from benchmarks.results import Kept, Run
+from tests.support.system import needs_linux
 
 
 def test_runs_of_one_contestant_become_the_median_of_each_value():
@@ -78,6 +79,7 @@ def test_a_failed_or_repeated_step_loses_no_other_result(monkeypatch, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.envtest
+@needs_linux  # for /proc
 def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     with bed() as servers:
@@ -88,6 +90,7 @@ def test_the_operator_finds_nothing_to_write_for_seeded_users(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.envtest
 @pytest.mark.parametrize("contestant", ["operator", "bare calls"])
+@needs_linux  # for /proc
 def test_a_contestant_brings_about_all_objects(monkeypatch, contestant):
     monkeypatch.delenv(LLDAP_URL, raising=False)
     with bed() as servers:

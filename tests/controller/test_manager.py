@@ -140,7 +140,8 @@ def ask(bed, path):
         with urllib.request.urlopen(url, timeout=5.0) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+        with error:
+            return error.code, error.read().decode()
 
 
 def test_every_thread_has_a_name_and_none_is_left_at_the_end():

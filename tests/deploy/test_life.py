@@ -19,6 +19,7 @@ from tests.support.kustomize import DEPLOY
 from tests.support.live import ADMIN_PASSWORD, CANARY, Replica, new_lldap, running
 from tests.support.people import People, people
 from tests.support.promql import alerts, panels, uses
+from tests.support.system import needs_linux
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
 
@@ -160,6 +161,7 @@ def test_no_right_is_granted_in_vain(life, cluster, account):
     assert {(right.group, right.verb) for right in idle} <= {(GROUP, OPERATE_VERB), (GROUP, "get")}
 
 
+@needs_linux  # for the process's metrics
 def test_every_series_of_alerts_and_dashboard_is_in_a_scrape(life):
     scraped = set(re.findall(r"^([a-z_]+)[{ ]", life.scrape, re.MULTILINE))
     expressions = [rule["expr"] for rule in alerts()] + [expr for _, expr in panels()]

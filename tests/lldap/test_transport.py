@@ -21,6 +21,7 @@ from tests.lldap.crowd import together
 from tests.lldap.loopback import BODY, answer_all, failure, hang, send
 from tests.lldap.session_bed import session_of
 from tests.support.clock import FakeClock
+from tests.support.system import needs_linux
 
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"
@@ -203,6 +204,7 @@ def test_threads_have_a_connection_each(connect):
 @pytest.mark.parametrize(
     ("hosts", "timeout"), [(["127.0.0.3", "127.0.0.1"], 5.0), (["127.0.0.3"] * 3, 0.3)]
 )
+@needs_linux  # for 127.0.0.3, and a full backlog that leaves a client waiting
 def test_a_dead_address_leaves_time_for_the_others(connect, monkeypatch, hosts, timeout):
     transport, server = connect(answer_all)
 

@@ -150,7 +150,8 @@ def test_secrets_are_made_and_shown(kubectl):
 def test_edit_label_annotate_replace(kubectl):
     kubectl.apply("ann", "Ann")
     editor = kubectl.folder / "editor.sh"
-    editor.write_text("#!/bin/sh\nsed -i 's/displayName: Ann/displayName: Edited/' \"$1\"\n")
+    edit = "s/displayName: Ann/displayName: Edited/"
+    editor.write_text(f'#!/bin/sh\nsed -i.old "{edit}" "$1" && rm "$1.old"\n')
     editor.chmod(0o700)
     kubectl.environment["EDITOR"] = str(editor)
     kubectl("edit", "llu", "ann")

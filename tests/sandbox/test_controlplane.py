@@ -10,15 +10,7 @@ import pytest
 
 from sandbox.controlplane import ControlPlane, StartError
 from tests.support.envtest import ROOT, wait_until
-
-
-def running(pid):
-    """Tell whether a process is there and more than a zombie that nobody has read yet."""
-    try:
-        state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except FileNotFoundError:
-        return False
-    return state != "Z"
+from tests.support.system import running_commands
 
 
 @pytest.mark.envtest
@@ -40,9 +32,9 @@ def test_nothing_is_left_behind_by_a_process_that_is_killed():
         text=True,
     ) as process:
         folder, *pids = process.stdout.readline().split()
-        assert all(running(int(pid)) for pid in pids)
+        assert all(int(pid) in running_commands() for pid in pids)
         process.send_signal(signal.SIGKILL)
-    wait_until(lambda: not any(running(int(pid)) for pid in pids), "their end")
+    wait_until(lambda: not any(int(pid) in running_commands() for pid in pids), "their end")
     wait_until(lambda: not Path(folder).exists(), "no folder")
 
 

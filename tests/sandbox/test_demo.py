@@ -16,6 +16,7 @@ from sandbox.demo.person import Person
 from sandbox.demo.progress import table
 from tests.support.envtest import wait_until
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
+from tests.support.system import running_commands
 
 ROOT = Path(__file__).parents[2]
 SECONDS = 110.0
@@ -55,13 +56,7 @@ class Running:
 
 def processes_of(word):
     """Command lines that have `word` in them."""
-    for entry in Path("/proc").glob("[0-9]*/cmdline"):
-        try:
-            command = entry.read_bytes().replace(b"\0", b" ").decode(errors="replace")
-        except OSError:
-            continue
-        if word in command:
-            yield f"{entry.parent.name} {command}"
+    return [f"{pid} {command}" for pid, command in running_commands().items() if word in command]
 
 
 @contextmanager
@@ -172,7 +167,7 @@ def test_an_interruption_stops_and_removes_everything(tmp_path, said, number):
 def test_a_demo_that_is_killed_takes_the_operator_with_it(tmp_path):
     with demo(tmp_path, KEEP="1") as running:
         running.wait_said("All of it runs until Ctrl-C")
-        assert len(list(processes_of("operator.kubeconfig"))) >= 1
+        assert processes_of("operator.kubeconfig")
         running.process.kill()
         running.process.wait(SECONDS)
         running.assert_nothing_is_left()

@@ -13,6 +13,7 @@ NO_SKIP_VARIABLE = "LLDAP_OPERATOR_NO_SKIP"
 ALLOWED = {
     "needs promtool (make tools)": "Debian's packages could not be fetched",
     "needs libfaketime (make tools)": "Debian's packages could not be fetched",
+    "needs Linux": "the tests also run on macOS",
     "needs pgrep": "a small container may lack it",
     "needs kubectl on PATH": "none of the locked packages brings it",
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",

@@ -12,6 +12,7 @@ from controller.commands.cli import _parser, main
 from controller.commands.table import COMMANDS, PLUGIN
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.test_run_cluster import kubeconfig
+from tests.support.system import needs_linux
 
 ROOT = Path(__file__).parents[3]
 
@@ -111,6 +112,7 @@ def test_a_reader_that_goes_away_gets_no_message_and_hides_no_failure(usable, ar
         assert run(*arguments, environ=usable, stdout=stream) == (code, "")
 
 
+@needs_linux  # for /dev/full
 def test_a_disk_that_is_full_is_named_once(usable, tmp_path):
     (tmp_path / "user-configs").mkdir()
     (tmp_path / "user-configs/a.json").write_text('{"id": "a", "email": "a@example.org"}')
@@ -131,6 +133,7 @@ spec: {displayName: NAME}
 
 
 @pytest.mark.parametrize("arguments", [["validate", "-"], ["--version"], ["help", "plan"]])
+@needs_linux  # for /dev/full
 def test_output_that_is_lost_ends_with_3_whatever_the_command_found(arguments):
     with Path("/dev/full").open("wb") as full:
         code, err = run(*arguments, environ={}, stdout=full)
@@ -199,7 +202,7 @@ def test_bash_completes_with_the_printed_script(tmp_path):
     program = tmp_path / "lldap-operator"
     program.write_text(f'#!/bin/sh\nexec {sys.executable} -m controller "$@"\n')
     program.chmod(0o755)
-    script = """source <(lldap-operator completion bash)
+    script = """eval "$(lldap-operator completion bash)"
         read -r _ _ function _ < <(complete -p lldap-operator | grep -o -- ' -F .*' | sed 's/^/x/')
         COMP_LINE='lldap-operator rel' COMP_POINT=18 $function lldap-operator
         echo "${COMPREPLY[@]}"

@@ -72,7 +72,8 @@ def fetch(server, path="/hello", trusted=None):
         with urllib.request.urlopen(url, timeout=SECONDS, context=context) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+        with error:
+            return error.code, error.read().decode()
 
 
 # --- probes ------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ from prometheus_client.openmetrics.parser import text_string_to_metric_families
 from controller.harness.handler import Result
 from controller.telemetry.metrics import Metrics
 from tests.support.envtest import ROOT
+from tests.support.system import needs_linux
 from workqueue import QueueStats
 
 KINDS = ("LldapUser", "LldapGroup")
@@ -67,7 +68,11 @@ def test_every_exported_series_has_its_name_type_and_labels(metrics):
     process = {name for name in found if name.startswith("process_")}
 
     assert {name: found[name] for name in found.keys() - process} == documented()
-    assert "process_resident_memory_bytes" in process
+
+
+@needs_linux  # for /proc
+def test_the_memory_of_the_process_is_exported(metrics):
+    assert metrics.registry.get_sample_value("process_resident_memory_bytes") > 0
 
 
 def test_series_are_there_before_the_first_event(metrics):

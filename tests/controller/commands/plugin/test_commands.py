@@ -209,7 +209,7 @@ def test_credentials_are_loaded_once_for_a_command(laptop, monkeypatch):
 
 
 WAITING_COMMAND = """
-import os, sys, time
+import os, signal, sys, time
 from controller.__main__ import plugin
 from controller.commands import servers
 from controller.commands.doctor import command
@@ -217,10 +217,13 @@ from tests.controller.commands.plugin.installs import Cluster, secret, service
 
 def wait(*_):
     print("waiting", flush=True)
-    time.sleep(100)
+    # A signal does not interrupt a sleep if it comes just before it, or reaches another thread.
+    for _ in range(1000):
+        time.sleep(0.1)
 
 servers.Reader, command.run_doctor = Cluster(secret(), service()).reader, wait
 os.environ["PATH"] = sys.argv.pop()
+signal.signal(signal.SIGHUP, signal.SIG_DFL)  # The tests may run under nohup.
 sys.exit(plugin())
 """
 

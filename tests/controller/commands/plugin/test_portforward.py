@@ -111,6 +111,6 @@ def test_a_kubectl_that_has_ended_is_started_again(tmp_path):
         opened.reach("near", 80)
         pid = int((tmp_path / "pid").read_text())
         os.kill(pid, signal.SIGKILL)
-        os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
+        os.waitpid(pid, 0)
         write_kubectl(tmp_path, forwarding(4712))
         assert opened.reach("near", 80) == ("127.0.0.1", 4712)
