@@ -187,6 +187,11 @@ publish: check-publish ## build a release, and push its image and chart; REGISTR
 	$(HELM) push $(if $(PLAIN_HTTP),--plain-http) dist/lldap-operator-$(VERSION).tgz oci://$(TARGET)/charts
 	@echo "Published. The chart is oci://$(TARGET)/charts/lldap-operator, version $(VERSION)."
 
+check-public: ## warn if the published image or chart needs a login; REGISTRY=HOST/PATH (needs skopeo)
+	@for name in lldap-operator charts/lldap-operator; do \
+	  skopeo inspect --raw --no-creds $(if $(PLAIN_HTTP),--tls-verify=false) docker://$(TARGET)/$$name:$(VERSION) >/dev/null || \
+	  echo "::warning::$(TARGET)/$$name cannot be pulled without a login: see docs/run/image.md"; done
+
 github-release: ## make a release on GitHub of what make publish left in dist/ (needs gh)
 	gh release create v$(VERSION) --verify-tag --title $(VERSION) --notes-file dist/notes.md dist/*
 

@@ -38,6 +38,7 @@ jobs:
           username: ${{ github.actor }}
           password: ${{ github.token }}
       - run: make publish REGISTRY="$REGISTRY_HOST/$GITHUB_REPOSITORY_OWNER" TAG="$GITHUB_REF_NAME"
+      - run: make check-public REGISTRY="$REGISTRY_HOST/$GITHUB_REPOSITORY_OWNER"
       - run: make github-release
         env:
           GH_TOKEN: ${{ github.token }}
