@@ -1,32 +1,25 @@
 """An admin who reads messages, and types the commands in them."""
 
 import inspect
-import io
 import re
 import shlex
 import subprocess
 from collections import defaultdict
-from contextlib import closing, contextmanager, redirect_stderr, redirect_stdout
+from contextlib import contextmanager
 from dataclasses import asdict
 from pathlib import Path
 from types import SimpleNamespace
 
 from controller.api import MARK_ATTRIBUTE
-from controller.commands import cli
 from controller.commands.table import PLUGIN
 from sandbox.apiserver.http import ApiServerHttp
 from tests.controller.commands.people.home import Home
-from tests.support.commandline import BedServers, settings_of
+from tests.support.commandline import Keyboard, Outcome, run_on, settings_of
 from tests.support.docsetups import ONE_ADMIN
 from tests.support.docshell import Shell
 from tests.support.oneadmin import wait
 
 COMMAND = re.compile(r"(?<=`)kubectl [^`]+(?=`)|(?<=: )\w[^:]* \| kubectl lldap .*")
-
-
-class Keyboard(io.TextIOWrapper):
-    def isatty(self):
-        return True
 
 
 class Admin(Home):
@@ -36,17 +29,15 @@ class Admin(Home):
     """
 
     def __init__(self, bed, folder, monkeypatch):
-        self.monkeypatch, self.kubeconfig = monkeypatch, folder / "kubeconfig"
+        self.kubeconfig = folder / "kubeconfig"
         self.shell = Shell(
             folder, {"KUBECONFIG": str(self.kubeconfig)}, {"POD_NAMESPACE": "lldap-operator"}, ""
         )
         self.settings, self.said, self.is_served = {}, "", False
-        self.new_servers, self.meanwhile = BedServers, bed.settle
+        self.new_servers = None
         self.built = defaultdict(set)
         monkeypatch.chdir(self.shell.folder)
-        monkeypatch.setattr("controller.commands.servers.open_servers", self._open_servers)
-        monkeypatch.setattr("controller.commands.cluster.connections.Argon2", lambda _: bed.stretch)
-        for module in ("api.commands", "commands.reading.arguments"):
+        for module in ("api.commands", "commands.validate.arguments"):
             noting = {name: self._noting(getattr(shlex, name)) for name in ("join", "quote")}
             monkeypatch.setattr(f"controller.{module}.shlex", SimpleNamespace(**noting))
         super().__init__(bed)
@@ -72,12 +63,14 @@ class Admin(Home):
         return [each for each in found if any(re.search(p, each) for p in patterns)]
 
     def run(self, line):
-        return self.type(line if line.startswith("kubectl ") else f"{PLUGIN} {line}")
+        code, said = self.type(line if line.startswith("kubectl ") else f"{PLUGIN} {line}")
+        return Outcome(code, said, "", said)  # The shell does not keep the streams apart.
 
     def type(self, command):
         """Return the exit code and both streams."""
         if command.startswith(PLUGIN):
-            code, self.said = self._run_plugin(command)
+            ran = self._run_plugin(command)
+            code, self.said = ran.code, ran.said
         else:
             with self._served():
                 code, self.said = self.shell.run(command, self.meanwhile)
@@ -85,9 +78,14 @@ class Admin(Home):
 
     def _run_plugin(self, command):
         split = subprocess.check_output(["/bin/bash", "-c", f"printf '%s\\0' {command}"], text=True)
-        self.monkeypatch.setattr("sys.stdin", Keyboard(io.BytesIO(b"y\n")))
-        with redirect_stdout(io.StringIO()) as said, redirect_stderr(said):
-            return cli.main(split.split("\0")[2:-1], PLUGIN), said.getvalue()
+        return run_on(
+            self.bed,
+            *split.split("\0")[2:-1],
+            environ=ONE_ADMIN | settings_of(self.bed) | self.settings,
+            stdin=Keyboard(b"y\n"),
+            meanwhile=self.meanwhile,
+            new_servers=self.new_servers,
+        )
 
     @contextmanager
     def _served(self):
@@ -97,16 +95,6 @@ class Admin(Home):
         with ApiServerHttp(self.bed.api) as server:
             server.kubeconfig(self.kubeconfig)
             yield
-
-    def _open_servers(self, flags):
-        def pause(_condition, seconds):
-            clock.advance(seconds)
-            self.meanwhile()
-
-        clock, environ = self.bed.clock, ONE_ADMIN | settings_of(self.bed) | self.settings
-        servers = self.new_servers(self.bed, SimpleNamespace(**flags), environ)
-        servers.clock = SimpleNamespace(now=clock.now, monotonic=clock.monotonic, wait=pause)
-        return closing(servers)
 
     def restart(self, **rules):
         self.bed.start(rules=asdict(self.bed.operator.rules) | rules)

@@ -44,9 +44,7 @@ def connected(admin, plane):
     with LldapServer(admin.bed.lldap) as lldap, plane.api() as admin.api:
         admin.flags = {"operator_namespace": HOME, "lldap_url": lldap.url}
         admin.flags["lldap_admin_username"] = "admin"
-        admin.new_servers = lambda bed, flags, _: Servers(
-            vars(flags) | admin.flags, environ, bed.clock
-        )
+        admin.new_servers = lambda flags: Servers(flags | admin.flags, environ, admin.bed.clock)
         admin.is_served = True
         admin.write(folder / POD / "log", LOG)
         in_the_pod = settings_of(admin.bed) | {"LLDAP_URL": lldap.url}

@@ -34,11 +34,11 @@ def event(reason):
 
 
 def output(line):
-    return lambda admin: [admin.run(line)[1]]
+    return lambda admin: [admin.run(line).said]
 
 
 def doctor(admin):
-    return re.split(r"\n(?! )", admin.run("doctor --timeout 1")[1])
+    return re.split(r"\n(?! )", admin.run("doctor --timeout 1").said)
 
 
 def last_output(admin):
@@ -284,7 +284,7 @@ def unreachable_cluster(current="home"):
         }
         admin.write(admin.kubeconfig, yaml.safe_dump(config))
         environ, admin.is_served = {"KUBECONFIG": str(admin.kubeconfig)}, True
-        admin.new_servers = lambda bed, flags, _: Servers(vars(flags), environ, bed.clock)
+        admin.new_servers = lambda flags: Servers(flags, environ, admin.bed.clock)
 
     return step
 

@@ -1,19 +1,16 @@
 """The full life of the four kinds, under the shipped Roles and policies, as the shipped account."""
 
 import re
-from contextlib import closing
 from dataclasses import astuple, dataclass
 
 import pytest
 
 from controller.api import GROUP, KINDS, MARK_ATTRIBUTE, OPERATE_VERB
 from controller.commands.cluster.rights import needed
-from controller.commands.doctor import run_doctor
-from controller.commands.servers import Servers
 from controller.configuration.config import load
-from controller.process.clock import SystemClock
 from lldap.names import BUILT_IN_GROUPS
 from tests.support.cluster import new_cluster
+from tests.support.commandline import run_cli
 from tests.support.envtest import wait_until
 from tests.support.kustomize import DEPLOY
 from tests.support.live import ADMIN_PASSWORD, CANARY, Replica, new_lldap, running
@@ -191,13 +188,9 @@ def test_the_doctor_finds_nothing_wrong_with_the_operators_own_account(
             "LLDAP_ADMIN_PASSWORD_FILE": str(tmp_path / "password"),
             "POD_NAMESPACE": HOME,
         }
-        said = []
-        with closing(
-            Servers({"leader_elect": "true", "verbose": True}, environ, SystemClock())
-        ) as servers:
-            assert run_doctor(servers, said.append) == 0, said
-    assert said[-1] == "nothing is wrong"
-    found = "\n".join(said)
+        flags = ("--leader-elect=true", "--verbose", "--timeout=0.01")
+        code, found, _ = run_cli("doctor", *flags, environ=environ)
+    assert (code, found.splitlines()[-1]) == (0, "nothing is wrong"), found
     assert "rights in Kubernetes: all " in found
     assert "ok      lldap-operator-status" in found
 

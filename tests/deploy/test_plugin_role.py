@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from controller.commands.cli import main
-from controller.commands.table import PLUGIN
 from controller.process.clock import SystemClock
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import Lldap
@@ -16,14 +14,15 @@ from tests.cluster.plugin import BIND_ROLES, person
 from tests.controller.commands.plugin.installs import forwarding, secret, write_kubectl
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.cluster import new_cluster
+from tests.support.commandline import run_cli
 from tests.support.kustomize import KUBECTL
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
 
 
-def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypatch, capsys):
+def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypatch):
     def as_ann(*words):
-        return main(words, PLUGIN), *capsys.readouterr()
+        return tuple(run_cli(*words))
 
     with (
         new_cluster() as cluster,
@@ -63,7 +62,7 @@ def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypat
         assert "may not list lldapusers" in as_ann("doctor")[1].partition("WRONG   rights in")[2]
 
 
-def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path, capsys):
+def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path):
     with new_cluster() as cluster:
         cluster.apply("crds")
         cluster.kubectl("create", "namespace", "plugin")
@@ -76,7 +75,9 @@ def test_a_role_for_one_object_in_the_contexts_namespace_is_enough(tmp_path, cap
         config["contexts"][0]["context"]["namespace"] = "plugin"
         (tmp_path / "hal").write_text(yaml.safe_dump(config))
         options = ("--yes", "--timeout=1", f"--kubeconfig={tmp_path / 'hal'}")
-        assert main(["disable", "paul", *options], PLUGIN) == 2
-        assert "lldap-operator-help-desk" in capsys.readouterr().err
-        assert main(["disable", "pia", *options], PLUGIN) == 1, "no operator runs"
-        assert "was not done with plugin/pia" in capsys.readouterr().err
+        code, _, err = run_cli("disable", "paul", *options)
+        assert code == 2
+        assert "lldap-operator-help-desk" in err
+        code, _, err = run_cli("disable", "pia", *options)
+        assert code == 1, "no operator runs"
+        assert "was not done with plugin/pia" in err

@@ -10,13 +10,12 @@ import pytest
 import yaml
 from sansldap.asn1 import ASN1Tag, ASN1Writer, TagClass
 
-from controller.commands.create import command as create
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.ldap import BASE, Ldap, binds
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
-from tests.support.commandline import BedServers, parse
+from tests.support.commandline import run_on
 from tests.support.docpages import DOCS, ROOT, blocks, pages
 from tests.support.docsetups import install
 from tests.support.lldap_session import log_in
@@ -56,8 +55,7 @@ def manifests_of_authelia():
     (line,) = re.findall("kubectl lldap (create application authelia.*)", GUIDE.read_text())
     install(bed := Bed())
     with TemporaryDirectory() as folder:
-        arguments = parse(*line.split(), "--output", folder)
-        assert create.main(arguments, BedServers(bed, arguments)) == 0
+        assert run_on(bed, *line.split(), "--output", folder).code == 0
         return "".join(each.read_text() for each in sorted(Path(folder).rglob("*.yaml")))
 
 

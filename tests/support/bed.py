@@ -26,7 +26,8 @@ from tests.support.kubectl import Kubectl
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
 
 ROOT = Path(__file__).parents[2]
-HASH_KEY = b"k" * 32
+HASH_KEY_FILE = ROOT / "tests/data/hash-key"
+HASH_KEY = HASH_KEY_FILE.read_bytes()
 CALL_SECONDS = 8.0
 CLUSTER = "cluster-1"
 NAMESPACES = ("lldap-system", "team-a", "team-b")

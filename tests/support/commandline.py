@@ -1,23 +1,98 @@
-"""Command lines, and the servers of a bed as a command gets them."""
+"""Runs command lines through `cli.main`, so that a test sees what a user sees."""
 
-from contextlib import closing, contextmanager
+import io
+import os
+from contextlib import ExitStack, closing, contextmanager, redirect_stderr, redirect_stdout
+from dataclasses import asdict, dataclass
+from types import SimpleNamespace
+from unittest.mock import patch
 
-from controller.commands.parser import new_parser
-from controller.commands.servers import Servers
-from controller.configuration.config import mistaken
+from controller.commands import cli, servers
+from controller.commands.cluster import connections
+from controller.commands.table import PLUGIN
+from controller.configuration.config import VARIABLES, mistaken
 from controller.kubernetes.cluster import connect
 from controller.kubernetes.context import Context
 from informers import RestClient
 from sandbox.lldap.transport import InProcessTransport
-from tests.support.bed import ADMIN_PASSWORD
+from tests.support.bed import ADMIN_PASSWORD, HASH_KEY_FILE
 
 
-def parse(*words):
-    return new_parser(only=words[:1]).parse_args([*map(str, words)])
+@dataclass
+class Outcome:
+    """What a command did. It unpacks to `code, out, err`."""
+
+    code: int
+    out: str
+    err: str
+    said: str
+    """Both streams, in the order in which a terminal shows them."""
+
+    def __iter__(self):
+        return iter((self.code, self.out, self.err))
+
+
+class Keyboard(io.BytesIO):
+    """Standard input that is a terminal."""
+
+    def isatty(self):
+        return True
+
+
+class _Stream(io.StringIO):
+    def __init__(self, screen):
+        super().__init__()
+        self._screen = screen
+
+    def write(self, text):
+        self._screen.write(text)
+        return super().write(text)
+
+
+def run_cli(*words, program=PLUGIN, environ=(), stdin=None, new_servers=None):
+    """Run a command in this process. `stdin` is a binary stream.
+
+    The command opens its own connections, unless `new_servers(flags)` returns its Servers.
+    """
+    screen = io.StringIO()
+    with ExitStack() as stack:
+        out = stack.enter_context(redirect_stdout(_Stream(screen)))
+        err = stack.enter_context(redirect_stderr(_Stream(screen)))
+        stack.enter_context(patch("sys.stdin", io.TextIOWrapper(stdin or io.BytesIO(), "utf-8")))
+        if environ:
+            stack.enter_context(patch.dict(os.environ, environ))
+        if new_servers:
+            stack.enter_context(
+                patch.object(servers, "open_servers", lambda flags: closing(new_servers(flags)))
+            )
+        try:
+            code = cli.main([*map(str, words)], program)
+        except SystemExit as end:
+            code = end.code
+    return Outcome(code, out.getvalue(), err.getvalue(), screen.getvalue())
+
+
+def run_on(bed, *words, program=PLUGIN, stdin=None, meanwhile=None, new_servers=None, **options):
+    """Run a command on a bed, with the `options` of BedServers.
+
+    When the command waits, the bed's clock moves, and the operator works or `meanwhile` is called.
+    """
+
+    def wait(_condition, seconds):
+        bed.clock.advance(seconds)
+        (meanwhile or bed.settle)()
+
+    def with_clock(flags):
+        made = new_servers(flags) if new_servers else BedServers(bed, flags, **options)
+        made.clock = SimpleNamespace(now=bed.clock.now, monotonic=bed.clock.monotonic, wait=wait)
+        return made
+
+    with patch.object(connections, "Argon2", lambda _permits: bed.stretch):
+        return run_cli(*words, program=program, stdin=stdin, new_servers=with_clock)
 
 
 def settings_of(bed):
-    """The variables that give a command the settings of the bed's operator."""
+    """The variables that a command needs for the bed. All other settings have their defaults."""
     rules = bed.operator.rules
     return {
         "LLDAP_URL": "http://lldap",
@@ -27,21 +102,36 @@ def settings_of(bed):
     }
 
 
-class BedServers(Servers):
-    """Without `cluster` there is no kubeconfig."""
+def operator_settings(bed):
+    """The variables for all rules of the bed's operator, as its Deployment would have them."""
+    rules = asdict(bed.operator.rules)
+    named = {f"LLDAP_{name.upper()}": rules[name] for name in rules if f"lldap_{name}" in VARIABLES}
+    named["WATCH_NAMESPACES"] = rules["namespaces"]
+    named["LLDAP_PASSWORD_HASH_KEY_FILE"] = HASH_KEY_FILE
+    return settings_of(bed) | {
+        name: ",".join(value) if isinstance(value, (tuple, set, frozenset)) else str(value)
+        for name, value in named.items()
+        if value is not None
+    }
 
-    context = Context("home", None)
 
-    def __init__(self, bed, arguments=None, environ=None, *, cluster=True):
-        environ = settings_of(bed) if environ is None else environ
-        super().__init__(vars(arguments) if arguments else {}, environ, bed.clock)
-        self._bed, self._has_cluster = bed, cluster
+class BedServers(servers.Servers):
+    """The servers of a bed. Without `cluster` there is no kubeconfig.
+
+    `namespace` is that of the kubeconfig's context, and `rest` replaces the admin's client.
+    """
+
+    def __init__(self, bed, flags=(), environ=None, *, cluster=True, namespace=None, rest=None):
+        environ = operator_settings(bed) if environ is None else environ
+        super().__init__(flags or {}, environ, bed.clock)
+        self.context = Context("home", namespace)
+        self._bed, self._has_cluster, self._rest = bed, cluster, rest
 
     @property
     def rest(self):
         if not self._has_cluster:
             raise mistaken("KUBECONFIG", "names no file")
-        return self._bed.admin
+        return self._rest or self._bed.admin
 
     def _connect_lldap(self):
         return InProcessTransport(self._bed.lldap, caller="command")

@@ -5,8 +5,7 @@ import io
 import yaml
 
 from controller.api import API_VERSION
-from controller.commands.validate.command import run_validate
-from tests.support.commandline import parse
+from tests.support.commandline import run_cli
 
 
 def manifest(kind, name, spec, namespace=None, **metadata):
@@ -45,8 +44,6 @@ def stream_of(content):
 
 def validate(content="", *flags, paths=("-",), namespace="default"):
     """The exit code and the lines that it prints. With `namespace=None` it has to assume one."""
-    said = []
     named = [f"--namespace={namespace}"] if namespace else []
-    arguments = parse("validate", *paths, *named, *flags)
-    code = run_validate(arguments, {}, stream_of(content), said.append)
-    return code, "\n".join(said).split("\n")
+    ran = run_cli("validate", *paths, *named, *flags, stdin=stream_of(content))
+    return ran.code, ran.said.removesuffix("\n").split("\n")

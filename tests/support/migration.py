@@ -1,20 +1,16 @@
 """What the tests of `export` and `import-bootstrap` share."""
 
 import io
-from contextlib import closing
 
 import yaml
 
 from controller.commands.exporting.export import Selection, read_content
-from controller.commands.migrate.commands import run_migration
-from controller.commands.servers import Servers
 from controller.commands.writing.manifests import Place, manifests
 from controller.commands.writing.report import Report
-from controller.process.clock import SystemClock
 from lldap import AttributeSchema, AttributeType, Client, Credentials, Session, Target
 from sandbox.lldap.transport import InProcessTransport
 from tests.support.bed import ADMIN_PASSWORD
-from tests.support.commandline import BedServers, parse, settings_of
+from tests.support.commandline import run_on, settings_of
 from tests.support.kubectl import PLURALS
 from tests.support.pictures import jpeg, picture  # noqa: F401 - part of this kit
 
@@ -23,30 +19,12 @@ PLACE = Place("default", VIRTUAL, VIRTUAL)
 CORE = {"Secret": "secrets", "ConfigMap": "configmaps"}
 
 
-class Outcome:
-    """What a command line came to."""
-
-    def __init__(self, *arguments, bed=None, cluster=True, **environ):
-        self.out, self.err = io.StringIO(), io.StringIO()
-        parsed = parse(*arguments)
-        if bed is None:
-            servers = Servers(vars(parsed), environ, SystemClock())
-        else:
-            servers = BedServers(bed, parsed, settings_of(bed) | environ, cluster=cluster)
-        with closing(servers):
-            self.code = run_migration(parsed, servers, self.out, self.err)
-
-    @property
-    def kinds(self):
-        return [each["kind"] for each in yaml.safe_load_all(self.out.getvalue()) if each]
-
-    @property
-    def said(self):
-        return self.err.getvalue()
+def printed_kinds(outcome):
+    return [each["kind"] for each in objects_in(outcome.out)]
 
 
 def export(bed, *arguments, cluster=True, **environ):
-    return Outcome("export", *arguments, bed=bed, cluster=cluster, **environ)
+    return run_on(bed, "export", *arguments, cluster=cluster, environ=settings_of(bed) | environ)
 
 
 class Run:

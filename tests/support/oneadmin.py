@@ -1,15 +1,9 @@
 """A bed with the shipped setup for one admin, and what that admin does."""
 
-import io
-from contextlib import redirect_stderr, redirect_stdout
-from importlib import import_module
-from types import SimpleNamespace
-
-from controller.commands.table import COMMANDS
 from controller.ownership.binned import binned_entries
 from tests.support import docsetups
 from tests.support.bed import Bed
-from tests.support.commandline import BedServers, parse, settings_of
+from tests.support.commandline import run_on, settings_of
 
 USER, GROUP = "LldapUser", "LldapGroup"
 PAST_THE_DELAY = 400
@@ -49,19 +43,8 @@ def held(bed):
 
 def command(bed, *words, environ=None):
     """Run a command with the settings for one admin. Return its exit code and both streams."""
-
-    def wait_for_operator(_condition, seconds):
-        bed.clock.advance(seconds)
-        bed.settle()
-
-    arguments, clock = parse(*words), bed.clock
-    servers = BedServers(bed, arguments, environ or docsetups.ONE_ADMIN | settings_of(bed))
-    servers.clock = SimpleNamespace(
-        now=clock.now, monotonic=clock.monotonic, wait=wait_for_operator
-    )
-    module = import_module(f"controller.commands.{COMMANDS[words[0]].module}")
-    with redirect_stdout(io.StringIO()) as said, redirect_stderr(said):
-        return module.main(arguments, servers), said.getvalue()
+    ran = run_on(bed, *words, environ=environ or docsetups.ONE_ADMIN | settings_of(bed))
+    return ran.code, ran.said
 
 
 def confirm(bed, *names):

@@ -1,58 +1,39 @@
 """`plan` on the servers of a bed."""
 
-import argparse
 import json
-import os
-from contextlib import nullcontext
+from unittest.mock import patch
 
-from controller.commands.flags.manifests import add_plan
-from controller.commands.plan.command import run_plan
-from controller.commands.sources import Sources
+from controller.commands import sources
 from informers import RestClient
-from lldap import Credentials, Session
-from lldap.opaque import ClientV07, ClientV40
-from lldap.passwords import OwnCredentials, Passwords
-from sandbox.lldap.transport import InProcessTransport as LldapTransport
-from tests.support.bed import ADMIN_PASSWORD, HASH_KEY
+from tests.support.commandline import run_on
 from tests.support.manifestfiles import stream_of
 from tests.support.migration import apply_object
 
 
-def sources_of(bed, answer=lambda _call: None, hash_key=HASH_KEY):
-    """Return the servers for a command that only reads, and a list that notes every write."""
+def run_reading(bed, *words, answer=lambda _call: None, **options):
+    """Run a command that must not even try to write.
+
+    `answer` may answer a call in the place of the API server.
+    """
     api, writes = bed.operators_transport(), []
     api.before = answer
-    own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
-    transport = LldapTransport(bed.lldap, caller="plan")
-    session = Session(transport, own, clock=bed.clock, call_seconds=8, before_write=writes.append)
-    clients = [ClientV07(random=os.urandom, stretch=bed.stretch), ClientV40()]
-    sources = Sources(
-        rules=bed.operator.rules,
-        rest=RestClient(api, call_seconds=8, fence=writes.append),
-        session=session,
-        passwords=Passwords(session, own, clients),
-        hash_key=hash_key,
-        now=bed.clock.now(),
-    )
-    return sources, writes
+    rest = RestClient(api, call_seconds=8, fence=writes.append)
+    with patch.object(sources, "refuse_write", writes.append):
+        ran = run_on(bed, *words, rest=rest, **options)
+    assert writes == []
+    return ran
 
 
-def plan(bed, objects, *flags, answer=lambda _call: None, hash_key=HASH_KEY, context=None):
+def plan(bed, objects, *flags, context=None, **options):
     """Plan objects on standard input, or with None those that the flags name.
 
-    Returns the exit code and the output. It must not try to write, which nothing here prevents.
-    `answer` may answer a call in the place of the API server. With `context`, the namespace of
-    the kubeconfig's context, no --namespace is given.
+    Returns the exit code and the output. With `context`, the namespace of the kubeconfig's
+    context, no --namespace is given.
     """
-    sources, writes = sources_of(bed, answer, hash_key)
-    parser, said = argparse.ArgumentParser(), []
-    add_plan(parser)
     inputs = [] if objects is None else ["-"] if context else ["-", f"--namespace={bed.home}"]
-    parser.set_defaults(context_namespace=context)
-    arguments, stdin = parser.parse_args([*inputs, *map(str, flags)]), stream_of(objects or "")
-    code = run_plan(arguments, nullcontext(sources), stdin, said.append, said.append)
-    assert writes == []
-    return code, "\n".join(said)
+    stdin = stream_of(objects or "")
+    ran = run_reading(bed, "plan", *inputs, *flags, stdin=stdin, namespace=context, **options)
+    return ran.code, ran.said.removesuffix("\n")
 
 
 def report(bed, objects, *flags):

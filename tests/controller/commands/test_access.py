@@ -1,31 +1,23 @@
 """`lldap-operator access` lists who is in which group, and why."""
 
-import argparse
 import csv
 import json
-from contextlib import nullcontext
 
 import pytest
 
 from controller.access.privileges import count_undeclared_privileged
-from controller.commands.access.command import run_access
-from controller.commands.flags.entries import add_access
 from tests.support.bed import Bed
 from tests.support.directory import Directory, mark
 from tests.support.kubebed import status_answer
-from tests.support.planning import sources_of
+from tests.support.planning import run_reading
 
 HOSTILE = '=cmd|"x";\x1b[2J\u202e'
 
 
 def access(bed, *flags, **options):
     """Return the exit code and the lines of the output."""
-    sources, writes = sources_of(bed, **options)
-    parser, said = argparse.ArgumentParser(), []
-    add_access(parser)
-    code = run_access(parser.parse_args(flags), nullcontext(sources), said.append, said.append)
-    assert writes == []
-    return code, said
+    ran = run_reading(bed, "access", *flags, **options)
+    return ran.code, ran.said.splitlines()
 
 
 @pytest.fixture(scope="module")

@@ -11,9 +11,10 @@ from controller.commands.migrate.bootstrapfolder import LARGEST_FILE, FolderErro
 from tests.controller.commands.test_export_invite import invite, peopled
 from tests.support.bed import Bed
 from tests.support.bootstrapfolder import Bootstrap
+from tests.support.commandline import run_cli
 from tests.support.directory import Directory
 from tests.support.manifestfiles import validate
-from tests.support.migration import VIRTUAL, Outcome, apply_text, jpeg
+from tests.support.migration import VIRTUAL, apply_text, jpeg, printed_kinds
 
 CANARY = "S3cr3t-CANARY"
 
@@ -89,10 +90,10 @@ def test_fault_2_what_is_wrong_shows_in_the_exit_code_and_the_rest_is_carried_ov
     folder.write("user-configs/broken.json", '{"id": "bob",\n "email": S3cr3t}')
     found = command(folder)
     assert found.code == 1
-    assert found.kinds == ["LldapUser"]
-    assert 'user "a,b"' in found.said
-    assert '"user-configs/broken.json": line 2, column 11: a value must come here' in found.said
-    assert "S3cr3t" not in found.said
+    assert printed_kinds(found) == ["LldapUser"]
+    assert 'user "a,b"' in found.err
+    assert '"user-configs/broken.json": line 2, column 11: a value must come here' in found.err
+    assert "S3cr3t" not in found.err
 
 
 def test_fault_5_two_schemas_of_one_name_are_reported_unless_they_are_the_same(folder):
@@ -286,7 +287,7 @@ def test_finding_nothing_is_no_success_unless_the_files_say_so(folder):
     folder.write("user-configs/empty.json", "")
     found = command(folder)
     assert found.code == 1
-    assert '"user-configs/empty.json" is empty' in found.said
+    assert '"user-configs/empty.json" is empty' in found.err
     folder.write("user-configs/empty.json", "{}")
     assert command(folder).code == 0
 
@@ -321,19 +322,19 @@ def test_a_folder_of_something_else_is_refused(folder):
 
 def command(folder, *arguments, **environ):
     given = {"LLDAP_VIRTUAL_GROUP_NAMESPACE": VIRTUAL, **environ}
-    return Outcome("import-bootstrap", str(folder.path), *arguments, **given)
+    return run_cli("import-bootstrap", str(folder.path), *arguments, environ=given)
 
 
 def test_folders_may_have_other_names(folder):
     folder.write("people/tom.json", '{"id": "tom", "email": "tom@example.org"}')
     folder.write("teams/crew.json", '{"name": "crew"}')
     variables = {"USER_CONFIGS_DIR": "/bootstrap/people", "GROUP_CONFIGS_DIR": "teams"}
-    assert command(folder, **variables).kinds == ["LldapGroup", "LldapUser"]
+    assert printed_kinds(command(folder, **variables)) == ["LldapGroup", "LldapUser"]
     flag = f"--user-configs={folder.path / 'people'}"
-    assert command(folder, flag, USER_CONFIGS_DIR="nowhere").kinds == ["LldapUser"]
+    assert printed_kinds(command(folder, flag, USER_CONFIGS_DIR="nowhere")) == ["LldapUser"]
     wrong = command(folder, "--user-configs=nowhere")
     assert wrong.code == 2
-    assert "nowhere: there is no such folder. Correct --user-configs" in wrong.said
+    assert "nowhere: there is no such folder. Correct --user-configs" in wrong.err
 
 
 def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
@@ -341,8 +342,8 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     folder.write("package.json", '{"name": "web"}')
     monkeypatch.chdir(folder.path)
     ran = command(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
-    assert (ran.code, ran.kinds) == (0, ["LldapUser"])
-    assert "USER_SCHEMAS_DIR is skipped" in ran.said
+    assert (ran.code, printed_kinds(ran)) == (0, ["LldapUser"])
+    assert "USER_SCHEMAS_DIR is skipped" in ran.err
     with pytest.raises(SystemExit, match="2"):
         command(folder, "--namespace=")
 
@@ -353,11 +354,11 @@ def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, p
     folder.group("crew")
     moved = {f"{part.upper()}_CONFIGS_DIR": f"/data/bootstrap/{part}-configs" for part in parts}
     ran = command(folder, **moved)
-    assert (ran.code, ran.kinds) == (0, ["LldapGroup", "LldapUser"])
+    assert (ran.code, printed_kinds(ran)) == (0, ["LldapGroup", "LldapUser"])
     ran = command(folder, **dict.fromkeys(moved, "/data/other"))
-    assert (ran.code, "LldapUser" in ran.kinds) == (1, False)
-    assert "USER_CONFIGS_DIR names another one" in ran.said
-    assert "none of" not in ran.said
+    assert (ran.code, "LldapUser" in printed_kinds(ran)) == (1, False)
+    assert "USER_CONFIGS_DIR names another one" in ran.err
+    assert "none of" not in ran.err
 
 
 @pytest.mark.parametrize("home", [VIRTUAL, "people"])
@@ -368,7 +369,7 @@ def test_an_import_passes_validate_without_a_warning(folder, flags, home):
     folder.user("tom", groups=["crew", "lldap_admin"], password="a long password", phone="1")
     folder.user("uma")
     ran = command(folder, "-n", "people", *flags.split(), LLDAP_VIRTUAL_GROUP_NAMESPACE=home)
-    code, said = validate(ran.out.getvalue())
+    code, said = validate(ran.out)
     assert code == 0, said
     assert "0 mistakes, 0 warnings" in said[-1]
 
@@ -378,11 +379,14 @@ def test_one_kind_of_entry_is_never_taken_for_another(folder):
     folder.schema("phone", part="group-configs")
     folder.add("group-configs", {"id": "tom", "email": "tom@example.org", "displayName": "Tom"})
     ran = command(folder)
-    assert (ran.code, ran.kinds) == (1, ["LldapGroup"])
-    assert "it describes an attribute: move it to user-schemas or group-schemas" in ran.said
-    assert "it describes a user: move it to user-configs" in ran.said
+    assert (ran.code, printed_kinds(ran)) == (1, ["LldapGroup"])
+    assert "it describes an attribute: move it to user-schemas or group-schemas" in ran.err
+    assert "it describes a user: move it to user-configs" in ran.err
     shared = command(folder, USER_CONFIGS_DIR="group-configs", USER_SCHEMAS_DIR="group-configs")
-    assert (shared.code, shared.kinds) == (0, ["LldapAttributeSchema", "LldapGroup", "LldapUser"])
+    assert (shared.code, printed_kinds(shared)) == (
+        0,
+        ["LldapAttributeSchema", "LldapGroup", "LldapUser"],
+    )
 
 
 def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
@@ -392,7 +396,7 @@ def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
     folder.user("Boss", groups=["lldap_admin", "Family"])
     imported = command(folder, "--namespace=team-a", "--groups-in-users")
     assert invite(bed).code == 0
-    apply_text(bed, imported.out.getvalue())
+    apply_text(bed, imported.out)
     bed.run(5)
     assert (
         bed.ready("LldapUser", "boss") == bed.ready("LldapGroup", "family") == ("True", "Verified")
@@ -448,7 +452,7 @@ def test_users_can_name_their_groups_instead_of_memberships(folder):
     folder.user("bob", groups=many)
     folder.user("carol", groups=["devs", "lldap_admin"])
     found = command(folder, "--groups-in-users", "--namespace=team-a")
-    objects = list(yaml.safe_load_all(found.out.getvalue()))
+    objects = list(yaml.safe_load_all(found.out))
     users = {
         each["metadata"]["name"]: each["spec"] for each in objects if each["kind"] == "LldapUser"
     }

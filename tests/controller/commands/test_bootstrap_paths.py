@@ -4,7 +4,8 @@ from base64 import b64decode
 
 from tests.controller.commands.test_bootstrap import command
 from tests.support.bootstrapfolder import Bootstrap
-from tests.support.migration import Outcome, objects_in
+from tests.support.commandline import run_cli
+from tests.support.migration import objects_in
 
 
 def test_a_file_is_found_by_the_end_of_its_path_but_for_one_path_only(tmp_path):
@@ -14,13 +15,13 @@ def test_a_file_is_found_by_the_end_of_its_path_but_for_one_path_only(tmp_path):
     folder.user("b", password_file="/elsewhere/secrets/portal")
     folder.user("c", password_file="/nowhere/secrets/wiki")
     found = command(folder, "--passwords")
-    (secret,) = (each for each in objects_in(found.out.getvalue()) if each["kind"] == "Secret")
+    (secret,) = (each for each in objects_in(found.out) if each["kind"] == "Secret")
     assert secret["metadata"]["name"] == "a-password"
     assert b64decode(secret["data"]["password"]) == b"made-up-text"
-    assert found.said.count(f'copy it into "{tmp_path}" under the end of its path') == 2
+    assert found.err.count(f'copy it into "{tmp_path}" under the end of its path') == 2
 
 
 def test_the_missing_namespace_is_asked_for_with_its_flag_and_usual_value(tmp_path):
-    said = Outcome("import-bootstrap", str(tmp_path), "-n", "people").said
+    said = run_cli("import-bootstrap", str(tmp_path), "-n", "people").err
     assert "--lldap-virtual-group-namespace" in said
     assert "people with the setup for one admin" in said

@@ -8,10 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from controller.commands.cli import _parser, main
-from controller.commands.table import COMMANDS, PLUGIN
+from controller.commands.cli import _parser
+from controller.commands.table import COMMANDS, PROGRAM
 from controller.configuration.config import VARIABLES, flag_of
 from tests.controller.kubernetes.test_run_cluster import kubeconfig
+from tests.support.commandline import run_cli
 from tests.support.system import needs_linux
 
 ROOT = Path(__file__).parents[3]
@@ -45,23 +46,12 @@ def usable(tmp_path):
     }
 
 
-@pytest.fixture
-def said(capsys, monkeypatch):
-    """Runs a command line that comes to nothing: its exit code, output and errors."""
-
-    def run(*arguments, **environ):
-        for name, value in environ.items():
-            monkeypatch.setenv(name, value)
-        try:
-            code = main(arguments)
-        except SystemExit as end:
-            code = end.code
-        return code, *capsys.readouterr()
-
-    return run
+def said(*arguments, **environ):
+    """Return the exit code, the output and the errors."""
+    return tuple(run_cli(*arguments, program=PROGRAM, environ=environ))
 
 
-def test_help_says_which_commands_there_are_and_every_variable_but_the_password(said):
+def test_help_says_which_commands_there_are_and_every_variable_but_the_password():
     code, out, _ = said("--help")
     assert code == 0
     assert "run run the operator" in " ".join(out.split())
@@ -75,14 +65,14 @@ def test_help_says_which_commands_there_are_and_every_variable_but_the_password(
 @pytest.mark.parametrize(
     "arguments", [[], ["walk"], ["run", "--bogus"], ["run", "--lldap-ur=http://x"]]
 )
-def test_a_command_line_that_is_none_ends_with_2_and_one_line(said, arguments):
+def test_a_command_line_that_is_none_ends_with_2_and_one_line(arguments):
     code, _, err = said(*arguments)
     assert code == 2
     (line,) = err.splitlines()
     assert re.fullmatch(r"lldap-operator( run)?: .*; see lldap-operator( run)? --help", line)
 
 
-def test_mistakes_are_named_all_at_once_and_nothing_is_quoted_that_could_be_secret(said):
+def test_mistakes_are_named_all_at_once_and_nothing_is_quoted_that_could_be_secret():
     flags = ("--workers=many", "--lldap-admin-password=hunter2222")
     code, out, err = said("run", *flags, LLDAP_URL="ldap://nowhere", LLDAP_INSTANC="x")
     assert (code, out) == (2, "")
@@ -141,7 +131,7 @@ def test_output_that_is_lost_ends_with_3_whatever_the_command_found(arguments):
     assert (code, err) == (3, lost)
 
 
-def test_options_may_stand_between_paths_and_before_the_command(said, tmp_path, monkeypatch):
+def test_options_may_stand_between_paths_and_before_the_command(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name in ("a", "b", "c", "-d"):
         Path(f"{name}.yaml").write_text(GROUP.replace("NAME", name.strip("-")))
@@ -158,7 +148,7 @@ def test_options_may_stand_between_paths_and_before_the_command(said, tmp_path, 
         (["validate", "a", "--bogus", "b"], "unrecognized arguments: --bogus"),
     ],
 )
-def test_a_mistake_names_its_command_and_option(said, arguments, blamed):
+def test_a_mistake_names_its_command_and_option(arguments, blamed):
     code, out, err = said(*arguments)
     assert (code, out) == (2, "")
     assert err.startswith(f"lldap-operator {arguments[0]}: ")
@@ -166,7 +156,7 @@ def test_a_mistake_names_its_command_and_option(said, arguments, blamed):
 
 
 @pytest.mark.parametrize("command", sorted(COMMANDS.keys() - {"run"}))
-def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(said, command):
+def test_help_has_the_own_options_and_two_examples_that_parse_on_one_screen(command):
     code, out, _ = said("help", command, COLUMNS="80")
     assert (code, out) == said(command, "--help")[:2]
     assert len(out.splitlines()) <= 40
@@ -213,10 +203,9 @@ def test_bash_completes_with_the_printed_script(tmp_path):
 
 
 @pytest.mark.parametrize("line", ["", "--context a", "-npeople help", "help --context=a"])
-def test_the_plugin_without_a_command_prints_the_help(line, capsys):
-    with pytest.raises(SystemExit, match="0"):
-        main(line.split(), PLUGIN)
-    assert "reset-password" in capsys.readouterr().out
+def test_the_plugin_without_a_command_prints_the_help(line):
+    code, out, _ = run_cli(*line.split())
+    assert (code, "reset-password" in out) == (0, True)
 
 
 def test_on_windows_one_sentence_names_the_systems_that_work(tmp_path):

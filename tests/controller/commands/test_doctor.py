@@ -12,9 +12,6 @@ import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.commands.access.report import find_undeclared
-from controller.commands.access.snapshot import read_snapshot
-from controller.commands.cli import main
 from controller.commands.doctor import run_doctor
 from controller.configuration.config import detect
 from controller.configuration.values import server_context
@@ -32,11 +29,11 @@ from tests.informers.rawserver import RawServer
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.certificates import Authority
-from tests.support.commandline import BedServers
+from tests.support.commandline import run_cli, run_on
 from tests.support.directory import Directory
 from tests.support.envtest import ROOT
 from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
-from tests.support.planning import sources_of
+from tests.support.planning import run_reading
 from tests.support.sandboxed import DEFINITIONS, Sandbox
 
 pytestmark = pytest.mark.slow
@@ -57,9 +54,8 @@ RIGHTS = {
 class Ward:
     """An API server and an lldap as they should be, and a way to call the doctor."""
 
-    def __init__(self, stack, folder, monkeypatch, capsys):
+    def __init__(self, stack, folder):
         self.folder = folder
-        self._monkeypatch, self._capsys = monkeypatch, capsys
         self.lldap = new_lldap()
         self.sandbox = Sandbox(
             lambda authenticator: ApiServer(
@@ -94,10 +90,7 @@ class Ward:
 
     def doctor(self, flags=("--verbose",), **environ):
         """The exit code and what was said."""
-        for name, value in {**self.environ, **environ}.items():
-            self._monkeypatch.setenv(name, value)
-        code = main(["doctor", "--timeout=0.01", *flags])
-        said = self._capsys.readouterr().out
+        code, said, _ = run_cli("doctor", "--timeout=0.01", *flags, environ=self.environ | environ)
         assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
         assert "doctor`" not in said
         return code, said
@@ -114,9 +107,9 @@ class Ward:
 
 
 @pytest.fixture
-def ward(tmp_path, monkeypatch, capsys):
+def ward(tmp_path):
     with ExitStack() as stack:
-        yield Ward(stack, tmp_path, monkeypatch, capsys)
+        yield Ward(stack, tmp_path)
 
 
 def test_nothing_is_wrong_and_nothing_is_changed(ward):
@@ -375,10 +368,9 @@ def test_a_base_dn_that_cannot_be_compared_is_not_called_right(ward, url):
     assert said.endswith("0 wrong, 1 not checked\n")
 
 
-def test_a_configuration_that_cannot_be_used(monkeypatch, capsys):
-    monkeypatch.setenv("LLDAP_URL", "")
-    assert main(["doctor"]) == 2
-    assert "LLDAP_URL: is not set" in capsys.readouterr().err
+def test_a_configuration_that_cannot_be_used():
+    code, _, err = run_cli("doctor", environ={"LLDAP_URL": ""})
+    assert (code, "LLDAP_URL: is not set" in err) == (2, True)
 
 
 def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_path, monkeypatch):
@@ -408,8 +400,7 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_pat
 
 def examined(bed):
     """The findings about objects and owners, and the last line."""
-    said = []
-    run_doctor(BedServers(bed), said.append)
+    said = run_on(bed, "doctor", "--timeout=0.01", meanwhile=bed.api.step).out.splitlines()
     return [" ".join(line.split()) for line in said]
 
 
@@ -450,8 +441,9 @@ def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
     assert (
         "ACTION accounts whose object was deleted: they can still log in: adopted (team-a/adopted)"
     ) in examined(bed)
-    undeclared = find_undeclared(read_snapshot(sources_of(bed)[0]))
-    assert [each.name for each in undeclared if "object was deleted" in each.state] == ["adopted"]
+    undeclared = run_reading(bed, "access", "--undeclared").out.splitlines()
+    (deleted,) = (line for line in undeclared if "object was deleted" in line)
+    assert "adopted" in deleted.split()
 
 
 def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(ward):

@@ -1,10 +1,11 @@
 """`doctor` and `plan` name a cause once, and their advice removes it."""
 
 import re
-from dataclasses import asdict, replace
+from dataclasses import asdict
 
 import pytest
 
+from controller.commands import sources
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.objects import ObjectChecks
 from tests.controller.commands.test_guards import BOSS, OTHERS, PEOPLE, bed, person  # noqa: F401 - a fixture
@@ -229,8 +230,7 @@ def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monk
     files = [
         user(name, ns, passwordPolicy="Generate") for name, ns in (("a", "auth"), ("b", "apps"))
     ]
-    sources = replace(planning.sources_of(bed)[0], may_create_secrets=lambda _: False)
-    monkeypatch.setattr(planning, "sources_of", lambda *_: (sources, []))
+    monkeypatch.setattr(sources, "_may_create_secrets", lambda *_: False)
     said = planning.plan(bed, files)[1]
     assert (said.count(": Forbidden: "), "set the password" in said) == (2, False)
 

@@ -50,7 +50,7 @@ def spec(name):
 
 
 def notes(found):
-    return [e for e in found.said.splitlines() if "note:" in e and "logged in" not in e]
+    return [e for e in found.err.splitlines() if "note:" in e and "logged in" not in e]
 
 
 def test_it_declares_access_and_no_profile(bed):
@@ -69,7 +69,7 @@ def test_it_declares_access_and_no_profile(bed):
     assert not any("register" in each for each in bed.operations())
     for flags in (GUIDE, ["--access-only"], []):
         again = run(bed, *flags)
-        assert "0 new files and 0 changed files" in again.said
+        assert "0 new files and 0 changed files" in again.err
         assert notes(again) == []
 
 
@@ -83,8 +83,8 @@ def test_without_the_flag_the_files_are_those_of_0_4_0(bed):
 def convert(bed):
     shutil.copytree(RELEASED, ".", dirs_exist_ok=True)
     apply(bed)
-    assert "ann, ben. To convert their files" in run(bed, *GUIDE).said
-    assert "0 new files and 2 changed files" in run(bed, "--access-only").said
+    assert "ann, ben. To convert their files" in run(bed, *GUIDE).err
+    assert "0 new files and 2 changed files" in run(bed, "--access-only").err
     assert not {"displayName", "lastName", "attributes"} & spec("ann").keys()
     assert spec("ann")["passwordPolicy"] == "GenerateOnce"
     client = client_of(bed)
@@ -114,16 +114,16 @@ def test_a_chosen_policy_and_an_account_without_a_password_stay(bed):
     bed.run(3)
     run(bed, "--groups-in-users")
     BEN.write_text(chosen := BEN.read_text() + "  profilePolicy: Manage\n")
-    assert "no password, and get none: kim" in run(bed, "--access-only").said
+    assert "no password, and get none: kim" in run(bed, "--access-only").err
     assert (BEN.read_text(), spec("kim")["passwordPolicy"]) == (chosen, "Ignore")
 
 
 def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
-    assert "out of the group at once" in run(bed).said
+    assert "out of the group at once" in run(bed).err
     apply(bed)
     run(bed, "--access-only")
     assert "groups" not in spec("ben")
-    assert "ben--family.yaml. Apply the users first" in run(bed, "--groups-in-users").said
+    assert "ben--family.yaml. Apply the users first" in run(bed, "--groups-in-users").err
     apply(bed)
     for file in Path("team-a/memberships").iterdir():
         bed.delete("LldapMembership", file.stem)
@@ -133,10 +133,10 @@ def test_memberships_are_warned_of_and_can_be_deleted_after_a_conversion(bed):
 
 def test_admins_are_spared_the_policy_delete_or_warned_of(bed):
     flags = ("--deletion-policy=Delete", "--group=family")
-    assert "manage lldap: ann." in run(bed, *flags).said
-    assert "manage lldap: ann." in run(bed, "--access-only").said
+    assert "manage lldap: ann." in run(bed, *flags).err
+    assert "manage lldap: ann." in run(bed, "--access-only").err
     assert spec("ann")["deletionPolicy"] == "Delete"
-    assert "cannot lock you out: ann." in run(bed, "--access-only", *flags).said
+    assert "cannot lock you out: ann." in run(bed, "--access-only", *flags).err
     assert [spec(each)["deletionPolicy"] for each in ("ann", "ben")] == ["Retain", "Delete"]
 
 
@@ -147,9 +147,9 @@ def test_a_leaver_never_comes_back_in_silence(bed, flags):
     BEN.unlink()
     bed.delete("LldapUser", "ben")
     bed.run(5)
-    assert "deleted: ben. They are left out" in run(bed, *GUIDE).said
+    assert "deleted: ben. They are left out" in run(bed, *GUIDE).err
     assert not BEN.exists()
-    said = run(bed, *flags).said
+    said = run(bed, *flags).err
     assert "deleted: ben. They get a manifest again" in said
     assert f"# new: {BEN}\n" in said
 
@@ -176,7 +176,7 @@ def test_a_group_in_the_bin_is_said_to_be_there(bed, flags):
     bed.delete("LldapGroup", "chess")
     bed.run(400, step=100)
     for name in ("Chess", f"recycle-bin-{uuid}"):
-        said = export(bed, f"--group={name}", *flags).said.splitlines()
+        said = export(bed, f"--group={name}", *flags).err.splitlines()
         assert ["is in the recycle bin" in e for e in said if "not carried" in e] == [True]
 
 
@@ -214,7 +214,7 @@ def test_other_changes_arrive_beside_a_variable_and_new_files_are_warned_of(bed)
     client = client_of(bed)
     client.add_user_to_group("ben", client.create_group_with_details("chess").id)
     client.update_user("ann", email="${TOKEN}@example.org")
-    said = run(bed, "--access-only").said
+    said = run(bed, "--access-only").err
     assert spec("ben")["groups"] == ["fam${END}", "chess"]
     assert "hold real values, while other files use ${END}" in said
     assert "variable's value: LldapUser ann" in said

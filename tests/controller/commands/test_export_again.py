@@ -98,7 +98,7 @@ def test_a_disabled_account_stays_so_and_its_file_keeps_address_and_groups(
     bed.user("max", disabled=True)
     bed.start()
     bed.run(5)
-    assert 'user "max" is disabled' in export().said
+    assert 'user "max" is disabled' in export().err
     assert ida.read_text() == IDA
     assert "  disabled: true\n" in (tmp_path / "people/users/max.yaml").read_text()
 
@@ -121,7 +121,7 @@ def test_a_value_that_an_anchor_shares_is_reported_and_stays(bed, export, ida):
     ida.write_text(shared)
     found = export()
     assert (found.code, ida.read_text()) == (1, shared)
-    assert "team.yml:1: it cannot be edited in place" in found.said
+    assert "team.yml:1: it cannot be edited in place" in found.err
 
 
 def test_an_object_keeps_its_namespace_and_its_groups_allow_that(export, ida, tmp_path):
@@ -137,7 +137,7 @@ def test_a_membership_that_expires_does_not_become_a_lasting_one(export, tmp_pat
     export()
     with (tmp_path / "people/memberships/ida--devs.yaml").open("a") as file:
         file.write("  expiresAt: 2099-01-01\n")
-    assert "0 new files and 0 changed files" in export("--groups-in-users").said
+    assert "0 new files and 0 changed files" in export("--groups-in-users").err
 
 
 @pytest.mark.parametrize("kind", ["SealedSecret", "Secret\nsops: {version: 3.9.0}"])

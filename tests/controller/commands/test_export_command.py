@@ -15,7 +15,8 @@ from controller.commands.writing.report import Report
 from lldap import Directory, Schema
 from sandbox.lldap.http import LldapServer
 from tests.support.bed import ADMIN_PASSWORD, Bed
-from tests.support.migration import Outcome, client_of
+from tests.support.commandline import run_cli
+from tests.support.migration import client_of, printed_kinds
 
 
 @pytest.fixture
@@ -39,17 +40,17 @@ def exported(url, *arguments, **environ):
         "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
         "POD_NAMESPACE": "lldap-operator",
     }
-    return Outcome("export", *arguments, **(given | environ))
+    return run_cli("export", *arguments, environ=(given | environ))
 
 
 def test_it_prints_documents_and_says_the_rest_on_standard_error(url):
     found = exported(url)
     assert found.code == 0
-    assert found.kinds == ["LldapGroup", "LldapUser"]
-    assert "namespace: lldap-operator\n" in found.out.getvalue()
-    assert "Älice" in found.out.getvalue()
-    assert "manifests: 1 group, 1 user" in found.said
-    assert ADMIN_PASSWORD not in found.said + found.out.getvalue()
+    assert printed_kinds(found) == ["LldapGroup", "LldapUser"]
+    assert "namespace: lldap-operator\n" in found.out
+    assert "Älice" in found.out
+    assert "manifests: 1 group, 1 user" in found.err
+    assert ADMIN_PASSWORD not in found.err + found.out
 
 
 @pytest.mark.parametrize(
@@ -68,9 +69,9 @@ def test_it_prints_documents_and_says_the_rest_on_standard_error(url):
 )
 def test_mistakes_end_with_2_and_an_lldap_that_is_down_with_3(url, arguments, environ, code, says):
     found = exported(url, *arguments, **environ)
-    assert (found.code, found.out.getvalue()) == (code, "")
-    assert says in found.said
-    assert "S3cr3t" not in found.said
+    assert (found.code, found.out) == (code, "")
+    assert says in found.err
+    assert "S3cr3t" not in found.err
 
 
 @pytest.mark.parametrize("in_lldap", ["the password", "the password\n"])
@@ -86,11 +87,11 @@ def test_a_password_with_a_line_end_logs_in_whether_or_not_lldap_has_that(in_lld
 def test_a_dry_run_writes_nothing(url, tmp_path):
     found = exported(url, "--dry-run")
     assert found.code == 0
-    assert found.out.getvalue() == ""
-    assert "manifests: 1 group, 1 user" in found.said
+    assert found.out == ""
+    assert "manifests: 1 group, 1 user" in found.err
     found = exported(url, "--dry-run", f"--output={tmp_path / 'out'}")
     assert found.code == 0
-    assert "2 new files and 0 changed files to write" in found.said
+    assert "2 new files and 0 changed files to write" in found.err
     assert not (tmp_path / "out").exists()
 
 
@@ -104,8 +105,8 @@ def test_a_folder_gets_one_file_an_object_and_only_what_differs_is_written(bed, 
 
     client_of(bed).update_user("alice", display_name="Alice")
     found = exported(url, output)
-    assert "0 new files and 1 changed file written, 1 as they were" in found.said
-    assert f"where you had edited: {tmp_path}/lldap-operator/users/alice.yaml" in found.said
+    assert "0 new files and 1 changed file written, 1 as they were" in found.err
+    assert f"where you had edited: {tmp_path}/lldap-operator/users/alice.yaml" in found.err
     assert "displayName: Alice" in alice.read_text()
     assert group.stat().st_mtime_ns == before
 
@@ -115,7 +116,7 @@ def test_files_of_what_is_gone_are_named_and_left(bed, url, tmp_path):
     client_of(bed).delete_user("alice")
     found = exported(url, f"--output={tmp_path}")
     assert found.code == 0
-    assert "note: these files declare what lldap lacks" in found.said
+    assert "note: these files declare what lldap lacks" in found.err
     assert (tmp_path / "lldap-operator/users/alice.yaml").exists()
 
 
@@ -130,21 +131,21 @@ def test_a_second_run_keeps_what_lldap_cannot_tell(bed, url, tmp_path):
     managed = alice.read_text().replace("Policy: Ignore", "Policy: Manage")
     alice.write_text(managed.replace("name: alice-password", "name: chosen"))
     for arguments in ([], ["--secrets"]):
-        assert "0 new files and 0 changed files written" in exported(url, output, *arguments).said
+        assert "0 new files and 0 changed files written" in exported(url, output, *arguments).err
 
     client_of(bed).update_user("alice", display_name="Alice")
-    assert "1 changed file written" in exported(url, output).said
+    assert "1 changed file written" in exported(url, output).err
     spec = yaml.safe_load(alice.read_text())["spec"]
     assert spec["displayName"] == "Alice"
     assert spec["passwordPolicy"] == "Manage"
     assert spec["passwordSecretRef"]["name"] == "chosen"
 
     alice.write_text(alice.read_text().replace("  passwordPolicy: Manage\n", ""))  # the default
-    assert "0 changed files written" in exported(url, output).said
+    assert "0 changed files written" in exported(url, output).err
     alice.write_text("<<<<<<< HEAD\nspec: {}\n=======\n")
     found = exported(url, output)
     assert found.code == 3
-    assert "alice.yaml:2: this is no valid YAML" in found.said
+    assert "alice.yaml:2: this is no valid YAML" in found.err
 
 
 # --- parts ------------------------------------------------------------------------------------

@@ -7,7 +7,13 @@ from controller.api import MARK_ATTRIBUTE
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.manifestfiles import validate
-from tests.support.migration import VIRTUAL, apply_object, apply_text, export, objects_in
+from tests.support.migration import (
+    VIRTUAL,
+    apply_object,
+    apply_text,
+    export,
+    objects_in,
+)
 
 MANAGER = "default--lldap-password-manager"
 VERIFIED = ("True", "Verified")
@@ -40,13 +46,13 @@ def connected(**rules):
 
 def move_in(bed, *flags, **options):
     found = export(bed, "--namespace=team-a", "--groups-in-users", "--invite", *flags, **options)
-    apply_text(bed, found.out.getvalue())
+    apply_text(bed, found.out)
     bed.run(200, step=50)
     return found
 
 
 def names(found):
-    return [each["metadata"]["name"] for each in objects_in(found.out.getvalue())]
+    return [each["metadata"]["name"] for each in objects_in(found.out)]
 
 
 @pytest.mark.parametrize("home", [VIRTUAL, "team-a"])
@@ -62,7 +68,7 @@ def test_an_application_keeps_its_groups(flags, cluster, home):
     assert bed.condition("LldapUser", "app", "GroupsReady", "team-b")["status"] == "True"
     assert bed.condition("LldapUser", "bob", "GroupsReady")["status"] == "True"
     assert ("app" in names(found)) == (not flags)
-    assert ("the cluster cannot be read" in found.said) == (not cluster)
+    assert ("the cluster cannot be read" in found.err) == (not cluster)
 
 
 def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
@@ -70,7 +76,7 @@ def test_undeclared_keeps_all_that_a_built_in_groups_object_says():
     spec = {"displayName": "lldap_password_manager", "allowedNamespaces": ["idle", "team-b"]}
     declare(bed, MANAGER, VIRTUAL, **spec, exactMembers=True)
     found = export(bed, "--undeclared", "-n", "team-a")
-    written = {each["metadata"]["name"]: each for each in objects_in(found.out.getvalue())}
+    written = {each["metadata"]["name"]: each for each in objects_in(found.out)}
     assert written[MANAGER]["spec"] == spec | {
         "allowedNamespaces": ["idle", "team-b", "team-a"],
         "exactMembers": True,
@@ -89,7 +95,7 @@ def test_a_second_export_of_what_is_undeclared_is_empty():
     bed.run(3)
     assert "user-phone" not in names(move_in(bed, "--undeclared"))
     again = export(bed, "--undeclared", "-n", "team-a", "--invite")
-    assert (again.code, again.out.getvalue()) == (0, "")
+    assert (again.code, again.out) == (0, "")
 
 
 @pytest.mark.parametrize(("cluster", "more"), [(True, ["open"]), (False, [])])
@@ -105,7 +111,7 @@ def test_a_membership_that_has_an_object_or_would_be_refused_is_not_declared(clu
     found = move_in(bed, "--undeclared", cluster=cluster)
     assert not {"guests", "closed", "open"} & set(names(found))
     assert bed.get("LldapUser", "alice")["spec"]["groups"] == ["family", "lldap_admin", *more]
-    assert "These members stay in it, as added in lldap: alice" in found.said
+    assert "These members stay in it, as added in lldap: alice" in found.err
     assert all(directory.members(each) == {"alice"} for each in ("guests", "closed", "open"))
 
 
@@ -116,7 +122,7 @@ def test_a_group_is_not_taken_from_under_the_group_that_includes_it(flags):
     bed.run(5)
     found = move_in(bed, *flags)
     assert found.code == 1
-    assert "LldapGroup team-b/wiki includes it, and would lose its 3 members" in found.said
+    assert "LldapGroup team-b/wiki includes it, and would lose its 3 members" in found.err
     assert directory.members("wiki") == {"alice", "bob", "app"}
     bed.group("wiki", "team-b", includeGroups=["family"], allowedNamespaces=["team-a"])
     assert move_in(bed, "--undeclared").code == 0
@@ -153,7 +159,7 @@ def test_deleting_an_exported_object_keeps_also_what_was_once_created(flags, sta
         bed.delete(kind, name)
     bed.run(3)
     found = move_in(bed, "--undeclared", *flags)
-    assert validate(found.out.getvalue())[1][-1].endswith("0 mistakes, 0 warnings")
+    assert validate(found.out)[1][-1].endswith("0 mistakes, 0 warnings")
     for kind in ("LldapUser", "LldapGroup"):
         bed.delete(kind, "")
     bed.run(100, step=10)
@@ -175,7 +181,7 @@ def test_a_deletion_policy_changes_a_file_only_if_it_is_asked_for(tmp_path):
 def test_a_later_export_replaces_unused_invitations_and_says_so():
     bed, directory = connected()
     export(bed, "--undeclared", "--invite", "-n", "users")
-    assert "an unused invitation keeps these" in export(bed, "-n", "team-a").said
+    assert "an unused invitation keeps these" in export(bed, "-n", "team-a").err
     export(bed, "--undeclared", "--invite", "-n", "team-a", "--dry-run")
     assert directory.mark("bob") == "invite default users/bob"
     found = move_in(bed, "--undeclared")
@@ -183,7 +189,7 @@ def test_a_later_export_replaces_unused_invitations_and_says_so():
     assert (
         "unused invitations for the namespace users of instance default were replaced: "
         'group "family", user "alice", user "bob"'
-    ) in found.said
+    ) in found.err
     assert bed.ready("LldapUser", "alice") == VERIFIED
 
 
@@ -203,8 +209,8 @@ def test_an_invitation_for_one_object_is_written_only_where_it_fits(words, code,
     bed, _ = connected()
     before = bed.lldap.snapshot().users.rows
     found = export(bed, "--invite", "--for=team-a/x", *words.split())
-    assert (found.code, found.out.getvalue()) == (code, "")
-    assert says in found.said
+    assert (found.code, found.out) == (code, "")
+    assert says in found.err
     for name, row in bed.lldap.snapshot().users.rows.items():
         assert row.attributes.get(MARK_ATTRIBUTE) == before[name].attributes.get(MARK_ATTRIBUTE)
 
@@ -228,6 +234,6 @@ def test_an_export_passes_validate_without_a_warning(flags, home):
     bed = Bed(virtual_group_namespace=home)
     Directory(bed).make_user("alice", "lldap_admin")
     Directory(bed).make_group("family", "alice")
-    code, said = validate(export(bed, "-n", "people", *flags.split()).out.getvalue())
+    code, said = validate(export(bed, "-n", "people", *flags.split()).out)
     assert code == 0, said
     assert "0 mistakes, 0 warnings" in said[-1]

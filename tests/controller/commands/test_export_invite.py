@@ -13,7 +13,7 @@ from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory, mark
-from tests.support.migration import VIRTUAL, apply_text, client_of
+from tests.support.migration import VIRTUAL, apply_text, client_of, printed_kinds
 
 
 def peopled(**rules):
@@ -39,11 +39,11 @@ def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
     bed.lldap.set_password("boss", "the password of before")
     found = invite(bed)
     assert found.code == 0
-    assert "# invitations written in lldap: 2 users, 1 group\n" in found.said
+    assert "# invitations written in lldap: 2 users, 1 group\n" in found.err
     bed.user("zoe", "team-b")
     bed.settle()
     assert bed.ready("LldapUser", "zoe", "team-b") == ("False", "Conflict")
-    apply_text(bed, found.out.getvalue())
+    apply_text(bed, found.out)
     bed.run(5)
     for kind, name in (("LldapUser", "boss"), ("LldapUser", "zoe"), ("LldapGroup", "family")):
         assert bed.ready(kind, name) == ("True", "Verified")
@@ -66,8 +66,8 @@ def test_an_admin_moves_in_on_real_servers(version, crds):
         admin.make_group("family", "boss")
         flags = ("--invite", "--namespace=team-a", "--groups-in-users")
         found = exported(url, *flags, POD_NAMESPACE=VIRTUAL)
-        assert "invitations written in lldap: 1 user, 1 group" in found.said
-        apply_text(bed, found.out.getvalue())
+        assert "invitations written in lldap: 1 user, 1 group" in found.err
+        apply_text(bed, found.out)
         bed.until(lambda: bed.ready("LldapGroup", "family") == ("True", "Verified"))
         bed.until(lambda: bed.ready("LldapUser", "boss") == ("True", "Verified"))
         bed.run(5)
@@ -77,7 +77,7 @@ def test_an_admin_moves_in_on_real_servers(version, crds):
         kubeconfig = str(crds.write_kubeconfig(crds.admin))
         settings = {"POD_NAMESPACE": VIRTUAL, "KUBECONFIG": kubeconfig, "LLDAP_CLUSTER_ID": CLUSTER}
         again = exported(url, "--undeclared", "--invite", "--namespace=team-b", **settings)
-        assert (again.kinds, "cannot be read" in again.said) == (["LldapGroup"], False)
+        assert (printed_kinds(again), "cannot be read" in again.err) == (["LldapGroup"], False)
         bed.group("club")
         bed.until(lambda: bed.ready("LldapGroup", "club") == ("False", "Conflict"))
         assert exported(url, "--invite", "--group=club", "--for=team-a/club", **settings).code == 0
@@ -87,7 +87,7 @@ def test_an_admin_moves_in_on_real_servers(version, crds):
 def test_a_dry_run_counts_and_a_second_run_changes_nothing():
     bed, directory = peopled()
     before = client_of(bed).schema()
-    assert "invitations to write in lldap: 2 users, 1 group" in invite(bed, "--dry-run").said
+    assert "invitations to write in lldap: 2 users, 1 group" in invite(bed, "--dry-run").err
     assert client_of(bed).schema() == before
     assert not directory.mark("zoe")
     invite(bed, "--user=zoe")
@@ -97,7 +97,7 @@ def test_a_dry_run_counts_and_a_second_run_changes_nothing():
     )
     again = invite(bed, "--user=zoe")
     assert again.code == 0
-    assert "written in lldap: 0 users, 0 groups" in again.said
+    assert "written in lldap: 0 users, 0 groups" in again.err
 
 
 @pytest.mark.parametrize(("value", "code"), [(mark("uid", "zoe"), 0), ("mine", 1)])
@@ -106,7 +106,7 @@ def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monk
     monkeypatch.setattr(commands, "print_documents", lambda *_: directory.set_mark("zoe", value))
     found = invite(bed)
     assert (found.code, directory.mark("zoe")) == (code, value)
-    assert "1 user, 1 group" in found.said
+    assert "1 user, 1 group" in found.err
 
 
 def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
@@ -119,7 +119,7 @@ def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
 
     monkeypatch.setattr(commands, "print_documents", replace)
     found = invite(bed)
-    assert (found.code, found.said.count("not carried over: the invitation of")) == (1, 2)
+    assert (found.code, found.err.count("not carried over: the invitation of")) == (1, 2)
     assert not directory.mark("zoe")
 
 

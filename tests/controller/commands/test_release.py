@@ -3,12 +3,12 @@
 import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, UNTOUCHED
-from controller.commands import release as command
 from controller.commands.cluster import connections
+from controller.commands.table import PROGRAM
 from informers import StatusError
 from sandbox.lldap.faults import on, refuse
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER, Bed
-from tests.support.commandline import BedServers, parse
+from tests.support.commandline import run_on
 from tests.support.directory import Directory
 from tests.support.kubectl import APPLY
 
@@ -45,9 +45,11 @@ def release(bed, monkeypatch):
     monkeypatch.setattr(connections, "PAGE", 2)
 
     def run(*arguments, marks=False, **environ):
-        lines, parsed = [], parse("release", *(arguments or ["--all"]))
-        servers = BedServers(bed, parsed, LLDAP | environ if marks else environ)
-        return command.run_release(parsed, servers, lines.append, lines.append), lines
+        environ = LLDAP | environ if marks else environ
+        ran = run_on(bed, "release", *(arguments or ["--all"]), program=PROGRAM, environ=environ)
+        where, *lines = ran.said.splitlines()
+        assert where.startswith("working on context home")
+        return ran.code, lines
 
     return run
 

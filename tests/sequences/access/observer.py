@@ -1,18 +1,14 @@
 """Reads what came of a history: from lldap's database, by logins, and from the API server."""
 
-import argparse
 import base64
 import json
-from contextlib import nullcontext
 
 from controller.api import API_VERSION, KINDS
-from controller.commands.access.command import run_access
-from controller.commands.flags.entries import add_access
 from tests.sequences.access.claims import Status
 from tests.sequences.access.passwords import OWN, Logins
 from tests.sequences.access.player import RESET, attribute_of
 from tests.sequences.access.state import BUILT_IN, GROUPS, OUTSIDER, USERS
-from tests.support.planning import sources_of
+from tests.support.planning import run_reading
 
 PEOPLE = (*USERS, OUTSIDER)
 
@@ -88,16 +84,11 @@ class Observer:
 
     def access(self):
         """Return the rows of `lldap-operator access` by user and group."""
-        parser, lines = argparse.ArgumentParser(), []
-        add_access(parser)
-        sources = nullcontext(sources_of(self._bed)[0])
-        assert (
-            run_access(parser.parse_args(["--output=json"]), sources, lines.append, lines.append)
-            == 0
-        )
+        code, out, err = run_reading(self._bed, "access", "--output=json")
+        assert (code, err) == (0, "")
         names = {f"recycle-bin-{uuid}": name for uuid, name in self._groups.items()}
         names |= {called: name for name, called in self._player.called.items()}
-        rows = json.loads("".join(lines))
+        rows = json.loads(out)
         return {
             (r["user"], names.get(r["group"], r["group"])): r
             for r in rows

@@ -1,37 +1,46 @@
-"""An admin whose commands can read lldap, with the folder `accounts` in the current directory."""
+"""An admin at a terminal, with the folder `accounts` in the current directory."""
 
 import shlex
 from pathlib import Path
 
+from tests.support.commandline import run_on, settings_of
 from tests.support.directory import Directory
+from tests.support.docsetups import ONE_ADMIN
 from tests.support.migration import apply_text
-from tests.support.oneadmin import USER, command, wait
+from tests.support.oneadmin import USER, wait
 
 
 class Home:
-    """Has adopted the admin alice, and bob, carol and dave of `family`."""
+    """Has adopted the admin alice, and the members of `family`."""
 
-    def __init__(self, bed):
-        self.bed, self.web_ui = bed, Directory(bed)
+    def __init__(self, bed, family=("bob", "carol", "dave")):
+        self.bed, self.web_ui, self.folder = bed, Directory(bed), Path("accounts").absolute()
+        self.meanwhile, self.knows_lldap = bed.settle, True
         self.web_ui.make_group("family")
         self.web_ui.make_user("alice", "lldap_admin")
-        for name in ("bob", "carol", "dave"):
+        for name in family:
             self.web_ui.make_user(name, "family")
         self.must("adopt --output accounts")
 
-    def run(self, line):
-        return command(self.bed, *shlex.split(line))
+    def run(self, line, *more, **options):
+        """Run a command, with the options of `run_on`."""
+        environ = ONE_ADMIN | settings_of(self.bed) if self.knows_lldap else {}
+        words = *shlex.split(line), *more
+        return run_on(self.bed, *words, environ=environ, meanwhile=self.meanwhile, **options)
+
+    def create(self, line, **options):
+        return self.run(f"create {line} --output", self.folder, **options)
 
     def must(self, line, code=0):
-        ended, said = self.run(line)
-        assert ended == code, said
-        return said
+        ran = self.run(line)
+        assert ran.code == code, ran.said
+        return ran.said
 
     def file(self, name):
         return Path(f"accounts/people/users/{name}.yaml")
 
     def apply(self):
-        for path in sorted(Path("accounts").rglob("*.yaml")):
+        for path in sorted(self.folder.rglob("*.yaml")):
             apply_text(self.bed, path.read_text())
         wait(self.bed, 10)
 
@@ -42,7 +51,7 @@ class Home:
 
     def logs_in(self, name, said=None):
         """Try the last line that a command said, or else the person's own password."""
-        password = said.splitlines()[-1] if said else f"{name}'s own password"
+        password = f"{name}'s own password" if said is None else said.splitlines()[-1]
         return self.bed.login(name, password) == 200
 
     def is_out(self, name):

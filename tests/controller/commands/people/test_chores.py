@@ -9,11 +9,9 @@ import pytest
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.faults import refuse
-from tests.support.docsetups import own_password
+from tests.support.commandline import Keyboard
 from tests.support.kubebed import status_answer
 from tests.support.lldap_session import log_in
-
-BOBS = own_password("bob")
 
 
 def change_bob(admin, **body):
@@ -23,7 +21,7 @@ def change_bob(admin, **body):
 def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admin):
     admin.bed.user("carol", "apps", object="other-name", passwordPolicy="GenerateOnce")
     code, out, err = admin.run("password Carol")
-    assert (code, err, admin.can_log_in("carol", out)) == (0, "", True)
+    assert (code, err, admin.logs_in("carol", out)) == (0, "", True)
     log_in(admin.bed.lldap).register("carol", "her own password", stretch=admin.bed.stretch)
     admin.bed.run(20)
     code, out, err = admin.run("password carol")
@@ -34,15 +32,15 @@ def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admi
 
 def test_a_password_that_is_being_replaced_is_not_printed(admin):
     bed = admin.bed
-    first = admin.run("reset-password bob --yes")[1]
+    first = admin.run("reset-password bob --yes").out
     bed.annotate("LldapUser", "bob", RESET_PASSWORD_ANNOTATION, "by hand", "people")
-    second = admin.run("password bob")[1]
-    assert (admin.can_log_in("bob", first), admin.can_log_in("bob", second)) == (False, True)
+    second = admin.run("password bob").out
+    assert (admin.logs_in("bob", first), admin.logs_in("bob", second)) == (False, True)
     bed.user("wiki", "apps", passwordPolicy="Generate")
-    first = admin.run("password wiki")[1]
+    first = admin.run("password wiki").out
     bed.admin.delete("/api/v1/namespaces/apps/secrets/wiki-password")
-    second = admin.run("password wiki")[1]
-    assert (admin.can_log_in("wiki", first), admin.can_log_in("wiki", second)) == (False, True)
+    second = admin.run("password wiki").out
+    assert (admin.logs_in("wiki", first), admin.logs_in("wiki", second)) == (False, True)
 
 
 def test_an_edited_secret_is_printed_only_once_its_password_works(admin):
@@ -50,10 +48,11 @@ def test_an_edited_secret_is_printed_only_once_its_password_works(admin):
     admin.bed.run(3)
     data = {"password": base64.b64encode(b"typed into the Secret").decode()}
     admin.bed.merge("Secret", "wiki-password", {"data": data}, "apps")
-    admin.is_operator_running = False
-    assert admin.run("password wiki --timeout 2")[:2] == (1, "")
-    admin.is_operator_running = True
-    assert admin.can_log_in("wiki", admin.run("password wiki")[1])
+    admin.meanwhile = lambda: None
+    code, out, _ = admin.run("password wiki --timeout 2")
+    assert (code, out) == (1, "")
+    admin.meanwhile = admin.bed.step
+    assert admin.logs_in("wiki", admin.run("password wiki").out)
 
 
 def test_a_secret_that_the_operator_may_not_write_fails_the_command_at_once(admin):
@@ -81,25 +80,26 @@ def test_a_reset_that_a_restore_undid_is_not_blamed_on_the_person(admin, earlier
 
 
 def test_an_exported_person_keeps_the_password_until_a_reset_which_needs_no_edit(admin):
-    err = admin.run("password bob")[2]
+    err = admin.run("password bob").err
     assert ("adopted an existing account" in err, "reset-password" in err) == (True, False)
-    assert "only to the person who had it" in admin.run("reset-password bob")[2]
-    former = BOBS
+    assert "only to the person who had it" in admin.run("reset-password bob").err
+    former = "bob's own password"
     for _ in range(2):
-        assert admin.can_log_in("bob", former)
+        assert admin.logs_in("bob", former)
         code, out, err = admin.run("reset-password bob --yes")
         assert (code, out.strip() in err) == (0, False)
         admin.apply()
-        assert (admin.can_log_in("bob", former), admin.can_log_in("bob", out)) == (False, True)
+        assert (admin.logs_in("bob", former), admin.logs_in("bob", out)) == (False, True)
         former = out
 
 
 def test_initial_only_is_reset_to_its_secret(admin):
     change_bob(admin, spec={"passwordPolicy": "InitialOnly", "passwordSecretRef": {"name": "own"}})
-    assert "Secret people/own" in admin.run("reset-password bob --yes")[2]
+    assert "Secret people/own" in admin.run("reset-password bob --yes").err
     admin.bed.secret("own", "what the admin chose", "people")
-    assert admin.run("reset-password bob --yes")[:2] == (0, "what the admin chose\n")
-    assert admin.can_log_in("bob", "what the admin chose")
+    code, out, _ = admin.run("reset-password bob --yes")
+    assert (code, out) == (0, "what the admin chose\n")
+    assert admin.logs_in("bob", "what the admin chose")
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,8 @@ def test_what_cannot_work_is_refused_at_once_without_a_change(admin, command, ch
 @pytest.mark.parametrize("trouble", ["operator runs", "LldapUnavailable", "Forbidden", "Ctrl-C"])
 def test_a_reset_that_failed_does_not_happen_later(admin, trouble):
     bed, before = admin.bed, admin.bed.api_transport.before
-    admin.is_operator_running = trouble not in {"operator runs", "Ctrl-C"}
+    if trouble == "operator runs":
+        admin.meanwhile = lambda: None
     if trouble == "LldapUnavailable":
         bed.lldap.hooks.append(refuse)
     if trouble == "Forbidden":
@@ -136,47 +137,44 @@ def test_a_reset_that_failed_does_not_happen_later(admin, trouble):
             status_answer(403, "Forbidden") if call.path.endswith("people/secrets") else None
         )
     if trouble == "Ctrl-C":
-        admin.wait = Mock(side_effect=SystemExit(130))
-        with pytest.raises(SystemExit):
-            admin.run("reset-password bob --yes")
+        admin.meanwhile = Mock(side_effect=SystemExit(130))
+        assert admin.run("reset-password bob --yes").code == 130
     else:
         code, out, err = admin.run("reset-password bob --yes")
         assert (code, out, trouble in err, "was withdrawn" in err) == (1, "", True, True), err
     bed.lldap.hooks.clear()
     bed.api_transport.before = before
-    if not admin.is_operator_running:
+    if trouble in {"operator runs", "Ctrl-C"}:
         bed.start()
     bed.run(90, step=5)
-    assert admin.can_log_in("bob", BOBS)
+    assert admin.logs_in("bob")
     assert bed.ready("LldapUser", "bob", "people") == ("True", "Verified")
 
 
 @pytest.mark.parametrize("command", ["disable", "reset-password"])
-def test_only_a_yes_on_a_terminal_destroys_the_password(admin, monkeypatch, command):
-    for typed, is_terminal, code in (("y\n", False, 1), ("\n", True, 1), ("Y\n", True, 0)):
-        keyboard = Mock(wraps=io.StringIO(typed), **{"isatty.return_value": is_terminal})
-        monkeypatch.setattr("sys.stdin", keyboard)
-        ended, _, err = admin.run(f"{command} bob")
+def test_only_a_yes_on_a_terminal_destroys_the_password(admin, command):
+    for stdin, code in ((io.BytesIO(b"y\n"), 1), (Keyboard(b"\n"), 1), (Keyboard(b"Y\n"), 0)):
+        ended, _, err = admin.run(f"{command} bob", stdin=stdin)
         admin.bed.run(3)
-        assert (ended, admin.can_log_in("bob", BOBS)) == (code, bool(code))
+        assert (ended, admin.logs_in("bob")) == (code, bool(code))
         assert "context home" in err
         assert "LldapUser people/bob" in err
 
 
 def test_disabling_outlasts_an_apply_and_has_the_manager_that_flux_keeps(admin):
     code, _, err = admin.run("disable bob --yes")
-    assert (code, admin.can_log_in("bob", BOBS)) == (0, False)
+    assert (code, admin.logs_in("bob")) == (0, False)
     assert "`kubectl lldap disable bob --output accounts`" in err
     admin.apply()
     assert admin.bed.ready("LldapUser", "bob", "people") == ("True", "Disabled")
     fields = admin.bed.get("LldapUser", "bob", "people")["metadata"]["managedFields"]
     managers = [each["manager"] for each in fields if "f:disabled" in str(each)]
     assert managers == ["flux-client-side-apply"]
-    assert admin.run("disable bob")[0] == 0, "there is nothing to ask the second time"
+    assert admin.run("disable bob").code == 0, "there is nothing to ask the second time"
 
 
 def test_without_lldap_the_question_names_the_declared_built_in_groups_and_says_so(admin):
-    err = admin.run("disable alice")[2]
+    err = admin.run("disable alice").err
     assert ("is in lldap_admin" in err, "only spec.groups" in err) == (True, True)
 
 
@@ -194,18 +192,18 @@ def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):
     assert (code, out, "MAY STILL LOG IN" in err, "LldapUnavailable" in err) == (1, "", True, True)
     admin.bed.lldap.hooks.clear()
     admin.bed.run(60, step=5)
-    assert not admin.can_log_in("bob", BOBS)
+    assert not admin.logs_in("bob")
 
 
 def test_the_object_that_has_the_account_is_meant_and_an_instance_is_never_guessed(admin):
     for name in ("bobb", "bob@example.org"):
-        assert 'the nearest is "bob"' in admin.run(f"disable {name} --yes")[2]
+        assert 'the nearest is "bob"' in admin.run(f"disable {name} --yes").err
     admin.bed.user("bob", "apps")
     admin.bed.run(3)
-    assert "(LldapUser people/bob)" in admin.run("disable bob")[2]
-    assert "was not disabled" in admin.run("disable bob -n apps --yes")[2]
+    assert "(LldapUser people/bob)" in admin.run("disable bob").err
+    assert "was not disabled" in admin.run("disable bob -n apps --yes").err
     spec = {"username": "bob", "email": "b@example.org", "passwordPolicy": "Ignore"}
     admin.bed.apply("LldapUser", "bob", spec, "auth", labels={INSTANCE_LABEL: "team"})
-    assert "auth/bob (instance team)" in admin.run("disable bob --yes")[2]
-    assert admin.can_log_in("bob", BOBS)
-    assert admin.run("disable bob --yes --lldap-instance default")[0] == 0
+    assert "auth/bob (instance team)" in admin.run("disable bob --yes").err
+    assert admin.logs_in("bob")
+    assert admin.run("disable bob --yes --lldap-instance default").code == 0

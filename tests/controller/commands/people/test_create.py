@@ -3,7 +3,6 @@
 import pytest
 import yaml
 
-from controller.configuration.config import ConfigError
 from tests.support.directory import Directory
 from tests.support.manifestfiles import validate
 from tests.support.oneadmin import command, wait
@@ -20,18 +19,18 @@ def readers(admin):
 
 
 def test_a_new_person_and_group_validate_and_work(admin):
-    assert admin.create("group Büro")[0] == 0
-    assert admin.create("user no --email c@example.org --group büro --display-name 007")[0] == 0
+    assert admin.create("group Büro").code == 0
+    assert admin.create("user no --email c@example.org --group büro --display-name 007").code == 0
     assert not admin.bed.exists("LldapUser", "no", "people")
     assert validate(paths=[admin.folder])[1][-1] == "5 objects, 0 mistakes, 0 warnings"
     admin.apply()
-    assert admin.can_log_in("no", admin.run("password no")[1])
+    assert admin.logs_in("no", admin.run("password no").out)
     assert set(Directory(admin.bed).members("Büro")) == {"no"}
-    assert 'the nearest is "family"' in admin.create("user d --email d@b --group famly")[2]
+    assert 'the nearest is "family"' in admin.create("user d --email d@b --group famly").err
 
 
 def test_printing_needs_no_cluster_and_gives_one_object(admin):
-    out = admin.run("create user carol --email carol@${DOMAIN}", cluster=False)[1]
+    out = admin.run("create user carol --email carol@${DOMAIN}", cluster=False).out
     assert yaml.safe_load(out)["spec"] == {
         "username": "carol",
         "email": "carol@${DOMAIN}",
@@ -72,11 +71,11 @@ def test_a_copied_or_second_application_and_a_lost_namespace_take_nothing(admin)
 def test_an_application_goes_on_working_without_its_object(admin):
     admin.create("application gate -n auth")
     admin.apply()
-    password = admin.run("password svc-gate")[1]
+    password = admin.run("password svc-gate").out
     admin.bed.delete("LldapUser", "svc-gate", "auth")
     admin.bed.run(700, step=50)
     assert readers(admin) == {"svc-gate"}
-    assert admin.can_log_in("svc-gate", password)
+    assert admin.logs_in("svc-gate", password)
     assert admin.bed.exists("Secret", "svc-gate-password", "auth")
 
 
@@ -85,7 +84,7 @@ def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, 
     admin.create("application gate -n auth")
     admin.apply()
     (admin.folder / READERS).unlink()
-    assert "to do: add apps" in admin.create("application wiki -n apps", cluster=cluster)[2]
+    assert "to do: add apps" in admin.create("application wiki -n apps", cluster=cluster).err
     assert not (admin.folder / READERS).exists()
 
 
@@ -103,8 +102,8 @@ def test_nothing_is_overwritten_or_declared_twice(admin):
         "group a --group b": "--group",
         "application a": "--namespace",
     }.items():
-        with pytest.raises(ConfigError, match=f"{blamed}: "):
-            admin.create(line)
+        code, _, err = admin.create(line)
+        assert (code, f"{blamed}: " in err) == (2, True), err
     assert files(admin) == before
 
 
@@ -120,7 +119,7 @@ def test_what_lldap_has_is_refused_and_without_lldap_that_is_said(admin):
     wait(admin.bed, 400)
     before = files(admin)
     for line, why in {
-        "user Sam --email new@example.org": "`kubectl lldap adopt sam --output accounts`",
+        "user Sam --email new@example.org": f"`kubectl lldap adopt sam --output {admin.folder}`",
         "user sam2 --email SAM@by-hand.example": "has that address",
         "group Chess": "recycle bin",
     }.items():
@@ -138,17 +137,16 @@ def test_members_whom_only_the_guard_keeps_stay_and_nobody_else_joins(admin):
     (admin.folder / READERS).unlink()
     bed.delete("LldapGroup", "default--lldap-strict-readonly", "people")
     wait(bed)
-    assert "to do: add apps" in admin.create("application chat -n apps")[2]
+    assert "to do: add apps" in admin.create("application chat -n apps").err
     create_with_lldap(admin, "application wiki -n apps")
     admin.apply()
     wait(bed, 200)
     assert readers(admin) == {"svc-gate", "svc-chat", "svc-wiki"}
 
 
-def test_two_applications_folders_get_one_file_of_the_built_in_group(admin, monkeypatch):
-    monkeypatch.chdir(admin.folder.parent)
+def test_two_applications_folders_get_one_file_of_the_built_in_group(admin):
     admin.run("create application gate -n auth --output apps/gate")
-    err = admin.run("create application wiki -n apps --output apps/wiki")[2]
+    err = admin.run("create application wiki -n apps --output apps/wiki").err
     assert f"seems to be apps/gate/{READERS}" in err
     assert len(list(admin.folder.parent.rglob("default--*"))) == 1
 
@@ -159,27 +157,26 @@ def test_lists_formats_and_dry_runs_are_as_in_kubectl(admin):
     for flags, groups in {
         "--group family,media --group x --dry-run=client -o yaml": ["family", "media", "x"],
         "--group A,b --dry-run=server -o json": ["A,b"],
-        '--group "c,d",e, --dry-run -oyaml': ["c,d", "e"],
+        """--group '"c,d",e,' --dry-run -oyaml""": ["c,d", "e"],
     }.items():
         _, out, err = admin.create(f"user c --email c@example.org {flags}")
         assert yaml.safe_load(out)["spec"]["groups"] == groups
         assert ("could not check" in err) == ("client" not in flags)
-    with pytest.raises(SystemExit):
-        admin.run("create group g --output", admin.folder / "g.yaml")
+    assert admin.run("create group g --output", admin.folder / "g.yaml").code == 2
     assert files(admin) == before
 
 
 def test_create_and_validate_warn_of_an_address_that_gets_no_mail(admin):
     wrong = ("c@", "c", "@a.org", "c@mail.", "c@.org", "c@gmail", "c@a,org", "c@a.org,d@a.org")
     for address in (*wrong, "o'c+1@bücher.example", "c@localhost", "c@${DOMAIN}"):
-        code, out, err = admin.run(f"create user c --dry-run=client --email {address}")
+        code, out, err = admin.run("create user c --dry-run=client --email", address)
         assert code == validate(out)[0] == 0
         for said in (err, str(validate(out))):
             assert ("cannot receive mail" in said) == (address in wrong), address
 
 
 def test_an_application_from_an_outage_gets_its_group_by_the_advice(admin):
-    said = admin.create("application gate -n auth", cluster=False)[2]
+    said = admin.create("application gate -n auth", cluster=False).err
     assert "remove it, and repeat this command" in said
     (admin.folder / "auth/users/svc-gate.yaml").unlink()
     admin.create("application gate -n auth")
@@ -190,7 +187,7 @@ def test_an_application_from_an_outage_gets_its_group_by_the_advice(admin):
 def test_adopt_does_not_take_a_former_application_for_a_person(admin):
     admin.create("application gate -n auth")
     admin.apply()
-    password = admin.run("password svc-gate")[1]
+    password = admin.run("password svc-gate").out
     (admin.folder / "auth/users/svc-gate.yaml").unlink()
     admin.bed.delete("LldapUser", "svc-gate", "auth")
     wait(admin.bed)
@@ -201,4 +198,4 @@ def test_adopt_does_not_take_a_former_application_for_a_person(admin):
     assert "all logins to the application depend on it" in text
     file.write_text(text.replace("people", "auth").replace("GenerateOnce", "Generate"))
     admin.apply()
-    assert (admin.run("password svc-gate")[1], readers(admin)) == (password, {"svc-gate"})
+    assert (admin.run("password svc-gate").out, readers(admin)) == (password, {"svc-gate"})

@@ -24,6 +24,6 @@ def test_disable_and_doctor_name_only_a_photo_that_is_downloaded_every_minute(ho
     home.bed.lldap.hooks.extend(hooks)
     for name in ("alice", "bob"):
         home.web_ui.set_attribute(name, "avatar", picture(20_000))
-    for said in (home.must("disable bob carol --yes"), home.run("doctor")[1]):
+    for said in (home.must("disable bob carol --yes"), home.run("doctor").said):
         notes = " ".join(line for line in said.splitlines() if "its photo" in line)
         assert [name for name in ("alice", "bob", "carol") if name in notes] == ["bob"] * len(hooks)

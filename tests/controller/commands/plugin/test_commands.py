@@ -13,7 +13,6 @@ import pytest
 import yaml
 
 from controller.commands import servers
-from controller.commands.cli import main
 from controller.commands.table import PLUGIN, PROGRAM
 from lldap import ConnectionFailed
 from sandbox.apiserver.http import ApiServerHttp
@@ -26,6 +25,7 @@ from tests.controller.commands.plugin.installs import (
     write_kubectl,
 )
 from tests.support.bed import CLUSTER, Bed
+from tests.support.commandline import run_cli
 from tests.support.docsetups import moved_in
 
 WHERE = (
@@ -37,8 +37,8 @@ WHERE = (
 class Laptop:
     """Has a kubeconfig whose current context leads nowhere, and whose context prod has lldap."""
 
-    def __init__(self, folder, capsys):
-        self.folder, self._capsys = folder, capsys
+    def __init__(self, folder):
+        self.folder = folder
         self.bed = Bed()
         moved_in(self.bed)
         self.cluster = Cluster(secret(), service(), folder="one-admin")
@@ -56,12 +56,12 @@ class Laptop:
         return str(path)
 
     def run(self, *words, program=PLUGIN):
-        return main(["--context=prod", *words], program), *self._capsys.readouterr()
+        return tuple(run_cli("--context=prod", *words, program=program))
 
 
 @pytest.fixture
-def laptop(tmp_path, capsys, monkeypatch):
-    laptop = Laptop(tmp_path, capsys)
+def laptop(tmp_path, monkeypatch):
+    laptop = Laptop(tmp_path)
     with ExitStack() as stack:
         api = stack.enter_context(ApiServerHttp(laptop.bed.api))
         lldap = stack.enter_context(LldapServer(laptop.bed.lldap))

@@ -1,7 +1,7 @@
 """What the tests of the recycle bin do and look at."""
 
-from controller.commands.purge import Purge
 from tests.support.bed import Bed
+from tests.support.commandline import run_on
 from tests.support.directory import Directory
 
 DELAY, PERIOD = 60, 5000
@@ -41,13 +41,7 @@ def rename_in_lldap(bed, old, new):
         store.update(store.state.groups, key, columns=columns, remove=[], insert={})
 
 
-def purge_command(bed, say):
-    operator = bed.operator
-    passwords = operator.reconcilers.logins.sessions.passwords
-    return Purge(operator.rules, bed.admin, operator.directory.client, passwords, say)
-
-
 def purge(bed, **which):
     """Return the exit code and the output."""
-    said = []
-    return purge_command(bed, said.append).run(**which), "\n".join(said)
+    ran = run_on(bed, "purge", *(f"--{kind}={name}" for kind, name in which.items()))
+    return ran.code, ran.said

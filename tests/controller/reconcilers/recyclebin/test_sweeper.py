@@ -9,7 +9,7 @@ from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.release import Release
 from sandbox.lldap.faults import lose_answer, on, refuse
 from tests.behaviour.access import generate, groups_of, warnings
-from tests.controller.reconcilers.recyclebin.helpers import purge_command
+from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import accounts, beds
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
@@ -233,11 +233,11 @@ def test_purge_deletes_one_entry_at_once_and_nothing_else(bed):
     bed.run(62, step=31)
     bed.delete("LldapUser", "wiki")
     bed.settle()
-    said, directory = [], Directory(bed)
-    purge = purge_command(bed, said.append)
-    assert [purge.run(user="bob"), purge.run(user="nobody"), purge.run(group="dana")] == [1, 1, 1]
-    assert [purge.run(user="Wiki"), purge.run(group="Staff")] == [0, 0]
-    assert said[3:] == [
+    directory = Directory(bed)
+    refused = purge(bed, user="bob"), purge(bed, user="nobody"), purge(bed, group="dana")
+    deleted = purge(bed, user="Wiki"), purge(bed, group="Staff")
+    assert [code for code, _ in (*refused, *deleted)] == [1, 1, 1, 0, 0]
+    assert [line for _, said in deleted for line in said.splitlines()[1:]] == [
         "user wiki of team-a/wiki was deleted in lldap",
         "Secret team-a/wiki was deleted",
         "group staff of team-a/staff was deleted in lldap",
