@@ -5,7 +5,8 @@ import json
 from controller.commands.migrate.bootstrap import read_content
 from controller.commands.migrate.bootstrapfolder import BootstrapFolder
 from controller.commands.writing.manifests import manifests
-from tests.support.migration import PLACE, Run
+from tests.support.commandline import run_cli
+from tests.support.migration import PLACE, VIRTUAL, Run
 
 
 class Bootstrap:
@@ -42,3 +43,8 @@ class Bootstrap:
         content = read_content(folder, "admin", run.report, passwords=passwords)
         run.manifests = manifests(content, place, run.report)
         return run
+
+
+def import_bootstrap(folder, *arguments, **environ):
+    given = {"LLDAP_VIRTUAL_GROUP_NAMESPACE": VIRTUAL, **environ}
+    return run_cli("import-bootstrap", str(folder.path), *arguments, environ=given)

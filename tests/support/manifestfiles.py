@@ -47,3 +47,6 @@ def validate(content="", *flags, paths=("-",), namespace="default"):
     named = [f"--namespace={namespace}"] if namespace else []
     ran = run_cli("validate", *paths, *named, *flags, stdin=stream_of(content))
     return ran.code, ran.said.removesuffix("\n").split("\n")
+
+
+FLUX = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization"}

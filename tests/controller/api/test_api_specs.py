@@ -18,9 +18,10 @@ from controller.api import (
     Target,
     UserSpec,
 )
-from controller.api.fields import Array, Boolean, Field, Integer, Map, Object, String
+from controller.api.fields import Field, Integer, Object
 from controller.api.schema import schema
 from controller.api.specs import find_violations
+from tests.controller.api.strategies import json, nearly
 from tests.controller.crd_samples import PARSERS, SPECS, case_id
 
 WHOLE_USER = {
@@ -76,36 +77,6 @@ def test_the_text_of_an_invalid_spec_quotes_no_value(field):
         UserSpec.parse({"spec": WHOLE_USER | {field: "s3cret value\n" * 30}})
     assert refused.value.field == f"spec.{field}"
     assert "s3cret" not in str(refused.value)
-
-
-json = st.recursive(
-    st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=20),
-    lambda inner: (
-        st.lists(inner, max_size=4) | st.dictionaries(st.text(max_size=10), inner, max_size=4)
-    ),
-    max_leaves=12,
-)
-
-
-def nearly(kind):
-    """Values of about the right shape, so that every branch of the reading is met."""
-    match kind:
-        case String():
-            words = st.sampled_from(kind.enum) if kind.enum else st.text(max_size=70)
-            values = words | st.sampled_from(["alice", "a@b.c", ".."])
-        case Boolean():
-            values = st.booleans()
-        case Integer():
-            values = st.integers(kind.minimum, kind.maximum)
-        case Array():
-            values = st.lists(nearly(kind.items), max_size=4)
-        case Map():
-            values = st.dictionaries(st.text(max_size=10), nearly(kind.values), max_size=4)
-        case Object():
-            values = st.fixed_dictionaries(
-                {}, optional={f.name: nearly(f.type) for f in kind.fields}
-            )
-    return st.one_of(*[values] * 6, st.none(), json)
 
 
 def refusal(kind, obj):

@@ -11,7 +11,7 @@ import pytest
 from controller.commands.cli import _parser
 from controller.commands.table import COMMANDS, PROGRAM
 from controller.configuration.config import VARIABLES, flag_of
-from tests.controller.kubernetes.test_run_cluster import kubeconfig
+from tests.controller.kubernetes.kubeconfigs import kubeconfig
 from tests.support.commandline import run_cli
 from tests.support.system import needs_linux
 

@@ -7,13 +7,13 @@ from controller.api import PAUSED_ANNOTATION
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
-from controller.commands.doctor.objects import ObjectChecks
 from sandbox.lldap.faults import refuse
 from tests.behaviour.access import groups_of
+from tests.controller.commands.staff import BOSS, OTHERS, PEOPLE, person, run_doctor, staffed_bed
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import planning
 from tests.support.accounts import attributes
-from tests.support.commandline import BedServers, settings_of
+from tests.support.commandline import BedServers
 from tests.support.directory import Directory
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.kubebed import status_answer
@@ -25,37 +25,20 @@ from tests.support.oneadmin import (
     command,
     has_own_password,
     held,
-    one_admin_bed,
     restart,
     wait,
 )
 
-PEOPLE = ("ann", "ben", "cem")
-
-
-def person(name, **spec):
-    return user(name, **{"deletionPolicy": "Delete", "groups": ["staff"], **spec})
-
-
-BOSS = person("boss", groups=["lldap_admin"])
-OTHERS = [group("staff"), *map(person, PEOPLE)]
-
 
 @pytest.fixture
 def bed():
-    bed = one_admin_bed()
-    for name in ("boss", *PEOPLE):
-        Directory(bed).make_user(name)
-    planning.apply(bed, [BOSS, *OTHERS])
-    wait(bed, 100)
-    return bed
+    return staffed_bed()
 
 
 def doctor(bed):
-    """What `doctor` says of the objects, if any of it needs attention."""
-    findings, servers = Findings(), BedServers(bed, environ=ONE_ADMIN | settings_of(bed))
-    ObjectChecks(servers, servers.client.read_directory(), findings).run("objects")
-    return "\n".join(findings.lines(verbose=False)) if findings.needs_attention else ""
+    """What `doctor` says, if anything needs attention."""
+    code, said = run_doctor(bed, "--strict")
+    return said if code else ""
 
 
 def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):

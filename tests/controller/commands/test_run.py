@@ -13,7 +13,7 @@ from controller.configuration.config import ConfigError, load
 from controller.kubernetes.resource import Resource
 from controller.manager import Stop
 from controller.process.election import NoElection, NotLeader
-from tests.controller.kubernetes.test_run_cluster import kubeconfig
+from tests.controller.kubernetes.kubeconfigs import kubeconfig
 from tests.informers.rawserver import RawServer, serve
 
 PASSWORD = "a password that nobody sees"

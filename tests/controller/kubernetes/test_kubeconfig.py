@@ -14,13 +14,7 @@ from controller.configuration.values import MAX_FILE_BYTES
 from controller.kubernetes.cluster import connect
 from controller.kubernetes.proxy import proxy_variable
 from informers import ConnectionFailed
-from tests.controller.kubernetes.test_run_cluster import (
-    TRUSTED,
-    host_of,
-    kubeconfig,
-    only,
-    statuses,
-)
+from tests.controller.kubernetes.kubeconfigs import TRUSTED, host_of, kubeconfig, only, statuses
 from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 from tests.support.certificates import Authority
 

@@ -8,13 +8,13 @@ from contextlib import closing
 from unittest.mock import Mock
 
 import pytest
-import yaml
 from kubernetes.config import incluster_config
 
 from controller.configuration.config import ConfigError
 from controller.kubernetes.cluster import ClusterId, connect
 from controller.process.loop import FOREVER
 from informers import ConnectionFailed, StatusError
+from tests.controller.kubernetes.kubeconfigs import TRUSTED, host_of, kubeconfig, only, statuses
 from tests.informers.rawserver import Certificate, Peer, RawServer, serve
 
 
@@ -64,20 +64,6 @@ def test_a_namespace_that_cannot_be_had_is_a_mistake_that_says_what_to_do(code, 
 # --- the client ----------------------------------------------------------------------------
 
 
-def kubeconfig(path, server, user=None, **cluster):
-    config = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "current-context": "here",
-        "clusters": [{"name": "here", "cluster": {"server": server, **cluster}}],
-        "users": [{"name": "me", "user": user or {}}],
-        "contexts": [{"name": "here", "context": {"cluster": "here", "user": "me"}}],
-    }
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(yaml.safe_dump(config))
-    return path
-
-
 @pytest.fixture
 def service_account(tmp_path, monkeypatch):
     """Put the process into a Pod."""
@@ -98,10 +84,6 @@ def home(tmp_path, monkeypatch):
     monkeypatch.delenv("KUBECONFIG", raising=False)
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     return file
-
-
-def host_of(file):
-    return connect(file and str(file), user_agent="x").host
 
 
 def test_a_named_kubeconfig_comes_first(tmp_path, service_account):
@@ -160,23 +142,6 @@ def test_a_kubeconfig_that_is_none_is_a_mistake_that_quotes_nothing_of_it(tmp_pa
 
 
 # --- credentials that change ---------------------------------------------------------------
-
-
-TRUSTED = {"certificate-authority": "cert.pem"}
-
-
-def only(folder, token):
-    """A server that takes one token, which `token` reads. Its certificate is in `folder`."""
-
-    def answer(peer):
-        good = peer.requests[-1][1].get("authorization") == f"Bearer {token()}"
-        peer.answer(status="200 OK" if good else "401 Unauthorized")
-
-    return RawServer(serve(answer), Certificate(folder).context())
-
-
-def statuses(transport, calls=2):
-    return [transport.request("GET", "/", timeout=5.0).status for _ in range(calls)]
 
 
 PLUGIN = """

@@ -4,15 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from tests.controller.watching.test_polling import POLL, Office
+from tests.controller.watching.office import POLL, Office, without_date_filter
 from tests.support.pictures import picture
 
 DAY, RESYNC = 86_400, 600
-
-
-def without_date_filter(call, forward):
-    """lldap on PostgreSQL answers a filter for a date with an error."""
-    return forward(replace(call, data=call.data.replace(b'"password_modified_date"', b'"none"')))
 
 
 def with_other_spelling(call, forward):

@@ -8,58 +8,10 @@ from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.watching.differences import FREE_REPEATS
 from controller.watching.polling import poll_interval
 from sandbox.lldap.faults import refuse
+from tests.controller.watching.office import POLL, Office
 from tests.support import beds
 from tests.support.accounts import reference
 from tests.support.bed import CHECK, Bed
-from tests.support.directory import Directory
-
-POLL = 15
-
-
-class Office(Bed):
-    """Has alice in staff, which wiki includes, and bob and the group sales beside them."""
-
-    def __init__(self, **rules):
-        self.reconciled, self.calls, self.list_seconds = [], [], 0.0
-        super().__init__(**rules)
-        self.directory = Directory(self)
-        self.lldap.hooks.append(self._on_call)
-        self.group("staff")
-        self.group("sales")
-        self.group("wiki", includeGroups=["staff"])
-        self.user("alice", groups=["staff"])
-        self.user("bob", groups=["sales"])
-        self.rest()
-
-    def start(self, **options):
-        operator = super().start(**options)
-        done = operator.queues.done
-
-        def note(work, result):
-            self.reconciled.append(work.key.partition("/")[2])
-            done(work, result)
-
-        operator.queues.done = note
-        return operator
-
-    def _on_call(self, call, forward):
-        self.calls.append(call.operation)
-        if call.operation not in CHECK:
-            self.clock.advance(self.list_seconds)
-        return forward(call)
-
-    def rest(self):
-        self.run(2 * POLL, step=5)
-        self.clear_logs()
-        self.reconciled.clear()
-        self.calls.clear()
-
-    def email(self, user):
-        return self.directory.user(user).columns["mail"]
-
-    def set_email(self, user, email):
-        with self.lldap.database() as store:
-            store.update(store.state.users, user, columns={"mail": email}, remove=[], insert={})
 
 
 @pytest.fixture

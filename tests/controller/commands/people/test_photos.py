@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.controller.watching.test_photos import without_date_filter
+from tests.controller.watching.office import without_date_filter
 from tests.support.oneadmin import wait
 from tests.support.pictures import picture
 

@@ -6,16 +6,12 @@ from dataclasses import asdict
 import pytest
 
 from controller.commands import sources
-from controller.commands.doctor.findings import Findings
-from controller.commands.doctor.objects import ObjectChecks
-from tests.controller.commands.test_guards import BOSS, OTHERS, PEOPLE, bed, person  # noqa: F401 - a fixture
+from tests.controller.commands.staff import BOSS, OTHERS, PEOPLE, person, run_doctor, staffed_bed
 from tests.support import planning
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CLUSTER
 from tests.support.beds import BesideBed
-from tests.support.commandline import BedServers, settings_of
 from tests.support.directory import Directory
-from tests.support.docsetups import ONE_ADMIN
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, stream_of, user
 from tests.support.oneadmin import (
@@ -28,16 +24,17 @@ from tests.support.oneadmin import (
     wait,
 )
 
-# ruff: noqa: F811
-
 FILES = [BOSS, *OTHERS]
 
 
+@pytest.fixture
+def bed():
+    return staffed_bed()
+
+
 def doctor(bed, **settings):
-    """The findings about objects, without the last line, which must count them."""
-    findings, servers = Findings(), BedServers(bed, environ=ONE_ADMIN | settings_of(bed) | settings)
-    ObjectChecks(servers, servers.client.read_directory(), findings).run("objects")
-    *found, last = re.split(r"\n(?! )", "\n".join(findings.lines(verbose=False)))
+    """The findings, without the last line, which must count them."""
+    *found, last = re.split(r"\n(?! )", run_doctor(bed, **settings)[1])
     assert sum(map(int, re.findall(r"\d+", last))) == sum(e[0] in "WA" for e in found)
     return found
 

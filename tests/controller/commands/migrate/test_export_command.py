@@ -14,8 +14,8 @@ from controller.commands.writing.output import Folder, OutputError, print_docume
 from controller.commands.writing.report import Report
 from lldap import Directory, Schema
 from sandbox.lldap.http import LldapServer
+from tests.controller.commands.migrate.served import exported
 from tests.support.bed import ADMIN_PASSWORD, Bed
-from tests.support.commandline import run_cli
 from tests.support.migration import client_of, printed_kinds
 
 
@@ -32,15 +32,6 @@ def bed():
 def url(bed):
     with LldapServer(bed.lldap) as server:
         yield server.url
-
-
-def exported(url, *arguments, **environ):
-    given = {
-        "LLDAP_URL": url,
-        "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
-        "POD_NAMESPACE": "lldap-operator",
-    }
-    return run_cli("export", *arguments, environ=(given | environ))
 
 
 def test_it_prints_documents_and_says_the_rest_on_standard_error(url):

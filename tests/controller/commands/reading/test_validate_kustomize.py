@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
-from tests.support.manifestfiles import group, manifest, schema, secret, user, validate
+from tests.support.manifestfiles import FLUX, group, manifest, schema, secret, user, validate
 
 IDA = user("ida", passwordPolicy="Manage", passwordSecretRef={"name": "pw"}, groups=["crew"])
 FILES = {
@@ -17,22 +17,6 @@ FILES = {
     "app/kustomization.yaml": {"resources": ["people.yaml"]},
 }
 PATCH = manifest("LldapUser", "ida", {"disabled": True})
-FLUX = {"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization"}
-
-
-@pytest.fixture
-def check(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-
-    def write_and_validate(files, *flags, path="."):
-        for name, content in files.items():
-            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-            documents = content if isinstance(content, list) else [content]
-            text = content if isinstance(content, str) else yaml.safe_dump_all(documents)
-            (tmp_path / name).write_text(text)
-        return validate("", *flags, paths=[path])
-
-    return write_and_validate
 
 
 def overlay(**fields):

@@ -8,10 +8,9 @@ import pytest
 import yaml
 
 from controller.commands.migrate.bootstrapfolder import LARGEST_FILE, FolderError
-from tests.controller.commands.test_export_invite import invite, peopled
+from tests.controller.commands.migrate.served import invite, peopled
 from tests.support.bed import Bed
-from tests.support.bootstrapfolder import Bootstrap
-from tests.support.commandline import run_cli
+from tests.support.bootstrapfolder import Bootstrap, import_bootstrap
 from tests.support.directory import Directory
 from tests.support.manifestfiles import validate
 from tests.support.migration import VIRTUAL, apply_text, jpeg, printed_kinds
@@ -85,10 +84,10 @@ def test_fault_1_an_attribute_named_like_a_part_of_a_standard_name_is_carried_ov
 
 def test_fault_2_what_is_wrong_shows_in_the_exit_code_and_the_rest_is_carried_over(folder):
     folder.user("alice")
-    assert command(folder).code == 0
+    assert import_bootstrap(folder).code == 0
     folder.user("a,b")
     folder.write("user-configs/broken.json", '{"id": "bob",\n "email": S3cr3t}')
-    found = command(folder)
+    found = import_bootstrap(folder)
     assert found.code == 1
     assert printed_kinds(found) == ["LldapUser"]
     assert 'user "a,b"' in found.err
@@ -285,11 +284,11 @@ def test_files_that_bash_does_not_see_are_named_and_not_read(folder):
 def test_finding_nothing_is_no_success_unless_the_files_say_so(folder):
     folder.write("user-configs/people.csv", "id,email")
     folder.write("user-configs/empty.json", "")
-    found = command(folder)
+    found = import_bootstrap(folder)
     assert found.code == 1
     assert '"user-configs/empty.json" is empty' in found.err
     folder.write("user-configs/empty.json", "{}")
-    assert command(folder).code == 0
+    assert import_bootstrap(folder).code == 0
 
 
 def test_a_config_map_is_read_unless_there_are_json_files_beside_it(folder):
@@ -320,19 +319,16 @@ def test_a_folder_of_something_else_is_refused(folder):
         folder.run()
 
 
-def command(folder, *arguments, **environ):
-    given = {"LLDAP_VIRTUAL_GROUP_NAMESPACE": VIRTUAL, **environ}
-    return run_cli("import-bootstrap", str(folder.path), *arguments, environ=given)
-
-
 def test_folders_may_have_other_names(folder):
     folder.write("people/tom.json", '{"id": "tom", "email": "tom@example.org"}')
     folder.write("teams/crew.json", '{"name": "crew"}')
     variables = {"USER_CONFIGS_DIR": "/bootstrap/people", "GROUP_CONFIGS_DIR": "teams"}
-    assert printed_kinds(command(folder, **variables)) == ["LldapGroup", "LldapUser"]
+    assert printed_kinds(import_bootstrap(folder, **variables)) == ["LldapGroup", "LldapUser"]
     flag = f"--user-configs={folder.path / 'people'}"
-    assert printed_kinds(command(folder, flag, USER_CONFIGS_DIR="nowhere")) == ["LldapUser"]
-    wrong = command(folder, "--user-configs=nowhere")
+    assert printed_kinds(import_bootstrap(folder, flag, USER_CONFIGS_DIR="nowhere")) == [
+        "LldapUser"
+    ]
+    wrong = import_bootstrap(folder, "--user-configs=nowhere")
     assert wrong.code == 2
     assert "nowhere: there is no such folder. Correct --user-configs" in wrong.err
 
@@ -341,11 +337,11 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     folder.user()
     folder.write("package.json", '{"name": "web"}')
     monkeypatch.chdir(folder.path)
-    ran = command(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
+    ran = import_bootstrap(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
     assert (ran.code, printed_kinds(ran)) == (0, ["LldapUser"])
     assert "USER_SCHEMAS_DIR is skipped" in ran.err
     with pytest.raises(SystemExit, match="2"):
-        command(folder, "--namespace=")
+        import_bootstrap(folder, "--namespace=")
 
 
 @pytest.mark.parametrize("parts", [["user"], ["user", "group"]])
@@ -353,9 +349,9 @@ def test_a_variable_with_a_path_of_the_container_loses_nobody_silently(folder, p
     folder.user()
     folder.group("crew")
     moved = {f"{part.upper()}_CONFIGS_DIR": f"/data/bootstrap/{part}-configs" for part in parts}
-    ran = command(folder, **moved)
+    ran = import_bootstrap(folder, **moved)
     assert (ran.code, printed_kinds(ran)) == (0, ["LldapGroup", "LldapUser"])
-    ran = command(folder, **dict.fromkeys(moved, "/data/other"))
+    ran = import_bootstrap(folder, **dict.fromkeys(moved, "/data/other"))
     assert (ran.code, "LldapUser" in printed_kinds(ran)) == (1, False)
     assert "USER_CONFIGS_DIR names another one" in ran.err
     assert "none of" not in ran.err
@@ -368,7 +364,9 @@ def test_an_import_passes_validate_without_a_warning(folder, flags, home):
     folder.schema("phone")
     folder.user("tom", groups=["crew", "lldap_admin"], password="a long password", phone="1")
     folder.user("uma")
-    ran = command(folder, "-n", "people", *flags.split(), LLDAP_VIRTUAL_GROUP_NAMESPACE=home)
+    ran = import_bootstrap(
+        folder, "-n", "people", *flags.split(), LLDAP_VIRTUAL_GROUP_NAMESPACE=home
+    )
     code, said = validate(ran.out)
     assert code == 0, said
     assert "0 mistakes, 0 warnings" in said[-1]
@@ -378,11 +376,13 @@ def test_one_kind_of_entry_is_never_taken_for_another(folder):
     folder.group("crew")
     folder.schema("phone", part="group-configs")
     folder.add("group-configs", {"id": "tom", "email": "tom@example.org", "displayName": "Tom"})
-    ran = command(folder)
+    ran = import_bootstrap(folder)
     assert (ran.code, printed_kinds(ran)) == (1, ["LldapGroup"])
     assert "it describes an attribute: move it to user-schemas or group-schemas" in ran.err
     assert "it describes a user: move it to user-configs" in ran.err
-    shared = command(folder, USER_CONFIGS_DIR="group-configs", USER_SCHEMAS_DIR="group-configs")
+    shared = import_bootstrap(
+        folder, USER_CONFIGS_DIR="group-configs", USER_SCHEMAS_DIR="group-configs"
+    )
     assert (shared.code, printed_kinds(shared)) == (
         0,
         ["LldapAttributeSchema", "LldapGroup", "LldapUser"],
@@ -394,7 +394,7 @@ def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
     bed.settle()
     folder.group("Family")
     folder.user("Boss", groups=["lldap_admin", "Family"])
-    imported = command(folder, "--namespace=team-a", "--groups-in-users")
+    imported = import_bootstrap(folder, "--namespace=team-a", "--groups-in-users")
     assert invite(bed).code == 0
     apply_text(bed, imported.out)
     bed.run(5)
@@ -404,12 +404,12 @@ def test_the_invitations_of_an_export_fit_the_imported_objects(folder):
 
 
 def test_the_command_has_exit_codes_for_mistakes(folder, tmp_path):
-    assert command(folder).code == 2  # there is nothing in it
+    assert import_bootstrap(folder).code == 2  # there is nothing in it
     folder.user("alice", password=CANARY)
-    assert command(folder).code == 1
-    assert command(folder, LLDAP_VIRTUAL_GROUP_NAMESPACE="").code == 2
+    assert import_bootstrap(folder).code == 1
+    assert import_bootstrap(folder, LLDAP_VIRTUAL_GROUP_NAMESPACE="").code == 2
     (tmp_path / "file").write_text("")
-    assert command(folder, f"--output={tmp_path / 'file'}").code == 3
+    assert import_bootstrap(folder, f"--output={tmp_path / 'file'}").code == 3
 
 
 def test_links_that_lead_nowhere_are_reported(folder):
@@ -451,7 +451,7 @@ def test_users_can_name_their_groups_instead_of_memberships(folder):
     folder.user("alice", groups=["devs", "family"])
     folder.user("bob", groups=many)
     folder.user("carol", groups=["devs", "lldap_admin"])
-    found = command(folder, "--groups-in-users", "--namespace=team-a")
+    found = import_bootstrap(folder, "--groups-in-users", "--namespace=team-a")
     objects = list(yaml.safe_load_all(found.out))
     users = {
         each["metadata"]["name"]: each["spec"] for each in objects if each["kind"] == "LldapUser"

@@ -6,30 +6,13 @@ from controller.api import MARK_ATTRIBUTE
 from controller.commands.migrate import commands
 from controller.configuration.values import Adoption
 from lldap import AttributeSchema, AttributeType, Target
-from sandbox.lldap.http import LldapServer
-from tests.controller.commands.test_export_command import exported
+from tests.controller.commands.migrate.served import exported, invite, peopled
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
-from tests.support.bed import CLUSTER, Bed
-from tests.support.directory import Directory, mark
+from tests.support.bed import CLUSTER
+from tests.support.directory import mark
 from tests.support.migration import VIRTUAL, apply_text, client_of, printed_kinds
-
-
-def peopled(**rules):
-    """The operator has not run yet, so lldap lacks the owner attribute."""
-    bed = Bed(**rules)
-    directory = Directory(bed)
-    directory.make_user("boss", "lldap_admin")
-    directory.make_user("zoe")
-    directory.make_group("Family", "zoe", "boss")
-    return bed, directory
-
-
-def invite(bed, *arguments):
-    with LldapServer(bed.lldap) as server:
-        flags = ("--invite", "--namespace=team-a", "--groups-in-users", *arguments)
-        return exported(server.url, *flags, POD_NAMESPACE=VIRTUAL)
 
 
 @pytest.mark.parametrize("adoption", [Adoption.IF_UNPRIVILEGED, Adoption.NEVER])

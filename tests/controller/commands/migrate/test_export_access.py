@@ -13,7 +13,7 @@ from tests.support.household import fill_lldap
 from tests.support.manifestfiles import validate
 from tests.support.migration import apply_text, client_of, export
 
-RELEASED = Path(__file__).parents[2] / "data/export-0.4.0"
+RELEASED = Path(__file__).parents[3] / "data/export-0.4.0"
 BEN = Path("team-a/users/ben.yaml")
 GUIDE = ("--undeclared", "--access-only")
 

@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.controller.commands.test_validate_kustomize import FLUX, check  # noqa: F401 - a fixture
 from tests.support.bed import Bed
-from tests.support.manifestfiles import user
+from tests.support.manifestfiles import FLUX, user
 from tests.support.planning import apply, plan
 
 IDA = user("ida", "team-a", {"labels": {"kustomize.toolkit.fluxcd.io/name": "people"}})
@@ -42,7 +41,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_plan_and_validate_follow_the_kustomizations(check, case):  # noqa: F811
+def test_plan_and_validate_follow_the_kustomizations(check, case):
     files, code, warns = CASES[case]
     assert check(files)[1][-1] == f"1 object, 0 mistakes, {'1 warning' if warns else '0 warnings'}"
     bed = Bed()

@@ -13,8 +13,8 @@ from controller.commands.reading.arguments import Inputs
 from controller.commands.reading.files import MAX_MANIFEST_BYTES
 from controller.commands.reading.findings import Findings
 from controller.commands.reading.loading import load_objects
-from tests.controller.api.test_api_specs import json as any_value
-from tests.controller.api.test_api_specs import nearly
+from tests.controller.api.strategies import json as any_value
+from tests.controller.api.strategies import nearly
 from tests.support.manifestfiles import group, manifest, stream_of, user, validate
 
 OBJECTS = [group("devs"), user("ida", displayName="Ida Ö 😀", groups=["devs"])]

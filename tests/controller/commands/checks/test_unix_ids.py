@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests.controller.commands.test_doctor import ward  # noqa: F401 - a fixture
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.manifestfiles import group, schema, user, validate
@@ -41,7 +40,7 @@ def test_plan_counts_disabled_accounts_and_those_in_the_bin():
 
 
 @pytest.mark.slow
-def test_doctor_names_accounts_that_have_no_object_too(ward):  # noqa: F811
+def test_doctor_names_accounts_that_have_no_object_too(ward):
     directory = Directory(ward.lldap)
     directory.make_attribute("uidnumber")
     for name in "ab":

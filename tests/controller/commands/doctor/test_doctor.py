@@ -1,14 +1,11 @@
 """`lldap-operator doctor`: each thing that can be wrong is found and named, and nothing changes."""
 
-import random
 import socketserver
 import ssl
 import threading
 from argparse import Namespace
-from contextlib import ExitStack
 
 import pytest
-import yaml
 
 from controller.api import GROUP, INSTANCE_LABEL, KINDS, LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE
 from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
@@ -18,98 +15,27 @@ from controller.configuration.values import server_context
 from controller.process.clock import SystemClock
 from lldap import Session
 from lldap.serverkey import ServerKey
-from sandbox.apiserver.app import ApiServer
-from sandbox.apiserver.authorization import Authorizer, Rule, User
 from sandbox.controlplane import free_ports
 from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
 from sandbox.lldap.transport import InProcessTransport
+from tests.controller.commands.doctor.ward import ADMISSION
 from tests.informers.rawserver import RawServer
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.certificates import Authority
 from tests.support.commandline import run_cli, run_on
 from tests.support.directory import Directory
-from tests.support.envtest import ROOT
-from tests.support.live import ADMIN_PASSWORD, LiveLldap, new_lldap
+from tests.support.live import ADMIN_PASSWORD, LiveLldap
 from tests.support.planning import run_reading
-from tests.support.sandboxed import DEFINITIONS, Sandbox
+from tests.support.sandboxed import DEFINITIONS
 
 pytestmark = pytest.mark.slow
 
 MERGE = "application/merge-patch+json"
-ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 BINDINGS = f"{ADMISSION}/validatingadmissionpolicybindings"
 GROUPS = f"{DEFINITIONS}/{LLDAP_GROUP.crd_name}"
-RIGHTS = {
-    "somebody": (Rule(verbs=("get", "list"), groups=("*",), resources=("*",)),),
-    "namespaced": (
-        Rule(verbs=("get",), groups=("*",), resources=("*",)),
-        Rule(verbs=("*",), groups=("*",), resources=("*",), namespaces=("lldap-operator",)),
-    ),
-}
-
-
-class Ward:
-    """An API server and an lldap as they should be, and a way to call the doctor."""
-
-    def __init__(self, stack, folder):
-        self.folder = folder
-        self.lldap = new_lldap()
-        self.sandbox = Sandbox(
-            lambda authenticator: ApiServer(
-                SystemClock(),
-                random.Random(1),
-                authenticator=authenticator,
-                authorizer=Authorizer(RIGHTS),
-            )
-        )
-        self.sandbox.let_in("admin", "admin")
-        self.sandbox.tokens["somebody"] = User("somebody", groups=("system:authenticated",))
-        self.sandbox.tokens["namespaced"] = User("namespaced", groups=("system:authenticated",))
-        self.admin = self.sandbox.admin
-        for file in sorted((ROOT / "deploy/policies").glob("*.yaml")):
-            for document in yaml.safe_load_all(file.read_text()):
-                plural = f"{document['kind'].lower()}s".replace("policys", "policies")
-                self.admin.post(f"{ADMISSION}/{plural}", document)
-        (folder / "key").write_text("k" * 32)
-        self.environ = {
-            "LLDAP_URL": stack.enter_context(self.lldap.door()),
-            "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
-            "LLDAP_PASSWORD_HASH_KEY_FILE": str(folder / "key"),
-            "POD_NAMESPACE": "lldap-operator",
-            "LEADER_ELECT": "true",
-            "KUBECONFIG": str(folder / "kubeconfig"),
-        }
-        self._server = stack.enter_context(self.sandbox.served())
-        self.ask_as("admin")
-
-    def ask_as(self, token):
-        self._server.kubeconfig(self.folder / "kubeconfig", token=token)
-
-    def doctor(self, flags=("--verbose",), **environ):
-        """The exit code and what was said."""
-        code, said, _ = run_cli("doctor", "--timeout=0.01", *flags, environ=self.environ | environ)
-        assert self.environ["LLDAP_ADMIN_PASSWORD"] not in said
-        assert "doctor`" not in said
-        return code, said
-
-    def user(self, name, **metadata):
-        spec = {"username": name, "email": f"{name}@example.org", "passwordPolicy": "Ignore"}
-        body = {
-            "apiVersion": f"{GROUP}/v1alpha1",
-            "kind": "LldapUser",
-            "metadata": {"name": name, **metadata},
-            "spec": spec,
-        }
-        return self.admin.post(f"/apis/{GROUP}/v1alpha1/namespaces/team-a/lldapusers", body)
-
-
-@pytest.fixture
-def ward(tmp_path):
-    with ExitStack() as stack:
-        yield Ward(stack, tmp_path)
 
 
 def test_nothing_is_wrong_and_nothing_is_changed(ward):

@@ -9,10 +9,9 @@ from controller.api import API_VERSION
 from controller.commands.reading.documents import read_documents
 from controller.commands.writing.editing import edit_document
 from sandbox.lldap.http import LldapServer
-from tests.controller.commands.test_bootstrap import command
-from tests.controller.commands.test_export_command import exported
+from tests.controller.commands.migrate.served import exported
 from tests.support.bed import Bed
-from tests.support.bootstrapfolder import Bootstrap
+from tests.support.bootstrapfolder import Bootstrap, import_bootstrap
 from tests.support.migration import VIRTUAL, built_in_id, client_of, declare
 
 IDA = f"""\
@@ -146,7 +145,7 @@ def test_an_import_puts_no_password_into_an_encrypted_file(tmp_path, kind):
     text = f"kind: {kind}\nmetadata: {{name: alice-password}}\n"
     folder.user("alice", password="her password")
     folder.write(path, text)
-    assert command(folder, "--passwords", f"--output={tmp_path / 'out'}").code == 1
+    assert import_bootstrap(folder, "--passwords", f"--output={tmp_path / 'out'}").code == 1
     assert (tmp_path / path).read_text() == text
 
 
@@ -154,7 +153,7 @@ def test_a_second_import_takes_away_a_group_that_no_file_names_any_more(tmp_path
     for groups in (["devs", "ops"], ["devs"]):
         folder = Bootstrap(tmp_path)
         folder.user("alice", groups=groups)
-        command(folder, "--groups-in-users", f"--output={tmp_path / 'out'}")
+        import_bootstrap(folder, "--groups-in-users", f"--output={tmp_path / 'out'}")
         (file,) = tmp_path.rglob("alice.yaml")
         assert yaml.safe_load(file.read_text())["spec"]["groups"] == groups
 

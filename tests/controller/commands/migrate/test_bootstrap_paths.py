@@ -2,8 +2,7 @@
 
 from base64 import b64decode
 
-from tests.controller.commands.test_bootstrap import command
-from tests.support.bootstrapfolder import Bootstrap
+from tests.support.bootstrapfolder import Bootstrap, import_bootstrap
 from tests.support.commandline import run_cli
 from tests.support.migration import objects_in
 
@@ -14,7 +13,7 @@ def test_a_file_is_found_by_the_end_of_its_path_but_for_one_path_only(tmp_path):
     folder.user("a", password_file="/nowhere/secrets/portal")
     folder.user("b", password_file="/elsewhere/secrets/portal")
     folder.user("c", password_file="/nowhere/secrets/wiki")
-    found = command(folder, "--passwords")
+    found = import_bootstrap(folder, "--passwords")
     (secret,) = (each for each in objects_in(found.out) if each["kind"] == "Secret")
     assert secret["metadata"]["name"] == "a-password"
     assert b64decode(secret["data"]["password"]) == b"made-up-text"

@@ -11,7 +11,7 @@ from controller.commands.checks.objects import check_objects
 from controller.commands.reading.arguments import Inputs
 from controller.commands.reading.findings import Findings
 from controller.commands.reading.loading import load_objects
-from tests.controller.api.test_crds import ACCEPTED, REFUSED, each
+from tests.controller.api.specs import ACCEPTED, REFUSED, each
 from tests.controller.crd_samples import SPECS, changed
 from tests.support.appliers import run
 from tests.support.envtest import collection
