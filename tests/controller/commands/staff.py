@@ -1,6 +1,6 @@
 """The setup for one admin with an admin and three people, and what `doctor` says of it."""
 
-from tests.controller.commands.doctor.ward import install_policies
+from tests.controller.commands.doctor.ward import ADMISSION, install_policies
 from tests.support import planning
 from tests.support.bed import HASH_KEY_FILE
 from tests.support.commandline import run_on, settings_of
@@ -22,7 +22,6 @@ OTHERS = [group("staff"), *map(person, PEOPLE)]
 
 def staffed_bed():
     bed = one_admin_bed()
-    install_policies(bed.admin)
     for name in ("boss", *PEOPLE):
         Directory(bed).make_user(name)
     planning.apply(bed, [BOSS, *OTHERS])
@@ -32,6 +31,8 @@ def staffed_bed():
 
 def run_doctor(bed, *flags, **settings):
     """Return the exit code and the lines of `doctor`, without those of checks that passed."""
+    if not bed.admin.get(f"{ADMISSION}/validatingadmissionpolicies")["items"]:
+        install_policies(bed.admin)
     key = {"LLDAP_PASSWORD_HASH_KEY_FILE": str(HASH_KEY_FILE)}
     environ = ONE_ADMIN | settings_of(bed) | key | settings
     ran = run_on(bed, "doctor", "--timeout=0.01", *flags, environ=environ, meanwhile=lambda: None)

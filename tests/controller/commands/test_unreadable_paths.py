@@ -6,8 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from controller.commands.cli import main
-from controller.commands.table import PLUGIN
+from tests.support.commandline import run_cli
 
 
 @pytest.mark.parametrize(
@@ -20,7 +19,7 @@ from controller.commands.table import PLUGIN
         ("doctor --kubeconfig accounts/config", "accounts/config"),
     ],
 )
-def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, capsys, line, forbidden):
+def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, line, forbidden):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("LLDAP_VIRTUAL_GROUP_NAMESPACE", "lldap-operator")
     for folder in ("accounts/people", "old/user-configs"):
@@ -34,7 +33,7 @@ def test_a_command_names_the_path_and_fails(tmp_path, monkeypatch, capsys, line,
         return real_stat(path, **options)
 
     monkeypatch.setattr(os, "stat", stat)
-    assert main(line.split(), PLUGIN) != 0
-    said = "".join(capsys.readouterr())
-    assert forbidden in said
-    assert "Permission denied" in said
+    ran = run_cli(*line.split())
+    assert ran.code != 0
+    assert forbidden in ran.said
+    assert "Permission denied" in ran.said

@@ -121,8 +121,19 @@ def test_names_stay_text_in_json_and_in_a_spreadsheet(bed):
     [
         (["--user=alise"], 1, 'lldap has no user "alise"; the nearest is "alice"'),
         (["--group=Wikki"], 1, 'lldap has no group "Wikki"; the nearest is "wiki"'),
-        (["--user="], 1, 'lldap has no user ""'),
-        (["--undeclared", "--group="], 2, "--undeclared cannot be combined with --user or --group"),
+        (
+            ["--user="],
+            2,
+            (
+                "kubectl lldap access: argument --user: is empty. Give it a value; "
+                "see kubectl lldap access --help"
+            ),
+        ),
+        (
+            ["--undeclared", "--group=wiki"],
+            2,
+            "--undeclared cannot be combined with --user or --group",
+        ),
     ],
 )
 def test_a_wrong_name_lists_nothing(bed, flags, code, said):

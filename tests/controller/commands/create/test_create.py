@@ -91,7 +91,7 @@ def test_no_second_file_is_written_for_a_list_that_may_be_kept_elsewhere(admin, 
 def test_nothing_is_overwritten_or_declared_twice(admin):
     (admin.folder / "people/users/bob.yaml").rename(admin.folder / "people/users/carol.yaml")
     before = files(admin)
-    for line in ("BOB --email b@b -n apps", "carol --email c@b", "d --email Bob@example.org"):
+    for line in ("BOB --email b@b -n apps", "carol --email c@b", "d --email Bob@by-hand.example"):
         code, _, err = admin.create(f"user {line}")
         assert (code, "carol.yaml" in err) == (1, True)
     for line, blamed in {

@@ -340,8 +340,7 @@ def test_an_absent_or_empty_variable_reads_no_other_folder(folder, monkeypatch):
     ran = import_bootstrap(folder, USER_SCHEMAS_DIR="/bootstrap/user-schemas", GROUP_CONFIGS_DIR="")
     assert (ran.code, printed_kinds(ran)) == (0, ["LldapUser"])
     assert "USER_SCHEMAS_DIR is skipped" in ran.err
-    with pytest.raises(SystemExit, match="2"):
-        import_bootstrap(folder, "--namespace=")
+    assert import_bootstrap(folder, "--namespace=").code == 2
 
 
 @pytest.mark.parametrize("parts", [["user"], ["user", "group"]])

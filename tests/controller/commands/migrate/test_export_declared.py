@@ -216,12 +216,11 @@ def test_an_invitation_for_one_object_is_written_only_where_it_fits(words, code,
 
 
 @pytest.mark.parametrize("word", ["yaml", "-", "JSON"])
-def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch, capsys):
+def test_a_format_is_not_taken_for_a_new_folder(word, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     bed, _ = connected()
-    with pytest.raises(SystemExit, match="2"):
-        export(bed, "--output", word)
-    assert f"write ./{word} for a folder" in capsys.readouterr().err
+    code, _, err = export(bed, "--output", word)
+    assert (code, f"write ./{word} for a folder" in err) == (2, True)
     assert not any(tmp_path.iterdir())
     assert [export(bed, "--output", each).code for each in (f"./{word}", word)] == [0, 0]
 

@@ -108,7 +108,7 @@ def test_initial_only_is_reset_to_its_secret(admin):
         ("reset-password", {"spec": {"passwordPolicy": "Ignore"}}, "in lldap's web UI"),
         ("reset-password", {"spec": {"passwordPolicy": "Generate"}}, "delete Secret"),
         ("reset-password", {"spec": {"expiresAt": "2020-01-01"}}, "spec.expiresAt"),
-        ("reset-password", {"spec": {"email": "alice@example.org"}}, "EmailConflict"),
+        ("reset-password", {"spec": {"email": "alice@by-hand.example"}}, "EmailConflict"),
         ("reset-password", {"spec": {"passwordSecretRef": {"name": "own"}}}, "did not make"),
         ("reset-password", {"metadata": {"annotations": {DRY_RUN_ANNOTATION: "true"}}}, "dry-run"),
         ("disable", {"metadata": {"annotations": {PAUSED_ANNOTATION: "true"}}}, "paused"),
@@ -196,7 +196,7 @@ def test_disabling_in_an_outage_is_no_success_but_happens_afterwards(admin):
 
 
 def test_the_object_that_has_the_account_is_meant_and_an_instance_is_never_guessed(admin):
-    for name in ("bobb", "bob@example.org"):
+    for name in ("bobb", "bob@by-hand.example"):
         assert 'the nearest is "bob"' in admin.run(f"disable {name} --yes").err
     admin.bed.user("bob", "apps")
     admin.bed.run(3)

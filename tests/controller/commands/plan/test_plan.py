@@ -9,6 +9,7 @@ from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.faults import ConnectionLostError
 from tests.support.bed import Bed
+from tests.support.commandline import settings_of
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, membership, schema, secret, user
@@ -152,7 +153,7 @@ def test_it_says_what_it_cannot_know(bed):
         ("ida changes: the Secret is encrypted", [password("ENC[…]") | {"sops": {}}], {}),
         ("app, ida changes: you may not", [], {"answer": refusing("/secrets", 403, "Forbidden")}),
         ("app changes: you may not", [], {"answer": refusing("/secrets/", 403, "Forbidden")}),
-        ("HASH_KEY_FILE is not set", [password("her password")], {"hash_key": None}),
+        ("HASH_KEY_FILE is not set", [password("her password")], {"environ": settings_of(bed)}),
         ("does not serve them", [other], {}),
     ):
         unknown, summary = lines(bed, [MANAGED, *files], **options)

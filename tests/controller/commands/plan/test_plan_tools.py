@@ -126,8 +126,7 @@ def test_a_selector_or_a_namespace_says_what_the_files_own(bed, tmp_path):
 @pytest.mark.parametrize("flag", ["--selector", "--namespace", "--exclude", "--kustomize", "--"])
 @pytest.mark.parametrize("value", ["", " "])
 def test_an_empty_value_is_refused(bed, flag, value):
-    with pytest.raises(SystemExit, match="2"):
-        plan(bed, None, "--prune", flag, value)
+    assert plan(bed, None, "--prune", flag, value)[0] == 2
 
 
 def test_what_the_tool_would_not_prune_stays(bed):
