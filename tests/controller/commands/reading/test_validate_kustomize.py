@@ -83,7 +83,7 @@ def test_what_the_build_cannot_change_is_still_checked(check):
 
 
 def test_a_failed_build_is_a_mistake(check, monkeypatch):
-    assert "-k needs a folder" in check({}, path="-kgone")[1][0]
+    assert "-k needs a readable folder" in check({}, path="-kgone")[1][0]
     monkeypatch.setenv("PATH", "/nonexistent")
     code, lines = check(FILES, path="-kapp")
     assert (code, "needs kubectl or kustomize" in lines[0]) == (1, True)
