@@ -37,7 +37,7 @@ class Admin(Home):
         self.new_servers = None
         self.built = defaultdict(set)
         monkeypatch.chdir(self.shell.folder)
-        for module in ("api.commands", "commands.validate.arguments"):
+        for module in ("api.commands", "commands.reading.arguments"):
             noting = {name: self._noting(getattr(shlex, name)) for name in ("join", "quote")}
             monkeypatch.setattr(f"controller.{module}.shlex", SimpleNamespace(**noting))
         super().__init__(bed)
