@@ -173,8 +173,8 @@ class ControlPlane:
         between(self.folder / "etcd")
         self._run_servers()
 
-    def start_garbage_collector(self, manager: Path) -> None:
-        """Run the program kube-controller-manager with that controller alone, or run it anew.
+    def start_garbage_collector(self, manager: Path, *others: str) -> None:
+        """Run kube-controller-manager with that controller and the `others`, or run it anew.
 
         It looks for new kinds only twice a minute, so call this after installing CRDs.
         """
@@ -184,7 +184,7 @@ class ControlPlane:
         self._run(
             manager.name,
             f"--kubeconfig={self.write_kubeconfig(self.admin)}",
-            "--controllers=garbagecollector",
+            f"--controllers={','.join(('garbagecollector', *others))}",
             "--leader-elect=false",
             "--secure-port=0",
             "--kube-api-qps=500",

@@ -307,6 +307,9 @@ REPAIRS = [
         first=[cluster("delete", GROUP, "chess")], then=[CHESS]),
 
     # Releasing
+    Row("common/handler _wait_if_down release",
+        [TENANT, LLDAP_IS_DOWN, cluster("delete_namespace", "team-b")], event("LldapUnavailable"),
+        "lldap ran in it", shows("team-b/tom released"), code=1),
     Row("doctor/owners check_invitations release",
         [web_ui("set_mark", "erin", "invite default people/erin"),
          web_ui("set_group_mark", "club", "invite default team-b/club")], doctor,

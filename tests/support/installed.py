@@ -5,6 +5,7 @@ import copy
 import functools
 import os
 import random
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -117,6 +118,15 @@ class InstalledPlane(ControlPlane):
             wait_until(lambda: not admin.call("GET", path).ok, "garbage is collected", 90)
             wrong = manifest(LLDAP_USER, key, PROBE, labels={INSTANCE_LABEL: "No_instance"})
             wait_until(lambda: not admin.create(LLDAP_USER, wrong, dryRun="All").ok, "policies")
+
+    @contextmanager
+    def namespace_controller(self):
+        """Let the real controller empty and end the deleted namespaces during the block."""
+        self.start_garbage_collector(self._manager, "namespace")
+        try:
+            yield
+        finally:
+            self.install_definitions()
 
     def grant(self, role):
         """Bind a Role or ClusterRole to the operator; return when it counts."""

@@ -10,11 +10,13 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from controller.api import Kind
+from controller.api.commands import command_line
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
 from controller.dispatch.errors import closes_gate, explain_probe
 from controller.dispatch.uninstall import UninstallGuard
-from controller.harness import Outcome, ReasonedError, Resource
+from controller.harness import UNTIL_WOKEN, Outcome, ReasonedError, Resource, fail
+from controller.kubernetes.resource import instance_of
 from controller.reconcilers.common.backoff import report_back_off
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
@@ -119,9 +121,11 @@ class FinalizingHandler:
             self._require_cache(resource)
             self.deletion.finalize(resource)
         except (LldapError, CredentialsError, ReasonedError) as error:
-            waits = isinstance(error, ReasonedError) and error.reason is Reason.DELETING
+            if isinstance(error, ReasonedError) and error.reason is Reason.DELETING:
+                raise
             # A read before the failure may have shown that access has to change after all.
-            if waits or self.deletion.deletion_effect(resource) is Effect.ACCESS:
+            if self.deletion.deletion_effect(resource) is Effect.ACCESS:
+                self._wait_if_down(resource, error)
                 raise
             self._skip_bookkeeping(resource, error)
             self.deletion.warn_of_remaining_access(resource)
@@ -155,6 +159,17 @@ class FinalizingHandler:
     def _require_cache(self, resource: Resource) -> None:
         if not self.directory.mirror.loaded:
             self.directory.gate.check((resource.kind, resource.key))
+
+    def _wait_if_down(self, resource: Resource, error: Exception) -> None:
+        """Raise if lldap is down, and name the way out: lldap may be waiting for this object."""
+        gate, why = self.directory.gate, explain_probe(error)
+        if closes_gate(error):
+            gate.close(why)
+        if why.reason is Reason.LLDAP_UNAVAILABLE and gate.wait((resource.kind, resource.key)):
+            words = "--namespace", resource.namespace
+            release = command_line("release", *words, instance=instance_of(resource.raw))
+            advice = f"If this namespace is Terminating and lldap ran in it, run {release}"
+            raise fail(why.reason, f"{why.message}. {advice}", after=UNTIL_WOKEN) from error
 
     def _skip_bookkeeping(self, resource: Resource, error: Exception) -> None:
         why = explain_probe(error)

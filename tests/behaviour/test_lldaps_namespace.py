@@ -1,0 +1,48 @@
+"""lldap stops when its namespace is deleted, and cannot start until that namespace is gone."""
+
+from contextlib import nullcontext
+
+import pytest
+
+from sandbox.lldap.faults import refuse
+from tests.behaviour.looks import VIRTUAL
+from tests.support.directory import Directory
+from tests.support.realbed import RealBed
+
+GUARD = {"mass_deletion_threshold": 3, "deletion_delay_seconds": 300, "recycle_bin_seconds": 9000}
+READERS = "lldap_strict_readonly"
+
+
+@pytest.fixture
+def bed(bed, request):
+    is_real = isinstance(bed, RealBed)
+    plane = request.getfixturevalue("installed_plane") if is_real else None
+    with plane.namespace_controller() if plane else nullcontext():
+        bed.start(rules=GUARD)
+        bed.settle()
+        yield bed
+
+
+def namespaces(bed):
+    return {each["metadata"]["name"] for each in bed.admin.get("/api/v1/namespaces")["items"]}
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["", "after a restart"])
+def test_the_namespace_does_not_wait_for_retained_accounts_of_applications(bed, restarts):
+    allowed = {"spec": {"allowedNamespaces": ["team-a"]}}
+    bed.merge("LldapGroup", "default--lldap-strict-readonly", allowed, VIRTUAL)
+    spec = {"deletionPolicy": "Retain", "groups": [READERS]}
+    bed.user("authelia", passwordPolicy="Generate", **spec)
+    bed.secret("wiki", "the wiki's password")
+    bed.user("wiki", passwordPolicy="Manage", passwordSecretRef={"name": "wiki"}, **spec)
+    bed.until(lambda: Directory(bed).members(READERS) == {"authelia", "wiki"})
+    bed.run(3)
+    bed.lldap.hooks.append(refuse)
+    if restarts:
+        bed.start(rules=GUARD)
+    bed.admin.delete("/api/v1/namespaces/team-a")
+    bed.until(lambda: "team-a" not in namespaces(bed))
+    bed.lldap.hooks.clear()
+    bed.until(lambda: bed.operator.gate.is_open)
+    bed.settle()
+    assert Directory(bed).members(READERS) == {"authelia", "wiki"}
