@@ -30,7 +30,7 @@ from controller.ownership.returning import (
     is_other_person,
     namesake_error,
     other_person_error,
-    pin_advice,
+    rebuild_advice,
 )
 from controller.ownership.transfer import Transfers, how_to_move
 
@@ -180,7 +180,7 @@ class AdoptionRules:
         advice = "Delete one of the two objects"
         if foreign and mark.instance == self._rules.instance:
             advice = (
-                f"{pin_advice(mark)}. If that cluster still runs, delete one of the two objects"
+                f"{rebuild_advice(mark)}. If that cluster still runs, delete one of the two objects"
             )
         owner = self._ownership.owner(entry)
         if owner is not None and owner.deleting:

@@ -7,6 +7,7 @@ tells a person who returns from a new one with the same username.
 from collections.abc import Sequence
 
 from controller.api import LLDAP_USER, Kind
+from controller.api.commands import command_line
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
@@ -86,12 +87,10 @@ def namesake_error(resource: Resource, user: Entry) -> ReasonedError:
     )
 
 
-def pin_advice(mark: Mark) -> str:
-    """Say how a rebuilt cluster gets what its predecessor owned."""
-    return (
-        f"If this cluster replaces that one, set LLDAP_CLUSTER_ID={mark.cluster} (in Helm: "
-        "clusterId), and keep that setting"
-    )
+def rebuild_advice(mark: Mark) -> str:
+    """Name `doctor`, because one entry does not show which id a rebuilt cluster has to take."""
+    doctor = command_line("doctor", instance=mark.instance)
+    return f"If this cluster replaces that one, {doctor} says what to set"
 
 
 def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
@@ -112,7 +111,7 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
             words = f"{describe_stay(entry, state)}: {resource.key} changes nothing"
             is_freed = not isinstance(entry, User) and not state.is_locked_out
             after = NAME_FREED_SECONDS if is_freed else None
-            return fail(Reason.CONFLICT, f"{words}. {pin_advice(mark)}. {keep}", after=after)
+            return fail(Reason.CONFLICT, f"{words}. {rebuild_advice(mark)}. {keep}", after=after)
         there = " there"
     where, after = describe_stay(entry, state), None
     other = f"For a new person, choose another username, or delete it for good{there}: "

@@ -374,6 +374,11 @@ READS = [
         "not in the recycle bin", shows("recycle bin: user bob"), code=1),
     Row("people/accounts advise_without_object doctor", [rebuild(cluster="second")],
         output("disable bob"), "owns it", shows("LLDAP_CLUSTER_ID=cluster-1"), code=1),
+    Row("ownership/returning rebuild_advice doctor", [rebuild(cluster="second"), apply], status(),
+        "replaces that one", shows("LLDAP_CLUSTER_ID=cluster-1"), code=1),
+    Row("ownership/returning rebuild_advice doctor",
+        [rebuild(cluster="interim"), apply, FAY, restart(cluster="cluster-1")], status("fay"),
+        "cluster interim", shows("LLDAP_DEAD_CLUSTERS=interim"), code=1),
 
     Row("dispatch/errors _unreachable doctor", [LLDAP_IS_DOWN, FAY, wait(100)], status("fay"),
         "Check that lldap runs", NAMES_OUTAGE, code=1),

@@ -205,12 +205,12 @@ def test_the_oldest_note_makes_room_and_all_fit_into_mariadb():
 # --- the cluster's id ----------------------------------------------------------------------------
 
 
-def test_the_conflict_names_the_id_and_taking_it_leaves_no_restriction(bed):
+def test_the_conflict_names_doctor_and_taking_the_old_id_leaves_no_restriction(bed):
     retain(bed)
     rebuild_cluster(bed, cluster="interim")
     apply(bed, groups=["lldap_admin"])
     assert groups_of(bed, "bob") == set()
-    assert f"set LLDAP_CLUSTER_ID={CLUSTER} " in bed.message("LldapGroup", "staff")
+    assert "`kubectl lldap doctor` says what to set" in bed.message("LldapGroup", "staff")
     ids = {"cluster": CLUSTER, "dead_clusters": frozenset({"interim"})}
     bed.start(rules=asdict(bed.operator.rules) | ids)
     wait(bed)

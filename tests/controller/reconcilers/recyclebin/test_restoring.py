@@ -299,7 +299,8 @@ def test_a_second_cluster_says_whose_entry_it_is(bed):
     assert (code, Directory(bed).has_user("dana")) == (1, True)
     for words in (said, other.message(USER, "dana")):
         assert "(cluster cluster-1) until 2030-" in words
-        assert "set LLDAP_CLUSTER_ID=cluster-1" in words
+    assert "set LLDAP_CLUSTER_ID=cluster-1" in said
+    assert "`kubectl lldap doctor` says what to set" in other.message(USER, "dana")
 
 
 def test_the_advice_for_another_namespace_keeps_the_account(bed):
