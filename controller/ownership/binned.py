@@ -112,6 +112,11 @@ class Binned:
     lost_groups: frozenset[str] = frozenset()
     """status.lostGroups of the deleted object."""
 
+    @property
+    def had_expired(self) -> bool:
+        """Whether spec.expiresAt, and not the deletion, ends the account's access."""
+        return self.expires_at is not None and self.expires_at <= self.lock_out_at
+
     def values(self) -> tuple[str, ...]:
         """Return the values of the attribute. The last ones are left out if they do not fit."""
         words = {

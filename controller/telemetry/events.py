@@ -82,8 +82,8 @@ class EventReason(enum.StrEnum):
     DELETION_POSTPONED = (
         "DeletionPostponed",
         (
-            "An entry of the recycle bin was found after its time, for example in a restored "
-            "database. It got a new period."
+            "An entry of the recycle bin got a new period: it was found after its time, it is "
+            "part of a held deletion, or an object waits for it."
         ),
         "Warning",
     )

@@ -36,8 +36,8 @@ class BinFacts:
     gives_access: bool = True
     has_leftovers: bool = False
     has_claimant: bool = False
-    was_overdue: bool = False
-    """This process has only seen the entry after its period was over."""
+    why_postponed: str = ""
+    """Why the entry is not deleted at the end of its period, if there is a reason."""
 
 
 def decide_bin(facts: BinFacts) -> Action:
@@ -53,6 +53,6 @@ def decide_bin(facts: BinFacts) -> Action:
         (facts.seconds_left > 0, Action.WAIT),
         (facts.has_claimant, Action.WAIT_FOR_CLAIMANT),
         (not facts.is_past_delay, end_access),
-        (facts.was_overdue, Action.POSTPONE),
+        (bool(facts.why_postponed), Action.POSTPONE),
     )
     return next((action for applies, action in rules if applies), Action.DELETE)

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from itertools import islice
 
 from controller.configuration.rules import Rules
-from controller.ownership.binned import binned
+from controller.ownership.binned import Binned, binned
 from controller.ownership.entries import Entry
 from controller.ownership.formerowner import retained_at
 
@@ -34,6 +34,16 @@ def is_among_many(rules: Rules, entries: Iterable[Entry], moment: datetime.datet
     return any(
         max(last, moment) - min(first, moment) < _delay(rules)
         for first, last in zip(times, times[threshold - 1 :], strict=False)
+    )
+
+
+def is_kept_by_hold(rules: Rules, state: Binned, others: Iterable[Binned]) -> bool:
+    """Tell whether the entry was deleted with one that is held, and no admin has confirmed it.
+
+    An account that expires during its hold is recorded as confirmed, although nobody decided that.
+    """
+    return (not state.is_confirmed or state.had_expired) and any(
+        each.held and abs(each.deleted_at - state.deleted_at) < _delay(rules) for each in others
     )
 
 

@@ -143,6 +143,10 @@ class RecycleBin:
             is_overdue = seen.was_overdue
         self._seen[_key(entry)] = _Seen(entry.uuid, state, is_overdue)
 
+    def states(self) -> list[Binned]:
+        """List the last seen state of each entry. That is far cheaper than `entries`."""
+        return [each.state for each in list(self._seen.values())]
+
     def holds(self, entry: Entry) -> bool:
         """Tell whether the entry was seen in the bin, and no restore has begun since."""
         return _key(entry) in self._seen
@@ -161,7 +165,7 @@ class RecycleBin:
         self.directory.reread(entry)
         return written
 
-    def postpone(self, entry: Entry, state: Binned) -> None:
+    def postpone(self, entry: Entry, state: Binned, why: str) -> None:
         """Give the entry a new period, as long as its first one if the bin is switched off."""
         seconds = self.rules.recycle_bin_seconds
         seconds = seconds or (state.delete_at - state.deleted_at).total_seconds()
@@ -170,10 +174,8 @@ class RecycleBin:
         self.events.warning(
             deleted_object(entry, state),
             EventReason.DELETION_POSTPONED,
-            f"{describe_stay(entry, later)}. It was found after its former time, "
-            f"{format_time(state.delete_at)}: lldap's database was restored, or the operator was "
-            "not running. To keep it, apply its object again. To delete it now, run "
-            f"{purge_command(entry, state)}",
+            f"{describe_stay(entry, later)}. {why}. To keep it, apply its object again. To "
+            f"delete it now, run {purge_command(entry, state)}",
         )
 
     # --- the guard against mass deletion -------------------------------------------------------

@@ -19,6 +19,7 @@ from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result, fail
 from controller.harness.outcome import AT_ONCE
 from controller.kubernetes.cache import Cache
+from controller.kubernetes.resource import reserves_name
 from controller.ownership.binned import (
     Binned,
     binned,
@@ -39,6 +40,7 @@ from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.recyclebin.claimants import Claimants
 from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
 from controller.reconcilers.recyclebin.lockout import BinLockOut
+from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import LONGEST_TIMER_SECONDS, PRIORITY_CHANGED, Queues
@@ -111,6 +113,7 @@ class BinSweeper:
         """Read the facts from the caches."""
         due = state.delete_at if state.is_locked_out else state.lock_out_at
         seconds = (due - self.bin.clock.now()).total_seconds()
+        is_over = state.is_locked_out and seconds <= 0
         has_secret = bool(state.secret) and self.generated.may_exist(deleted_object(entry, state))
         return BinFacts(
             is_group=isinstance(entry, Group),
@@ -123,7 +126,21 @@ class BinSweeper:
             has_leftovers=has_secret or bool(state.attributes_to_delete),
             has_claimant=seconds <= 0
             and self.claimants.has_cached(entry, state, for_deletion=state.is_locked_out),
-            was_overdue=self.bin.was_overdue(entry),
+            why_postponed=self._why_postponed(entry, state) if is_over else "",
+        )
+
+    def _why_postponed(self, entry: Entry, state: Binned) -> str:
+        """A group has given up its name by now, so other namespaces wait only for accounts."""
+        waiting = self.cache.rivals(LLDAP_USER, entry.id) if isinstance(entry, User) else ()
+        if first := next(filter(reserves_name, waiting), None):
+            return f"{first.kind} {first.key} waits for it"
+        if is_kept_by_hold(self.rules, state, self.bin.states()):
+            return "It is part of a deletion that is held"
+        if not self.bin.was_overdue(entry):
+            return ""
+        return (
+            f"It was found after its former time, {format_time(state.delete_at)}: lldap's database "
+            "was restored, or the operator was not running"
         )
 
     def _wait_for_turn(self, entry: Entry, state: Binned, facts: BinFacts) -> Result | None:
@@ -165,7 +182,7 @@ class BinSweeper:
             case Action.CLEAN_UP:
                 return self._clean_up(entry, state, facts)
             case Action.POSTPONE:
-                self.bin.postpone(entry, state)
+                self.bin.postpone(entry, state, facts.why_postponed)
             case Action.DELETE:
                 self._delete(entry, state)
                 return self._forget(kind_of(entry), entry.id)

@@ -51,8 +51,10 @@ STEPS = {
         (BinFacts(seconds_left=9, **LOCKED), Action.WAIT),
     "and is deleted after it":
         (BinFacts(**LOCKED), Action.DELETE),
-    "unless the period passed unseen":
-        (BinFacts(was_overdue=True, **LOCKED), Action.POSTPONE),
+    "unless something postpones that":
+        (BinFacts(why_postponed="a hold", **LOCKED), Action.POSTPONE),
+    "which does not postpone the lock-out":
+        (BinFacts(why_postponed="a hold"), Action.LOCK_OUT),
 }
 # fmt: on
 

@@ -108,6 +108,46 @@ def test_disabled_and_expires_at_are_never_held(bed):
     assert can_log_in(bed) == held(bed) == {"cem", "dan"}
 
 
+@pytest.mark.parametrize("is_reverted", [True, False], ids=["reverted", "confirmed"])
+def test_disabled_and_expired_accounts_stay_in_lldap_as_long_as_the_hold(bed, is_reverted):
+    declare(bed, "ann", disabled=True)
+    declare(bed, "ben", expiresAt=format_time(bed.clock.now() + datetime.timedelta(hours=1)))
+    uuid = Directory(bed).uuid("ann")
+    delete(bed, *PEOPLE)
+    wait(bed, DAY)
+    restart(bed)
+    wait(bed, 16 * DAY)
+    assert (in_bin(bed).keys(), can_log_in(bed)) == (set(PEOPLE), {"cem", "dan"})
+    assert "part of a deletion that is held" in warnings(bed, "DeletionPostponed")[0]
+    assert command(bed, "purge", "--user", "ben")[0] == 0
+    if is_reverted:
+        declare(bed, "ann")
+        wait(bed)
+        assert (bed.ready(USER, "ann")[1], Directory(bed).uuid("ann")) == ("Disabled", uuid)
+    else:
+        confirm(bed, "cem", "dan")
+        wait(bed, 9 * DAY)
+        assert in_bin(bed) == {}
+
+
+@pytest.mark.parametrize("is_purged", [True, False], ids=["purged", "no longer waited for"])
+def test_an_account_is_locked_out_but_stays_while_another_namespace_waits_for_it(bed, is_purged):
+    uuid = Directory(bed).uuid("ann")
+    declare(bed, "ann", namespace="apps", groups=[])
+    delete(bed, "ann")
+    wait(bed, PAST_THE_DELAY)
+    assert "ann" not in can_log_in(bed)
+    wait(bed, 16 * DAY)
+    assert Directory(bed).uuid("ann") == uuid
+    assert "LldapUser apps/ann waits for it" in warnings(bed, "DeletionPostponed")[0]
+    if is_purged:
+        assert command(bed, "purge", "--user", "ann")[0] == 0
+    else:
+        bed.delete(USER, "ann", "apps")
+    wait(bed, 8 * DAY)
+    assert (in_bin(bed), Directory(bed).has_user("ann")) == ({}, is_purged)
+
+
 @pytest.mark.parametrize("is_down", [False, True], ids=["", "while lldap is down"])
 def test_one_account_among_retained_ones_is_held(bed, is_down):
     for name in PEOPLE[1:]:
