@@ -188,7 +188,8 @@ class AdoptionRules:
         if owner is not None and not self._transfers.may_inherit(owner, resource):
             advice = f"To move it here, {how_to_move(resource)} on that object, then delete it"
             if self._ownership.deletion_policy(owner, entry) is DeletionPolicy.DELETE:
-                advice += "; without that it is deleted in lldap"
+                lost = "members" if kind_of(entry) is LLDAP_GROUP else "password"
+                advice += f"; without that it is deleted in lldap, and loses its {lost}"
             if kind_of(entry) is LLDAP_GROUP:
                 advice += f". To share it, add {resource.namespace} to its spec.allowedNamespaces"
         return fail(

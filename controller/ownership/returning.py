@@ -19,10 +19,12 @@ from controller.ownership.binned import (
     binned_groups,
     describe_delay,
     describe_stay,
+    format_time,
     purge_command,
 )
 from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
 from controller.ownership.formerowner import former_emails, former_owner, is_retained
+from controller.ownership.losses import describe_loss
 from controller.ownership.mark import Mark
 from lldap import Mirror, User
 from lldap.names import email_key
@@ -121,6 +123,9 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
         other = "For a new group, wait"
     elif not isinstance(entry, User):
         other = "For a new group, rename that one in lldap"
+    elif state.is_of(rules) and not (state.is_locked_out or state.held):
+        loss = describe_loss(entry, 0, f"at {format_time(state.lock_out_at)}")
+        where = f"user {entry.id} is in the recycle bin of namespace {mark.namespace}, and {loss}"
     words = f"{where}: {resource.key} changes nothing. {keep}. {other}"
     return fail(Reason.CONFLICT, words, after=after)
 

@@ -30,14 +30,15 @@ def how_to_move(successor: Resource) -> str:
     return f"set the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
 
 
-def refuse_while_suspended(words: str, heirs: Iterable[Resource]) -> None:
+def refuse_while_suspended(words: str, heirs: Iterable[Resource], loss: str = "") -> None:
     """Raise ReasonedError Deleting if an object that would take over is paused or in dry-run."""
     for heir in filter(is_suspended, heirs):
         state = "paused" if is_paused(heir) else "in dry-run"
         raise fail(
             Reason.DELETING,
             f"{words} is kept for {heir.kind} {heir.key}, which is {state}. Remove that annotation "
-            "to hand it over, or delete that object to let this deletion go on",
+            "to hand it over, or delete that object to let this deletion go on"
+            + (loss and f": {loss}"),
             after=SUSPENDED_SECONDS,
         )
 

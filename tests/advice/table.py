@@ -378,7 +378,7 @@ READS = [
         "replaces that one", shows("LLDAP_CLUSTER_ID=cluster-1"), code=1),
     Row("ownership/returning rebuild_advice doctor",
         [rebuild(cluster="interim"), apply, FAY, restart(cluster="cluster-1")], status("fay"),
-        "cluster interim", shows("LLDAP_DEAD_CLUSTERS=interim"), code=1),
+        "cluster interim", shows("ID=interim and LLDAP_DEAD_CLUSTERS=cluster-1"), code=1),
 
     Row("dispatch/errors _unreachable doctor", [LLDAP_IS_DOWN, FAY, wait(100)], status("fay"),
         "Check that lldap runs", NAMES_OUTAGE, code=1),

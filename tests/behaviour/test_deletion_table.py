@@ -95,7 +95,8 @@ def test_pause_and_dry_run_only_hold_the_deletion_back(bed, passwords, cascade, 
     assert_all_stays(bed, passwords)
     assert set(bed.names("LldapUser", "team-a")) == set(ROWS)
     if annotation == "dry-run":
-        assert "would do: delete user created;" in bed.message("LldapUser", "created")
+        would = "would do: delete user created (its password is destroyed at once);"
+        assert would in bed.message("LldapUser", "created")
         assert "would do: take retained out of dropped;" in bed.message("LldapUser", "retained")
         assert "leave user adopted in lldap;" in bed.message("LldapUser", "adopted")
     for name in ROWS:

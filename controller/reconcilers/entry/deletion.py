@@ -88,7 +88,12 @@ class EntryDeletion:
         entry = self.entry_of(resource)
         if entry is None:
             return None
-        return decide_deletion(self._facts(resource, entry, is_owned=True))
+        deletion = decide_deletion(self._facts(resource, entry, is_owned=True))
+        if deletion.action not in {Action.DELETE, Action.RECYCLE} or deletion.waits_for:
+            return deletion
+        delay = self.rules.deletion_delay_seconds
+        loss = self.bin.describe_loss(entry, f"after {delay:g} s" if delay else "at once")
+        return replace(deletion, words=f"{deletion.words} ({loss})")
 
     def release(self, resource: Resource) -> None:
         """Hand the entry over or take its owner attribute off, and change nothing else."""
@@ -155,16 +160,17 @@ class EntryDeletion:
     def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
         """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
         delay, words = self.rules.deletion_delay_seconds, describe_entry(entry)
-        refuse_while_suspended(words, self.transfers.heirs(resource, entry))
+        loss = self.bin.describe_loss(entry, "then")
+        refuse_while_suspended(words, self.transfers.heirs(resource, entry), loss)
         since = resource.metadata.get("deletionTimestamp")
         left = delay and delay - seconds_since(since, lambda: self.declarations().now)
         if left > 0:
             raise fail(
                 Reason.DELETING,
                 f"{words} is deleted in lldap {delay:g} s after {since}, by "
-                "LLDAP_DELETION_DELAY_SECONDS. To keep it, set deletionPolicy: Retain, or create "
-                "an object with another metadata.name for it. Applying this object again does "
-                "not stop the deletion",
+                f"LLDAP_DELETION_DELAY_SECONDS: {loss}. To keep it, set deletionPolicy: Retain, or "
+                "create an object with another metadata.name for it. Applying this object again "
+                "does not stop the deletion",
                 after=left,
             )
         if delay:
@@ -172,7 +178,7 @@ class EntryDeletion:
             reread(self.kube, resource)
             if resource.resource_version != cached:
                 raise StaleObject  # the informer lags, and may lack a successor too
-        self.rate_limiter.pass_or_wait(resource, words)
+        self.rate_limiter.pass_or_wait(resource, words, loss)
         if key := self.live_successors.find(
             resource, entry, self.ownership.owns_group, overdue_seconds=-left
         ):
@@ -236,7 +242,8 @@ class EntryDeletion:
             )
 
     def _recycle(self, resource: Resource, entry: Entry) -> None:
-        refuse_while_suspended(describe_entry(entry), self.transfers.heirs(resource, entry))
+        loss = self.bin.describe_loss(entry, "after the deletion delay")
+        refuse_while_suspended(describe_entry(entry), self.transfers.heirs(resource, entry), loss)
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         mark = self.ownership.new_mark(resource, origin)
         successor = self.live_successors.named_key(resource)

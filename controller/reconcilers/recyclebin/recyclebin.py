@@ -36,6 +36,7 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import is_retained
+from controller.ownership.losses import count_members, describe_loss
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.returning import real_addresses
@@ -90,14 +91,19 @@ class RecycleBin:
         )
         self.write(entry, state)
         self.enqueue(entry)
+        loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}")
         self.events.normal(
             resource,
             EventReason.RECYCLED,
-            f"{describe_binned(entry, state)} was moved to the recycle bin: it is "
-            f"{'disabled' if isinstance(entry, User) else 'renamed and emptied'} at "
-            f"{format_time(state.lock_out_at)} and deleted at {format_time(state.delete_at)}. To "
-            "get it back until then, apply the object again",
+            f"{describe_binned(entry, state)} was moved to the recycle bin: {loss}, and it is "
+            f"deleted for good at {format_time(state.delete_at)}. To get it back until then, "
+            "apply the object again",
         )
+
+    def describe_loss(self, entry: Entry, when: str) -> str:
+        """Say what the entry's deletion destroys, as the cache shows the entry now."""
+        entry = self.directory.latest(entry) if isinstance(entry, User) else entry
+        return describe_loss(entry, count_members(self.directory.mirror, entry), when)
 
     def entries(self) -> list[Entry]:
         """List what the cache shows in this operator's bin, and what has to be put back there."""
@@ -218,7 +224,8 @@ class RecycleBin:
             f"{describe_binned(entry, state)} "
             f"{'can still log in' if isinstance(entry, User) else 'keeps its members'}: the "
             "deletion of many objects at once, or of the last admin, is held. To undo it, apply "
-            f"the objects again. To see how to confirm it, run {deletions_command(state)}",
+            f"the objects again. Otherwise {self.describe_loss(entry, 'when you confirm')}: see "
+            + deletions_command(state),
         )
 
     def count_held(self) -> int:

@@ -15,7 +15,7 @@ PAUSED = {"annotations": {PAUSED_ANNOTATION: "true"}}
         ({}, "club", "hand user alice over to team-a/alice2", {"HandedOver"}),
         ({}, "lldap_admin", "leave user alice in lldap", {"LeftAlone"}),
         (PAUSED, "club", "wait while LldapUser team-a/alice2 is paused or in dry-run", set()),
-        (None, "club", "delete user alice", {"Deleted"}),
+        (None, "club", "delete user alice (its password is destroyed at once)", {"Deleted"}),
     ],
 )
 def test_the_dry_run_and_the_deletion_agree(heir, group, words, events):
