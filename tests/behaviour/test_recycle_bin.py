@@ -108,7 +108,7 @@ def test_a_generated_secret_goes_with_its_password(bed, directory, restored):
         assert (bed.login("wiki", old), bed.login("wiki", password_in(bed, "wiki"))) == (401, 200)
 
 
-def test_another_namespace_waits_for_a_group_name_and_longer_for_a_username(bed, directory):
+def test_another_namespace_gets_a_group_name_and_keeps_an_account_from_expiring(bed, directory):
     uuids = directory.uuid("dana"), directory.group_uuid("staff")
     remove(bed, "LldapUser", "dana")
     remove(bed, "LldapGroup", "staff")
@@ -118,13 +118,13 @@ def test_another_namespace_waits_for_a_group_name_and_longer_for_a_username(bed,
         bed.until(lambda k=kind, n=name: bed.ready(k, n, "team-b") == ("False", "Conflict"))
         said = bed.message(kind, name, "team-b")
         assert f"{name} is in the recycle bin of namespace team-a" in said
-        assert ") until 20" in said
+        assert ("destroyed at 20" if kind == "LldapUser" else ") until 20") in said
     pass_the_delay(bed)
     becomes(bed, "LldapGroup", "staff", namespace="team-b")
     assert bed.ready("LldapUser", "dana", "team-b") == ("False", "Conflict")
     bed.run(BIN, step=BIN / 2)
-    becomes(bed, "LldapUser", "dana", namespace="team-b")
-    assert directory.uuid("dana") != uuids[0]
+    assert bed.ready("LldapUser", "dana", "team-b") == ("False", "Conflict")
+    assert directory.uuid("dana") == uuids[0]
     assert directory.group_uuid("staff") != uuids[1]
     assert directory.members("staff") == set()
 

@@ -32,6 +32,8 @@ def against_sweeping(stores, now, kind, row, operation):
         is_news = "locked-out" not in words or due == "delete-at"
         if is_news and not annotated(obj, "dry-run") and _may_restore({**obj, "kind": kind}, row):
             yield f"{key_of(obj)} has come to restore it"
+        elif operation == "deleteUser" and not annotated(obj, "dry-run") and _names(obj, kind, row):
+            yield f"{key_of(obj)} waits for it"
 
 
 def against_erasing(stores, row, sent):
@@ -66,8 +68,9 @@ def against_restoring(stores, obj, row, write):
 def _may_restore(obj, row):
     words = bin_words(row)
     is_beside = obj["metadata"]["namespace"] == mark(row).namespace
-    return (
-        obj["spec"].get(_FIELDS.get(obj["kind"]), "").lower() == words["name"].lower()
-        and (is_beside or key_of(obj) == words.get("successor"))
-        and not deleting(obj)
-    )
+    return _names(obj, obj["kind"], row) and (is_beside or key_of(obj) == words.get("successor"))
+
+
+def _names(obj, kind, row):
+    name = obj["spec"].get(_FIELDS.get(kind), "")
+    return name.lower() == bin_words(row)["name"].lower() and not deleting(obj)
