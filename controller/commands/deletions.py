@@ -8,6 +8,7 @@ from controller.access.lockout import seems_locked_out
 from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.commands.checks.marks import describe_coming_loss
 from controller.commands.cluster.connections import admins_of
 from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
@@ -17,7 +18,7 @@ from controller.configuration.config import CredentialsError
 from controller.configuration.rules import Rules
 from controller.dispatch.errors import explain_probe
 from controller.kubernetes.client import Kube
-from controller.ownership.binned import Binned, binned, describe_binned, format_time
+from controller.ownership.binned import Binned, binned, binned_entries, describe_binned, format_time
 from controller.ownership.entries import Entry, admin_group_key, name_of
 from controller.ownership.formerowner import noted_owner
 from controller.reconcilers.recyclebin.massdeletion import deleted_near
@@ -67,6 +68,10 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
         _confirm(servers, held)
     else:
         _list(held, directory, rules.instance)
+    for entry, state in binned_entries(entries, rules):
+        if not (state.held or state.is_locked_out):
+            loss = describe_coming_loss(entry, state)
+            complain(printable(f"{describe_binned(entry, state)} is not held: {loss}."))
     if retained:
         disable = folder_command("disable", name_or_placeholder(retained), instance=rules.instance)
         complain(
@@ -120,6 +125,7 @@ def _list(held: Sequence[Held], directory: Directory, instance: str) -> None:
     for entry, state in held:
         words = "can still log in" if isinstance(entry, User) else "keeps its members"
         words += ", as an admin" if entry.id in admins else ""
+        words += f"; {describe_coming_loss(entry, state)}"
         rows.append(
             (_full_name((entry, state)), state.mark.key, format_time(state.deleted_at), words)
         )

@@ -38,6 +38,9 @@ from lldap.names import group_key
 from lldap.passwords import Passwords
 
 FAILED = 1
+_BEFORE_REUSE = (
+    "Clear the username, address and uidnumber in each application before you reuse them."
+)
 Say = Callable[[str], None]
 
 
@@ -112,6 +115,8 @@ class Purge:
             for each in leftover_attributes(entry, state)
         ]
         done.append(not state.secret or self._delete_secret(state, dry_run=dry_run))
+        if isinstance(entry, User):
+            self._complain(_BEFORE_REUSE)
         return 0 if all(done) else FAILED
 
     def _find_user(self, name: str) -> Entry | None:

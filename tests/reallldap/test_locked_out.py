@@ -24,7 +24,8 @@ pytestmark = [
     pytest.mark.timeout(300),
 ]
 
-PRINT, NEW_KEY, RESCUE, PATCH = (each.text for each in blocks(DOCS / "run/locked-out.md"))
+PRINT, NEW_KEY, RESCUE = (each.text for each in blocks(DOCS / "run/locked-out.md"))
+(PATCH,) = (e.text for e in blocks(DOCS / "run/settings.md") if "patch secret" in e.text)
 USER, OPERATORS, MINE = "LldapUser", "the operator's password", "my new password"
 LLDAP_ADMIN = 1
 

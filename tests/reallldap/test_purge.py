@@ -1,5 +1,6 @@
 """`doctor` and `purge` as processes, for a recycle bin in each real lldap."""
 
+import re
 import subprocess
 import sys
 
@@ -44,8 +45,8 @@ def test_doctor_lists_the_bin_and_purge_empties_it(real_server, crds, namespace,
         assert run("purge", "--user", "dana")[0] == 1
         assert run(KUBECTL, "delete", "--timeout=60s", "-f-", files=files)[0] == 0
     said = run("doctor")[1]
-    assert f"recycle bin: user dana of {namespace}/dana: to be disabled at 20" in said
-    assert f"recycle bin: group chess of {namespace}/chess: to be renamed at 20" in said
+    assert f"recycle bin: user dana of {namespace}/dana: its password is destroyed at 20" in said
+    assert re.search(f"chess of {namespace}/chess: [01] members? loses? the group at 20", said)
     assert "objects that are gone" not in said
     deleted = f"user dana of {namespace}/dana was deleted in lldap\n"
     assert run("purge", "--user", "dana") == (0, f"{deleted}Secret {namespace}/dana was deleted\n")

@@ -1,11 +1,12 @@
-"""Finds the users and groups of lldap that have an owner or an invitation."""
+"""Finds and describes the users and groups of lldap that have an owner or an invitation."""
 
 from collections.abc import Collection, Iterator
 
 from controller.api.commands import folder_command
-from controller.ownership.binned import Binned
+from controller.ownership.binned import Binned, format_time
+from controller.ownership.losses import describe_loss
 from controller.ownership.mark import Invitation, Mark, mark_of
-from lldap import Directory, Group, User
+from lldap import Directory, Group, GroupWithMembers, User
 
 
 def marked(
@@ -26,6 +27,13 @@ def invited(directory: Directory, instance: str) -> Iterator[tuple[User | Group,
         mark = mark_of(target.attributes)
         if isinstance(mark, Invitation) and mark.instance == instance:
             yield target, mark
+
+
+def describe_coming_loss(entry: User | Group, state: Binned) -> str:
+    """Say what the end of an entry's delay in the recycle bin destroys, and when."""
+    members = len(entry.members) if isinstance(entry, GroupWithMembers) else 0
+    when = "when you confirm" if state.held else f"at {format_time(state.lock_out_at)}"
+    return describe_loss(entry, members, when)
 
 
 def how_to_restore(state: Binned) -> str:

@@ -9,11 +9,13 @@ import json
 import os
 import sys
 from collections.abc import Iterator
+from datetime import datetime
 from typing import Final
 
 from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact
-from controller.api import LLDAP_GROUP
+from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.address import describe_undeliverable
+from controller.commands.checks.addresses import describe_reuse, find_former_holders
 from controller.commands.create.live import Live
 from controller.commands.create.manifests import manifest_of, new_manifest
 from controller.commands.reading.findings import nearest
@@ -29,8 +31,10 @@ from controller.commands.writing.policies import NEVER_PRUNED
 from controller.commands.writing.report import Report
 from controller.harness import Resource
 from controller.kubernetes.cache import names_in
+from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import is_built_in, virtual_name
-from lldap.names import group_key
+from lldap import User
+from lldap.names import email_key, group_key, user_key
 
 _PEOPLE: Final = "people"
 _POWERS: Final = {
@@ -46,7 +50,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     manifest_of(arguments, _PEOPLE, instance)  # A wrong command line does not wait for a server.
     live = Live(instance) if arguments.dry_run == "client" else Live.read(servers, report)
     try:
-        manifest = _create(arguments, live, report)
+        manifest = _create(arguments, live, report, servers.clock.now())
     except OutputError as error:
         raise RefusedError(str(error)) from None
     try:
@@ -60,7 +64,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     return 0
 
 
-def _create(arguments: argparse.Namespace, live: Live, report: Report) -> Manifest:
+def _create(arguments: argparse.Namespace, live: Live, report: Report, now: datetime) -> Manifest:
     path, dry_run = arguments.output, arguments.dry_run != "none"
     folder = Folder(path, live.instance, report, dry_run=dry_run) if path else None
     existing = folder.existing if folder else Existing()
@@ -73,10 +77,7 @@ def _create(arguments: argparse.Namespace, live: Live, report: Report) -> Manife
     known = {*groups, *live.group_names()}
     manifest = manifest_of(arguments, namespace, live.instance, known)
     new = Resource(manifest.body)
-    if taken := [*_describe_namesakes(existing, new), *live.describe_namesakes(new)]:
-        raise RefusedError(taken[0])
-    if (why := describe_undeliverable(new.spec)) and not has_placeholder(new.spec["email"]):
-        report.say(f"warning: {why}")
+    _check(new, existing, live, report, now)
     if folder:
         folder.add(manifest)
     for group in map(group_key, new.spec.get("groups", ())):
@@ -96,13 +97,40 @@ def _create(arguments: argparse.Namespace, live: Live, report: Report) -> Manife
     return manifest
 
 
-def _describe_namesakes(existing: Existing, new: Resource) -> Iterator[str]:
+def _check(new: Resource, existing: Existing, live: Live, report: Report, now: datetime) -> None:
+    former = _former_holders(existing, live, now).get(email_key(new.spec.get("email", "")), set())
+    if taken := [
+        *_describe_namesakes(existing, new, former),
+        *live.describe_namesakes(new, former),
+    ]:
+        raise RefusedError(taken[0])
+    for each in sorted(former):
+        report.say(f"warning: {describe_reuse(new.spec['username'], each)}")
+    if live.lacks_namespace(new.namespace):
+        report.say(f"warning: namespace {new.namespace} does not exist: create it before you apply")
+    if (why := describe_undeliverable(new.spec)) and not has_placeholder(new.spec["email"]):
+        report.say(f"warning: {why}")
+
+
+def _former_holders(existing: Existing, live: Live, now: datetime) -> dict[str, set[str]]:
+    users = [
+        Resource({"metadata": {}, "spec": e.body["spec"]})
+        for e in existing.objects(LLDAP_USER.kind)
+    ]
+    users += (
+        e for e in live.objects if e.kind == LLDAP_USER.kind and instance_of(e.raw) == live.instance
+    )
+    return find_former_holders((e for e in live.entries if isinstance(e, User)), users, now)
+
+
+def _describe_namesakes(existing: Existing, new: Resource, former: set[str]) -> Iterator[str]:
     same, address = existing.find(new.raw, new.namespace), new.spec.get("email", "").lower()
     for each in existing.objects(new.kind):
         is_here = each.namespace in {new.namespace, ""}
         if each is same or (is_here and each.body["metadata"].get("name") == new.name):
             yield f"{each.file.path} has that name already. Edit that file"
-        if address and str(each.body["spec"].get("email")).lower() == address:
+        has_left = user_key(str(each.body["spec"].get("username"))) in former
+        if address and not has_left and str(each.body["spec"].get("email")).lower() == address:
             yield f"{each.file.path} has that address already. Choose another"
 
 

@@ -16,10 +16,11 @@ from controller.commands.writing.report import Report, entry_words
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.configuration.rules import Rules
 from controller.harness import Resource, ready_of
+from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.binned import binned, describe_stay
 from controller.ownership.entries import Entry, claim_of, kind_of, name_of
-from informers import ApiFailure
+from informers import ApiFailure, StatusError, StatusKind
 from lldap import LldapError, User
 from lldap.names import group_key
 
@@ -32,6 +33,7 @@ class Live:
     objects: list[Resource] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
     rules: Rules | None = None
+    kube: Kube | None = None
 
     @classmethod
     def read(cls, servers: Servers, report: Report) -> Self:
@@ -52,17 +54,25 @@ class Live:
         try:
             for scope in (live.rules and live.rules.namespaces) or [None]:
                 live.objects += (each for _, each in listed(servers.rest, scope))
+            live.kube = Kube(servers.rest)
         except (ConfigError, ApiFailure) as error:
             report.note(f"could not check whether the cluster has this name ({_why(error)})")
         return live
+
+    def lacks_namespace(self, name: str) -> bool:
+        """Tell whether the cluster says so. The caller's role need not allow the question."""
+        try:
+            return self.kube is not None and not self.kube.namespace(name)
+        except ApiFailure as error:
+            return isinstance(error, StatusError) and error.kind is StatusKind.NOT_FOUND
 
     def group_names(self) -> set[str]:
         """Return the names of all groups, as lldap compares them."""
         declared = {claim_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
         return declared | {name_of(each) for each in self.entries if not isinstance(each, User)}
 
-    def describe_namesakes(self, new: Resource) -> Iterator[str]:
-        """Say what has the name or the address of a new object, and what to do."""
+    def describe_namesakes(self, new: Resource, former: set[str]) -> Iterator[str]:
+        """Say what has the name or the address of a new object, apart from its `former` holders."""
         name, address = claim_of(new), new.spec.get("email", "").lower()
         for each in (each for each in self.objects if each.kind == new.kind):
             is_ours = instance_of(each.raw) == self.instance
@@ -78,7 +88,7 @@ class Live:
                     f"lldap has the {entry_words(entry)} already. Choose another name. If you "
                     f"mean that very one, apply its former file, or write one with {adopt}"
                 )
-        for entry in self.entries:
+        for entry in (each for each in self.entries if each.id not in former):
             if address and isinstance(entry, User) and entry.email.lower() == address:
                 yield f"lldap's {entry_words(entry)} has that address already. Choose another"
 

@@ -5,7 +5,7 @@ import datetime
 from controller.access.lockout import is_locked_out
 from controller.api import DeletionPolicy, Origin
 from controller.api.commands import FOLDER, command_line, purge_command
-from controller.commands.checks.marks import words_of
+from controller.commands.checks.marks import describe_coming_loss, words_of
 from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
@@ -35,6 +35,10 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         names = list_names([describe_binned(*each) for each in held])
         fix = f"apply their objects again, or confirm with {deletions_command(held[0][1])}"
         findings.attention("held deletions", f"these still give access: {names}", fix)
+        for each in held:
+            findings.attention(
+                "held deletions", f"{describe_binned(*each)}: {describe_coming_loss(*each)}", fix
+            )
     lost = [state.name for entry, state in found if _has_lost_password(entry, state, site.now)]
     if 0 < rules.mass_deletion_threshold <= len(lost):
         findings.attention(
@@ -50,14 +54,14 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         for kind in {kind_of(entry) for entry, _ in going}
     }
     for entry, state in going:
-        words = "disabled" if isinstance(entry, User) else "renamed"
+        words = "disabled" if isinstance(entry, User) else "emptied"
         if not has_lost_access(entry, state):
-            words = f"to be {words} at {format_time(state.lock_out_at)}"
+            words = describe_coming_loss(entry, state)
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
             f"{format_time(state.delete_at)}",
-            "apply its object to restore it, or delete it at once with "
+            "apply its file to restore it (adopt NAME writes a lost one), or delete it now with "
             + purge_command(kind_of(entry), to_purge[kind_of(entry)], rules.instance),
         )
     for entry in site.entries:

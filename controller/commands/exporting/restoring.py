@@ -8,6 +8,7 @@ from controller.access.grants import ENDED, Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api import PasswordPolicy
 from controller.api.passwordsecret import DEFAULT_KEY, default_secret_name
+from controller.commands.checks.marks import describe_coming_loss
 from controller.commands.writing import policies
 from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
@@ -35,9 +36,12 @@ def find_restored(
     named: Directory, whole: Directory, declared: Declared, existing: Existing, report: Report
 ) -> Iterator[tuple[str, Restored]]:
     """Yield the uuid and the object of each entry that needs a new file. Report on all entries."""
-    entries: list[Entry] = [*named.users, *named.groups]
+    ids = {each.id for each in named.groups}  # Only `whole` has the members that are in the bin.
+    entries: list[Entry] = [*named.users, *(each for each in whole.groups if each.id in ids)]
     for entry, state in ((e, s) for e in entries if (s := binned(e))):
         stay, mark, kind = describe_stay(entry, state), state.mark, kind_of(entry)
+        if not state.is_locked_out:
+            stay += f"; {describe_coming_loss(entry, state)}"
         if other := declared.claimant(kind, name_of(entry)):
             why = f"{other.kind} {other.key} names it: see that object's condition Ready"
             report.left_out(entry_words(entry), f"{stay}, and {why}")

@@ -121,6 +121,11 @@ def _describe_groups(user: Resource) -> list[str]:
         lines.append(
             f"The account lost {list_names(lost)}, which no file gives: add it again in the web UI."
         )
+    else:
+        lines.append(
+            "No lost group is on record. If the object or the account was created anew, check "
+            "which groups you had given in the web UI."
+        )
     return lines
 
 

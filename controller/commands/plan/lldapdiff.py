@@ -1,5 +1,6 @@
 """How two states of lldap differ, in terms of people."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar
 
@@ -7,7 +8,9 @@ from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
+from controller.commands.terminal.words import duration
 from controller.ownership.binned import binned
+from controller.ownership.losses import describe_loss
 from controller.ownership.mark import Mark, mark_of
 from controller.reconcilers.entry.passes import USER_FIELDS
 from lldap import Group, Target, User
@@ -20,25 +23,26 @@ _E = TypeVar("_E", User, Group)
 
 
 def diff_lldap(
-    before: Picture, after: Picture, sets_password: Callable[[User], bool]
+    before: Picture, after: Picture, sets_password: Callable[[User], bool], delay: float
 ) -> Iterator[Entry]:
     """Yield an entry for each user, group and attribute; it is empty if nothing differs."""
+    members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
         if new is not None and not binned(new):
             entry = _user_entry(old, new, sets_password=sets_password(new))
             _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
             yield entry
         elif old is not None:
-            yield _removal("user", old, new)
+            yield _removal("user", old, new, 0, delay)
     for was, now in _pairs(before.groups.values(), after.groups.values()):
         if now is not None and not binned(now):
             yield _group_entry(was, now)
         elif was is not None:
-            yield _removal("group", was, now)
+            yield _removal("group", was, now, members[was.id], delay)
     yield from _diff_schemas(before, after)
 
 
-def _removal(word: str, old: _E, new: _E | None) -> Entry:
+def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> Entry:
     """Return the entry of a user or group that ends up deleted or in the recycle bin."""
     state = binned(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
@@ -47,7 +51,11 @@ def _removal(word: str, old: _E, new: _E | None) -> Entry:
         return Entry(word, name, Action.DELETE, steps=[f"delete the {what}"])
     steps = [] if state else ["move to the recycle bin"]
     if (now := binned(new)) and now.held and not (state and state.held):
-        steps.append(HELD)
+        steps += [HELD, describe_loss(old, members, "then")]
+    elif not state:
+        steps.append(
+            describe_loss(old, members, f"after {duration(delay)}" if delay else "at once")
+        )
     return Entry(word, name, Action.DELETE, steps=steps)
 
 

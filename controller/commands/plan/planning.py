@@ -9,6 +9,7 @@ from controller.api import KINDS, LLDAP_USER
 from controller.api.commands import command_line
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import how_to_settle
+from controller.commands.checks.addresses import describe_reuse, find_former_holders
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.installers import how_to_allow_secrets, locate_settings
 from controller.commands.plan.lldapdiff import HELD, diff_lldap
@@ -23,10 +24,13 @@ from controller.commands.plan.stuck import find_recovered, refusals_to_retry, wi
 from controller.commands.reading.findings import Findings
 from controller.commands.reading.loading import Loaded
 from controller.commands.sources import PlanClock, Sources
+from controller.configuration.rules import Rules
 from controller.harness import Resource
+from controller.kubernetes.resource import instance_of
 from controller.login.disabled import inherited_lock_out
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
+from lldap.names import email_key
 
 MAX_READS: Final = 3
 
@@ -68,7 +72,7 @@ def _simulate(
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
     unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
     plan = Plan(
-        changes=_find_changes(staging, simulation, unseen, sources.rules.own_user),
+        changes=_find_changes(staging, simulation, unseen, sources.rules),
         blocked=list(map(staging.assumed.without_advice, find_blocked(staging))),
         warnings=sorted(simulation.warnings | staging.warnings),
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
@@ -82,6 +86,7 @@ def _simulate(
             "held accounts can still log in, and held groups keep their members, until you confirm "
             f"with {command_line('deletions', instance=sources.rules.instance)}"
         )
+    plan.warnings.extend(_reused_addresses(sources, staging, simulation))
     plan.warnings.extend(_advice(sources, staging, plan))
     if is_outdated:
         plan.unknown.append(
@@ -89,6 +94,23 @@ def _simulate(
             "again when the sync is over"
         )
     return staging, _with_doubtful_dependencies(plan) if staging.left_out else plan
+
+
+def _reused_addresses(sources: Sources, staging: Staging, simulation: Simulation) -> Iterator[str]:
+    before, after = simulation.before.users, simulation.lldap.picture.users
+    objects = map(
+        Resource, [*staging.before.values(), *staging.cluster.objects[LLDAP_USER.kind].values()]
+    )
+    users = (
+        e
+        for e in objects
+        if e.kind == LLDAP_USER.kind and instance_of(e.raw) == sources.rules.instance
+    )
+    holders = find_former_holders([*before.values(), *after.values()], users, sources.now)
+    for name, user in sorted(after.items()):
+        if name not in before or before[name].email != user.email:
+            for former in sorted(holders.get(email_key(user.email), set()) - {name}):
+                yield describe_reuse(name, former)
 
 
 def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:
@@ -109,20 +131,23 @@ def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:
 
 
 def _find_changes(
-    staging: Staging, simulation: Simulation, unseen: dict[str, str], own_user: str
+    staging: Staging, simulation: Simulation, unseen: dict[str, str], rules: Rules
 ) -> list[Entry]:
     before, after = simulation.before, simulation.lldap.picture
     objects = (each for kind in KINDS for each in staging.cluster.objects[kind.kind].values())
     changes = _merged(
         *diff_lldap(
-            before, after, lambda u: simulation.passwords.was_set(u) and u.id not in unseen
+            before,
+            after,
+            lambda u: simulation.passwords.was_set(u) and u.id not in unseen,
+            rules.deletion_delay_seconds,
         ),
         *diff_objects(staging),
         *prolonged_privileges(before, after, staging.before.values(), objects),
     )
     for entry in changes:
         entry.privileged |= entry.action is not Action.DELETE and is_privileged(entry, after)
-    mark_last_admins(changes, staging, before, after, own_user)
+    mark_last_admins(changes, staging, before, after, rules.own_user)
     add_deleted_secrets(changes, staging)
     order = list(Action)
     return sorted(changes, key=lambda e: (order.index(e.action), e.privileged, e.type, e.name))

@@ -21,6 +21,7 @@ from controller.api import (
 from controller.api.group import MAX_INCLUDE_DEPTH
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
+from controller.commands.checks.addresses import describe_reuse
 from controller.commands.checks.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
 from controller.commands.reading.findings import FileObject, Findings
 from controller.commands.reading.variables import may_become
@@ -132,10 +133,15 @@ class References:
 
     def _check_addresses(self) -> None:
         owners: dict[str, FileObject] = {}
-        for user in self._claims[LLDAP_USER].values():
+        for user in sorted(self._claims[LLDAP_USER].values(), key=_is_disabled):
             email = user.resource.spec.get("email")
             first = owners.setdefault(email_key(email), user) if isinstance(email, str) else user
-            if _clash(first, user, "spec.email"):
+            if _is_disabled(first) or not _clash(first, user, "spec.email"):
+                continue
+            if _is_disabled(user):
+                names = (each.resource.spec["username"] for each in (first, user))
+                self._findings.warning(first, "spec.email", describe_reuse(*names))
+            else:
                 why = f"{first.where('spec.email')} has this address too: give each its own"
                 self._findings.mistake(user, "spec.email", why)
 
@@ -380,6 +386,10 @@ def _clash(first: FileObject, second: FileObject, *paths: str) -> bool:
     """Return whether two objects certainly have these fields, and get to the same cluster."""
     is_known = first is not second and first.knows(*paths) and second.knows(*paths)
     return is_known and first.is_applied_with(second)
+
+
+def _is_disabled(user: FileObject) -> bool:
+    return user.resource.spec.get("disabled") is True
 
 
 def _is_transfer(*both: FileObject) -> bool:

@@ -40,7 +40,9 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
     is_user = resource.kind == LLDAP_USER.kind
     user, group = (claim_of(resource), name) if is_user else (name, claim_of(resource))
     edit = f"write the new value of {name} into the spec"
-    if is_user and name != "email" and not resource.spec.get("profilePolicy"):
+    if is_user and name == "email":
+        edit = f"ask {user} for the address, which was not recorded, and write it into spec.email"
+    elif is_user and not resource.spec.get("profilePolicy"):
         edit += "; profilePolicy: InitialOnly leaves to people what they may edit"
     elif not is_user and name == "displayName":
         edit += ", and into every manifest that names the group"

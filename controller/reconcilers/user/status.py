@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
+from controller.access.grants import Source
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import named_groups
 from controller.access.verdict import Cause
@@ -20,6 +21,8 @@ from controller.harness import (
     set_condition,
 )
 from controller.ownership.adoption import with_invitation
+from controller.ownership.binned import binned
+from controller.ownership.entries import name_of
 from controller.reconcilers.common.publisher import list_names
 from controller.reconcilers.entry.comparison import conclude
 from controller.reconcilers.entry.passes import UserPass
@@ -82,8 +85,11 @@ def _describe_missing(task: UserPass, missing: Collection[str]) -> str:
     groups = task.declarations.groups(mirror.groups_of(task.user.id))
     member_of = {group_key(each.display_name) for each in groups}
     there = [name for name in missing if group_key(name) in member_of]
-    absent = [name for name in missing if name not in there]
+    renamed = _renamed_groups(task).keys() & missing
+    absent = [name for name in missing if name not in there and name not in renamed]
     parts = [f"was not added to {list_names(absent)}"] if absent else []
+    if renamed:
+        parts.append(f"is in {list_names(renamed)} under a new name")
     if there:
         parts.append(f"is a member of {list_names(there)} without spec.groups having a say")
     return ", and ".join(parts)
@@ -110,10 +116,31 @@ def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> Non
         reason, message = task.disabled, "a disabled or expired user is in none of spec.groups"
     elif missing := differences.missing_groups:
         status, reason = "False", MISSING
-        message = _why_missing(task, f"not granted: {list_names(missing)}. ", *min(missing.items()))
+        message = _describe_groups(task, missing)
     set_condition(
         resource, GROUPS_READY, status, reason, message, now=lambda: task.declarations.now
     )
+
+
+def _renamed_groups(task: UserPass) -> dict[str, str]:
+    """Return the present names of the groups that the account has by a former name."""
+    account = task.declarations.account(task.user)
+    return {
+        reason.name: group.display_name
+        for group in task.declarations.groups(account.group_ids)
+        for reason in account.record.reasons_for(group)
+        if reason.source is Source.GROUPS
+        and group_key(reason.name) != name_of(group)
+        and not binned(group)
+    }
+
+
+def _describe_groups(task: UserPass, missing: dict[str, Cause]) -> str:
+    renamed = _renamed_groups(task)
+    if absent := {name: cause for name, cause in missing.items() if name not in renamed}:
+        return _why_missing(task, f"not granted: {list_names(absent)}. ", *min(absent.items()))
+    names = list_names([f"{each} to {renamed[each]}" for each in missing])
+    return f"renamed: {names}. The account is still a member: write the new name into spec.groups"
 
 
 def _why_missing(task: UserPass, beginning: str, group: str, cause: Cause) -> str:

@@ -45,7 +45,7 @@ def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):
     bed.start(rules=rules_of(ONE_ADMIN), poll_seconds=0)
     assert doctor(bed) == ""
     said = planning.lines(bed, [BOSS], "--prune")
-    assert "- ann move to the recycle bin; held until you confirm" in said
+    assert "- ann move to the recycle bin; held until you confirm; " in "".join(said)
     assert "held accounts can still log in" in said[-2]
     for each in OTHERS:
         bed.delete(each["kind"], each["metadata"]["name"])
@@ -248,7 +248,7 @@ def test_a_lock_out_that_a_pause_holds_up_is_reported(bed):
 def test_an_undone_address_needs_attention_until_the_file_has_it(bed):
     Directory(bed).edit("ann", mail="new@example.org")
     wait(bed)
-    assert "write the new value of email into the spec" in doctor(bed)
+    assert "for the address, which was not recorded, and write it into spec.email" in doctor(bed)
     planning.apply(bed, [person("ann", email="new@example.org")])
     assert doctor(bed) == ""
 

@@ -351,8 +351,8 @@ def test_the_recycle_bin_has_its_own_words():
     apply(bed, [CREW, IDA, bob])
     assert lines(bed, [user("bob")], "--prune") == [
         "~ bob leaves crew",
-        "- group crew move to the recycle bin",
-        "- ida move to the recycle bin",
+        "- group crew move to the recycle bin; 2 members lose the group after 2 minutes",
+        "- ida move to the recycle bin; its password is destroyed after 2 minutes",
         "0 to create, 1 to change, 2 to delete",
     ]
     apply(bed, [user("bob")])

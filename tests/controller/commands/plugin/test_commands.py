@@ -175,7 +175,8 @@ def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(laptop
     before = bed.mutations()
     code, foreseen, _ = laptop.run("purge", "--user=app", "--dry-run")
     assert (code, bed.mutations(), foreseen.count("would be deleted")) == (0, before, 2)
-    assert laptop.run("purge", "--user=app") == (0, foreseen.replace("would be", "was"), WHERE)
+    code, out, err = laptop.run("purge", "--user=app")
+    assert (code, out, err.startswith(WHERE)) == (0, foreseen.replace("would be", "was"), True)
     assert laptop.run("access", "--user=app")[0] == 1
 
 

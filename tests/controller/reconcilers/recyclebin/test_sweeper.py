@@ -240,6 +240,7 @@ def test_purge_deletes_one_entry_at_once_and_nothing_else(bed):
     assert [line for _, said in deleted for line in said.splitlines()[1:]] == [
         "user wiki of team-a/wiki was deleted in lldap",
         "Secret team-a/wiki was deleted",
+        "Clear the username, address and uidnumber in each application before you reuse them.",
         "group staff of team-a/staff was deleted in lldap",
     ]
     assert [directory.has_user(name) for name in ("bob", "dana", "wiki")] == [True, True, False]

@@ -1,0 +1,35 @@
+"""Finds the addresses of leavers, by which an application may take a newcomer for one of them."""
+
+import datetime
+from collections import defaultdict
+from collections.abc import Iterable
+
+from controller.access.specs import has_disabled_address
+from controller.harness import Resource
+from controller.login.disabled import disabled_reason
+from controller.ownership.binned import binned
+from controller.ownership.formerowner import former_emails
+from lldap import User
+from lldap.names import email_key, user_key
+
+
+def find_former_holders(
+    accounts: Iterable[User], users: Iterable[Resource], now: datetime.datetime
+) -> dict[str, set[str]]:
+    """Return by address the usernames of the accounts that are disabled or in the recycle bin."""
+    found = defaultdict(set)
+    for account in accounts:
+        if (state := binned(account)) or has_disabled_address(account):
+            for address in state.emails if state else former_emails(account):
+                found[email_key(address)].add(account.id)
+    for spec in (each.spec for each in users if disabled_reason(each, now)):
+        found[email_key(str(spec.get("email")))].add(user_key(str(spec.get("username"))))
+    return found
+
+
+def describe_reuse(username: str, former: str) -> str:
+    """Say what may happen to the account that gets a leaver's address, and what to do."""
+    return (
+        f"the address of {username} belonged to {former}, so an application may log {username} in "
+        f"as {former}. Unless they are one person, first clear the address in each application"
+    )

@@ -1,0 +1,99 @@
+"""Commands say beforehand what a deletion destroys, and what a reused address risks."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.controller.commands.people.home import Home
+from tests.support.manifestfiles import validate
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, one_admin_bed, wait
+
+ROBERT = "create user robert --email Bob@by-hand.example --output accounts"
+REUSED = "the address of robert belonged to bob"
+
+
+@pytest.fixture
+def home(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    home = Home(one_admin_bed())
+    home.apply()
+    return home
+
+
+@pytest.mark.parametrize(
+    ("names", "planned", "when"),
+    [
+        (["bob"], "after 5 minutes", "at 2030-"),
+        (["bob", "carol", "dave"], "then", "when you confirm"),
+    ],
+)
+def test_a_coming_deletion_names_the_password_and_counts_the_members(home, names, planned, when):
+    def check(line, when):
+        said = home.run(line).said
+        assert re.search(f"bob.* its password is destroyed {when}", said), said
+        assert re.search(f"family.* 3 members lose the group {when}", said), said
+
+    home.bed.merge(GROUP, "family", {"spec": {"deletionPolicy": "Delete"}})
+    wait(home.bed)
+    for path in (Path("accounts/people/groups/family.yaml"), *map(home.file, names)):
+        path.unlink()
+    check("plan --prune accounts", planned)
+    home.bed.delete(GROUP, "family")
+    home.delete(*names)
+    for line in ("deletions", "doctor --timeout 1", "adopt bob family"):
+        check(line, when)
+
+
+@pytest.mark.parametrize("state", ["disabled", "disabled in the file", "retained", "in the bin"])
+def test_a_leavers_address_is_given_with_a_warning(home, state):
+    assert "has that address already" in home.must(ROBERT, 1)
+    bob = home.file("bob")
+    if state != "in the bin":
+        bob.write_text(bob.read_text().replace("Delete", "Retain\n  disabled: true"))
+    if state != "disabled in the file":
+        home.apply()
+    if state in {"retained", "in the bin"}:
+        bob.unlink()
+        home.delete("bob")
+        wait(home.bed, PAST_THE_DELAY)
+    assert REUSED in home.must(ROBERT)
+    assert REUSED in home.must("plan accounts", 1)
+    code, lines = validate(paths=["accounts"])
+    assert (code, REUSED in " ".join(lines)) == (0, bob.exists())
+    assert "has that address already" in home.must(ROBERT.replace("robert", "rob"), 1)
+    home.apply()
+    wait(home.bed)
+    assert home.logs_in("robert", home.must("password robert"))
+    assert REUSED not in home.must("plan accounts")
+
+
+@pytest.mark.parametrize("namespace", ["people", "nowhere"])
+def test_create_names_a_missing_namespace(home, namespace):
+    said = home.must(f"create application wiki -n {namespace}")
+    assert (f"namespace {namespace} does not exist" in said) == (namespace == "nowhere")
+
+
+def test_members_of_a_renamed_group_are_not_said_to_lack_it(home):
+    home.bed.merge(GROUP, "family", {"spec": {"displayName": "kin"}})
+    wait(home.bed)
+    said = home.run("doctor --timeout 1").said
+    assert "renamed: family to kin. The account is still a member" in said
+    assert "not granted" not in said
+    assert "is in family under a new name" in home.bed.message("LldapUser", "bob")
+    assert home.web_ui.members("kin") == {"bob", "carol", "dave"}
+
+
+def test_enable_does_not_imply_that_no_group_was_lost(home):
+    home.web_ui.make_group("chess", "bob")
+    home.web_ui.delete_user("bob")
+    wait(home.bed, 100)
+    assert "No lost group is on record" in home.must("enable bob")
+
+
+def test_doctor_forgets_a_retained_person_as_the_start_page_says(home):
+    home.delete("alice")
+    assert "can still log in: alice" in home.run("doctor --timeout 1").said
+    home.bed.operator.directory.client.update_user("alice", remove=["kubernetes-former-owner"])
+    wait(home.bed, 100)
+    assert "can still log in" not in home.run("doctor --timeout 1").said
