@@ -5,20 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.controller.commands.people.home import Home
 from tests.support.manifestfiles import validate
-from tests.support.oneadmin import GROUP, PAST_THE_DELAY, one_admin_bed, wait
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, wait
 
 ROBERT = "create user robert --email Bob@by-hand.example --output accounts"
 REUSED = "the address of robert belonged to bob"
-
-
-@pytest.fixture
-def home(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    home = Home(one_admin_bed())
-    home.apply()
-    return home
 
 
 @pytest.mark.parametrize(

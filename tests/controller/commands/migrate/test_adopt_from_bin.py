@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.controller.commands.people.home import Home
 from tests.support.commandline import settings_of
 from tests.support.docsetups import ONE_ADMIN
 from tests.support.oneadmin import (
@@ -15,21 +14,12 @@ from tests.support.oneadmin import (
     command,
     held,
     in_bin,
-    one_admin_bed,
     restart,
     wait,
 )
 
 ADOPT_BOB = "adopt bob --output accounts"
 early_and_late = pytest.mark.parametrize("seconds", [30, PAST_THE_DELAY])
-
-
-@pytest.fixture
-def home(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    home = Home(one_admin_bed())
-    home.apply()
-    return home
 
 
 def lose(home, *names, seconds=30):
