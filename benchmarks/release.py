@@ -10,10 +10,11 @@ from pathlib import Path
 
 from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
+from tests.released.commits import COMMITS, LAST_VERSION
 
-COMMIT = "8840caab"
-NAME = "version 0.5"
-OPTIONS_COMMIT = "84e69db"  # The last release that imported everything for an option.
+COMMIT = COMMITS[LAST_VERSION]
+NAME = f"version {LAST_VERSION.removesuffix('.0')}"
+OPTIONS_COMMIT = COMMITS["0.2.0"]  # The last release that imported everything for an option.
 OPTIONS_NAME = "version 0.2"
 OPTIONS = ("--version", "--help")
 

@@ -27,6 +27,7 @@ pytest_plugins = [
     "tests.support.envtest",
     "tests.support.policies",
     "tests.support.installed",
+    "tests.upgrade.releases",
 ]
 
 

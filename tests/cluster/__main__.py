@@ -34,11 +34,11 @@ from tests.cluster.population import (
     user,
 )
 from tests.cluster.start import FirstSteps
+from tests.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
 from tests.support.docpages import DOCS, blocks
 
-FIRST_RELEASE, SECOND_RELEASE = "8d090c2", "1edcd8c"
-THIRD_RELEASE, FOURTH_RELEASE = "84e69db", "44dfce0"
-FIFTH_RELEASE, LAST_RELEASE = "c27e831e", "8840caab"
+FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
+THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
 SHARED = "security"
 NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap")
 AUTHELIA, DEPLOYMENT = (
@@ -240,7 +240,7 @@ class Walk:
 
     def last_release(self):
         """Upgraded release by release, and then a person and a group go to the recycle bin."""
-        for release in (FOURTH_RELEASE, FIFTH_RELEASE, LAST_RELEASE):
+        for release in map(COMMITS.get, versions_since("0.3.0")):
             with self.people.access_stays(), self.checkout(release) as source:
                 self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
         self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))

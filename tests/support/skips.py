@@ -18,7 +18,7 @@ ALLOWED = {
     "needs kubectl on PATH": "none of the locked packages brings it",
     "needs the right to mount in a namespace of its own (unshare)": "a container may forbid it",
     "needs real lldap servers (LLDAP_SERVERS)": "the project neither brings nor builds them",
-    "needs the Git history with the last release": "a shallow clone or an archive lacks it",
+    "needs .git with the commits of the releases": "a shallow clone or an archive lacks it",
 }
 """What may be skipped everywhere, and why a machine may lack it. Nothing else may."""
 

@@ -9,7 +9,8 @@ def stage_of(item):
         return "quick"
     if item.nodeid.startswith("tests/docs/"):
         return "manual"
-    if item.nodeid.startswith(("tests/sequences/", "tests/faults/")) and not needs_api_server:
+    folders = ("tests/sequences/", "tests/faults/", "tests/upgrade/")
+    if item.nodeid.startswith(folders) and not needs_api_server:
         return "random"
     return "servers"
 

@@ -7,17 +7,12 @@ import pytest
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.login.record import PasswordRecord, ResetResult, Stage, is_same_date
 from tests.controller.login.facts import SET, facts
-from tests.sequences.test_upgrade import check_out, upgrade
 from tests.support.accounts import can_log_in, registrations, status, with_password
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.upgrade.releases import upgrade
 
 HERS = "a password of her own"
-
-
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    return check_out("44dfce0", tmp_path_factory)
 
 
 def read(text):
@@ -33,10 +28,10 @@ def test_words_that_are_not_understood_are_skipped():
 
 
 @pytest.mark.slow
-def test_each_release_reads_all_that_the_older_one_knows(release):
+def test_each_release_reads_all_that_the_older_one_knows(running):
     older = {"by": "me", "date": SET, "was": "due", "resets": ("a", "b")}
     newer = {"result": ResetResult.DONE, "key": "A", "invalid": SET, "since": 7, "is_undated": True}
-    with release.running(Bed()):
+    with running("0.3.0", Bed()):
         module = importlib.import_module("controller.ownership.passwordrecord")
     for stage in Stage:
         grown = PasswordRecord(stage, **older, **newer)
@@ -46,9 +41,9 @@ def test_each_release_reads_all_that_the_older_one_knows(release):
 
 
 @pytest.mark.slow
-def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollback(release):
+def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollback(running):
     bed = Bed()
-    with release.running(bed) as old:
+    with running("0.3.0", bed) as old:
         with_password(bed, policy="GenerateOnce", annotations={RESET_PASSWORD_ANNOTATION: "0"})
         old.run(2)
         annotate(bed, "1")
@@ -61,7 +56,7 @@ def test_no_value_of_the_annotation_resets_again_across_an_upgrade_and_a_rollbac
     assert read(record).key == status(bed)["passwordServerKey"]
     with_password(bed, policy="Ignore", annotations={RESET_PASSWORD_ANNOTATION: "ignored"})
     bed.run(2)
-    with release.running(bed) as old:
+    with running("0.3.0", bed) as old:
         for value in ("ignored", "0"):
             annotations = {RESET_PASSWORD_ANNOTATION: value}
             with_password(bed, policy="GenerateOnce", annotations=annotations)

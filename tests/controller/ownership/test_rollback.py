@@ -1,15 +1,15 @@
-"""What the last release does with the recycle bin and with the note of a former owner."""
+"""What 0.2.0 does with the recycle bin and with the note of a former owner."""
 
 import pytest
 
-from tests.sequences.test_upgrade import release, upgrade  # noqa: F401 - a fixture
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.upgrade.releases import upgrade
 
 pytestmark = pytest.mark.slow
 
 
-def test_a_rollback_deletes_nothing_and_the_next_upgrade_goes_on(release):  # noqa: F811
+def test_a_rollback_deletes_nothing_and_the_next_upgrade_goes_on(running):
     bed = Bed(recycle_bin_seconds=100)
     directory = Directory(bed)
     for name in ("taken", "left"):
@@ -23,7 +23,7 @@ def test_a_rollback_deletes_nothing_and_the_next_upgrade_goes_on(release):  # no
     bed.run(2)
     before = directory.dump()
 
-    with release.running(bed) as old:
+    with running("0.2.0", bed) as old:
         old.run(700, step=350)
         assert directory.dump() == before
         with bed.lldap.database() as store:

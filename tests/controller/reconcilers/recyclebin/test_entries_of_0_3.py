@@ -15,19 +15,14 @@ from tests.controller.reconcilers.recyclebin.helpers import (
     pass_the_delay,
     pass_the_period,
 )
-from tests.sequences.test_upgrade import check_out, upgrade
 from tests.support import accounts
 from tests.support.directory import Directory
+from tests.upgrade.releases import upgrade
 
 pytestmark = pytest.mark.slow
 
 RULES = {"deletion_delay_seconds": DELAY, "recycle_bin_seconds": PERIOD}
 KEY = {"attributes": accounts.attributes(key=["ssh-ed25519 AAAA"])}
-
-
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    return check_out("44dfce0", tmp_path_factory)
 
 
 def fill_the_bin(bed):
@@ -45,11 +40,10 @@ def fill_the_bin(bed):
     lock_out(bed, GROUP, "staff")
 
 
-def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(release):
+def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(running):
     bed = bed_with_bin()
     directory = Directory(bed)
-    with release.running(bed) as old:
-        old.start(rules=RULES)
+    with running("0.3.0", bed, **RULES) as old:
         fill_the_bin(old)
         old.user("sam")
         old.settle()
@@ -72,14 +66,14 @@ def test_the_entries_of_the_release_give_no_access_and_are_restored_whole(releas
 
 
 @pytest.mark.parametrize("then", ["restored", "deleted", "upgraded again"])
-def test_the_release_reads_the_entries_of_today(release, then):
+def test_the_release_reads_the_entries_of_today(running, then):
     bed = bed_with_bin()
     directory = Directory(bed)
     fill_the_bin(bed)
     bed.user("kim", deletionPolicy="Retain")
     lock_out(bed, USER, "kim")
     before = directory.dump()
-    with release.running(bed) as old:
+    with running("0.3.0", bed) as old:
         pass_the_delay(old)
         assert directory.dump() == before
         if then == "deleted":
