@@ -7,8 +7,7 @@ import pytest
 import yaml
 
 from controller.version import VERSION
-from tests.deploy.test_gitops import saved_file
-from tests.support.docpages import DOCS, ROOT, blocks
+from tests.support.docpages import DOCS, ROOT, blocks, saved_file
 
 WORKFLOWS = sorted((ROOT / ".github" / "workflows").glob("*.yaml"))
 

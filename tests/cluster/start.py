@@ -14,14 +14,14 @@ from tests.cluster.installation import BASE_DN, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, wait
 from tests.cluster.publishing import publish
 from tests.cluster.reader import Reader
-from tests.docs.test_start import (
+from tests.docs.household import START
+from tests.docs.sections import (
     ADD_PEOPLE,
     ADOPT,
     BACK_OUT,
     INSTALLERS,
     QUICK_START,
     README,
-    START,
     WITH_HELM,
 )
 from tests.support.docpages import DOCS, ROOT, blocks, standby_edits

@@ -8,9 +8,8 @@ import yaml
 
 from controller.commands.cluster.rights import RECHECK_SECONDS, DeletionRightsCheck
 from controller.process.clock import SystemClock
-from tests.deploy.test_life import groups_of
-from tests.deploy.test_operation import serve
-from tests.deploy.test_rights import config
+from tests.deploy.operators import groups_of, serve
+from tests.deploy.rights import config
 from tests.support.cluster import new_cluster
 from tests.support.commandline import api_server
 from tests.support.envtest import wait_until

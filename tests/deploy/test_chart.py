@@ -1,7 +1,6 @@
 """The Helm chart: the same objects as the raw manifests, and what its values change."""
 
 import json
-import re
 import shutil
 
 import pytest
@@ -10,8 +9,8 @@ import yaml
 from controller.api import KINDS
 from controller.commands.generate.deploycopies import chart_files
 from controller.version import VERSION
-from tests.deploy.test_folders import settings_of
-from tests.deploy.test_rights import asked, config, granted
+from tests.deploy.manifests import comparable, settings_of
+from tests.deploy.rights import asked, config, granted
 from tests.support.cluster import new_cluster
 from tests.support.helm import CHART, HelmError, helm, render
 from tests.support.kustomize import ROOT, identity, one, overlay
@@ -30,18 +29,6 @@ EVERYTHING = {
         "labels": {"release": "kube-prometheus-stack"},
     },
 }
-OF_HELM = {"checksum/config"} | {
-    f"app.kubernetes.io/{name}" for name in ("instance", "managed-by", "version", "part-of")
-}
-
-
-def comparable(manifests):
-    """Without what Helm and Kustomize each do in their own way: labels, and the settings' hash."""
-    text = re.sub(r"(lldap-operator-config)-\w+", r"\1", json.dumps(manifests))
-    objects = json.loads(text, object_hook=lambda o: {k: o[k] for k in o.keys() - OF_HELM})
-    for each in objects:
-        each["metadata"].setdefault("labels", {}).pop("app.kubernetes.io/name", None)
-    return {identity(each): each for each in objects}
 
 
 @pytest.mark.parametrize(

@@ -6,27 +6,15 @@ import pytest
 import yaml
 
 from controller.api import GROUP, KINDS
-from controller.configuration.config import VARIABLES, load
+from controller.configuration.config import load
 from controller.manager import STOP_SECONDS
 from controller.version import VERSION
+from tests.deploy.manifests import SECURE, operator_of, settings_of
 from tests.support.docpages import DOCS, blocks
 from tests.support.kustomize import DEPLOY, FOLDERS, build, identity, one, overlay
 
 OPERATORS = ["operator", "operator-namespaced", "second-instance", "all-in-one"]
 NAMESPACED = {"Role", "RoleBinding", "ServiceAccount", "Deployment", "Service"}
-SECURE = """
-resources: [DEPLOY/operator]
-components: [DEPLOY/components/secure-metrics]
-"""
-
-
-def operator_of(manifests):
-    """The operator's Deployment, beside which there may be an lldap."""
-    return next(
-        each
-        for each in manifests
-        if each["kind"] == "Deployment" and each["metadata"]["name"].startswith("lldap-operator")
-    )
 
 
 def test_the_folders_are_those_of_the_page():
@@ -68,16 +56,6 @@ def test_a_copy_of_the_sample_lldap_uses_a_database_of_its_own(tmp_path):
 
 
 # --- the Deployment ------------------------------------------------------------------------------
-
-
-def settings_of(manifests):
-    """The environment that the operator gets, but for what a Pod says of itself."""
-    (container,) = operator_of(manifests)["spec"]["template"]["spec"]["containers"]
-    (source,) = container["envFrom"]
-    settings = dict(one(manifests, "ConfigMap", source["configMapRef"]["name"])["data"])
-    settings |= {each["name"]: each.get("value", "") for each in container["env"]}
-    assert settings.keys() <= {name.upper() for name in VARIABLES}
-    return settings
 
 
 @pytest.mark.parametrize(

@@ -11,9 +11,9 @@ import pytest
 import yaml
 
 from controller.api import API_VERSION, KINDS
-from tests.deploy.test_folders import settings_of
-from tests.docs.test_consumers import manifests_of_authelia
-from tests.support.docpages import DOCS, blocks
+from tests.deploy.manifests import settings_of
+from tests.docs.applications import manifests_of_authelia
+from tests.support.docpages import saved_file
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
@@ -155,10 +155,6 @@ def test_flux(kind):
     )
     for name, case in (USER_CASES if kind == "LldapUser" else CASES).items():
         assert flux_verdict(check, case.obj) == case.flux, name
-
-
-def saved_file(page):
-    return next(yaml.safe_load(block.text) for block in blocks(DOCS / page) if block.file)
 
 
 def sample(name):

@@ -9,6 +9,7 @@ from controller.api import GROUP, KINDS, MARK_ATTRIBUTE, OPERATE_VERB
 from controller.commands.cluster.rights import needed
 from controller.configuration.config import load
 from lldap.names import BUILT_IN_GROUPS
+from tests.deploy.operators import groups_of
 from tests.support.cluster import new_cluster
 from tests.support.commandline import run_cli
 from tests.support.envtest import wait_until
@@ -110,11 +111,6 @@ def _go_on(team, lldap):
         wait_until(lambda wanted=groups: groups_of("bob", lldap) == wanted, f"bob in {groups}")
     team.delete("LldapUser", "bob")
     team.wait_gone("LldapUser", "bob")
-
-
-def groups_of(user, lldap):
-    groups = lldap.directory()["groups"].values()
-    return [group["display_name"] for group in groups if user in group["links"]]
 
 
 def _end(team):

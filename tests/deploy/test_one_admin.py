@@ -7,11 +7,9 @@ import yaml
 
 from controller.commands.cluster.rights import Right
 from controller.configuration.values import MAX_CLUSTER
-from tests.deploy.test_chart import comparable
-from tests.deploy.test_folders import settings_of
-from tests.deploy.test_gitops import saved_file
-from tests.deploy.test_rights import asked, config, granted
-from tests.support.docpages import ROOT, standby_edits
+from tests.deploy.manifests import comparable, settings_of
+from tests.deploy.rights import asked, config, granted
+from tests.support.docpages import ROOT, saved_file, standby_edits
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.helm import HelmError, render
 from tests.support.kustomize import build, one, overlay

@@ -8,17 +8,16 @@ import pytest
 import urllib3
 import yaml
 
-from tests.deploy.test_folders import SECURE
+from tests.deploy.manifests import SECURE
+from tests.deploy.operators import HOME, SECOND, serve
 from tests.support.certificates import Authority
 from tests.support.cluster import namespace_controller
 from tests.support.envtest import wait_until
 from tests.support.kustomize import DEPLOY, overlay
-from tests.support.live import Replica, new_lldap, running
 from tests.support.people import People, people
 
 pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(240)]
 
-HOME, SECOND = "lldap-operator", "lldap-operator-team"
 SECRETS = "/api/v1/namespaces/team-a/secrets"
 
 
@@ -33,21 +32,6 @@ def installed(cluster):
 def stack():
     with ExitStack() as stack:
         yield stack
-
-
-def serve(stack, cluster, account, folder, **environ):
-    """An operator at work for an lldap of its own, until the stack ends.
-
-    `environ` goes before what is set here.
-    """
-    lldap = new_lldap()
-    url = stack.enter_context(lldap.door())
-    whole = {"KUBECONFIG": str(cluster.write_kubeconfig(account)), "LLDAP_URL": url, **environ}
-    namespace = whole.setdefault("POD_NAMESPACE", HOME)
-    cluster.released_lease(namespace, f"lldap-operator-{whole.get('LLDAP_INSTANCE', 'default')}")
-    replica = Replica("operator", folder, whole)
-    stack.enter_context(running(replica))
-    return replica, lldap
 
 
 def end_namespace(cluster, team):

@@ -4,61 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from controller.commands.cluster.rights import Right, needed
-from controller.commands.doctor import POLICIES
-from controller.configuration.config import load
-from tests.deploy.test_folders import SECURE
-from tests.support.kustomize import build, identity, one, overlay
-
-DETECTED = {"leader_elect": "true", "log_format": "json", "pod_name": "p"}
-
-
-def config(namespace, **environ):
-    enough = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": "x", "POD_NAMESPACE": namespace}
-    return load({**enough, **environ}, {}, DETECTED)
-
-
-def granted(manifests):
-    """The rights that the bindings of `manifests` give to the operator's account."""
-    roles = {identity(each)[1:]: each for each in manifests}
-    found = set()
-    for binding in manifests:
-        if binding["kind"] not in {"RoleBinding", "ClusterRoleBinding"}:
-            continue
-        if not binding["subjects"]:
-            continue
-        (subject,) = binding["subjects"]
-        assert subject["kind"] == "ServiceAccount"
-        kind, name = binding["roleRef"]["kind"], binding["roleRef"]["name"]
-        role = roles[kind, binding["metadata"]["namespace"] if kind == "Role" else "", name]
-        found.update(_expanded(role["rules"], binding["metadata"].get("namespace", "")))
-    return set(map(_normalized, found))
-
-
-def _normalized(right):
-    """A Role reads its own namespace, and a ClusterRole those that it names."""
-    if right.resource != "namespaces":
-        return right
-    return replace(right, namespace="", name=right.name or right.namespace)
-
-
-def _expanded(rules, namespace):
-    for rule in rules:
-        for group in rule["apiGroups"]:
-            for path in rule["resources"]:
-                resource, _, subresource = path.partition("/")
-                for verb in rule["verbs"]:
-                    for name in rule.get("resourceNames", [""]):
-                        yield Right(verb, group, resource, subresource, namespace, name)
-
-
-def asked(config):
-    """What the operator needs, and `doctor` in its Pod."""
-    return set(map(_normalized, needed(config))) | {
-        Right("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
-        for end in ("policies", "policybindings")
-        for name in POLICIES
-    }
+from controller.commands.cluster.rights import Right
+from tests.deploy.manifests import SECURE
+from tests.deploy.rights import asked, config, granted
+from tests.support.kustomize import build, one, overlay
 
 
 @pytest.mark.parametrize(

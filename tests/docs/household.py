@@ -11,7 +11,7 @@ from contextlib import ExitStack, closing, contextmanager
 import yaml
 
 from controller.api.names import OPERATOR_ATTRIBUTES
-from tests.docs.test_consumers import Application
+from tests.docs.applications import Application
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, running_lldap

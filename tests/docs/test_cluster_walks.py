@@ -7,19 +7,19 @@ from shlex import quote
 import pytest
 
 from lldap.opaque import Argon2
-from tests.docs.test_inline import kubectl_commands
-from tests.docs.test_start import (
+from tests.docs.household import START
+from tests.docs.inline import kubectl_commands
+from tests.docs.sections import (
     ADD_PEOPLE,
     ADOPT,
     APPLY_AGAIN,
     BACK_OUT,
     INSTALLERS,
+    ON_A_CLUSTER,
     QUICK_START,
     README,
-    START,
     WITH_HELM,
 )
-from tests.docs.test_walks import ON_A_CLUSTER
 from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks

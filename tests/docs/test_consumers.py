@@ -3,28 +3,27 @@
 import base64
 import re
 from contextlib import ExitStack, closing
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import pytest
 import yaml
-from sansldap.asn1 import ASN1Tag, ASN1Writer, TagClass
 
+from tests.docs.applications import (
+    Application,
+    fill_in,
+    guide_block,
+    manifests_of_authelia,
+)
 from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
-from tests.reallldap.ldap import BASE, Ldap, binds
+from tests.reallldap.ldap import BASE, binds
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
-from tests.support.bed import Bed
-from tests.support.commandline import run_on
-from tests.support.docpages import DOCS, ROOT, blocks, pages
+from tests.support.docpages import DOCS, ROOT, pages
 from tests.support.docsetups import install
 from tests.support.lldap_session import log_in
 from tests.support.migration import apply_text
 
-GUIDE = DOCS / "guides/applications.md"
 RECIPES = (DOCS / "guides/application-recipes.md").read_text()
 FILTER_START = re.compile(r"\((?:[&|!]\(|(?:memberOf|objectClass|uid|mail)=)", re.IGNORECASE)
-PASSWORD_MODIFY = "1.3.6.1.4.1.4203.1.11.1"
 INSUFFICIENT_ACCESS = 50
 
 
@@ -43,45 +42,6 @@ def filters_in(text):
 FILTERS = sorted(
     {each for page in [*pages(), ROOT / "README.md"] for each in filters_in(page.read_text())}
 )
-
-
-def guide_block(word):
-    (text,) = (each.text for each in blocks(GUIDE) if each.language == "yaml" and word in each.text)
-    return text
-
-
-def manifests_of_authelia():
-    """Return the files that the guide's `create` writes with the setup for one admin."""
-    (line,) = re.findall("kubectl lldap (create application authelia.*)", GUIDE.read_text())
-    install(bed := Bed())
-    with TemporaryDirectory() as folder:
-        assert run_on(bed, *line.split(), "--output", folder).code == 0
-        return "".join(each.read_text() for each in sorted(Path(folder).rglob("*.yaml")))
-
-
-def fill_in(query, login):
-    """Fill in what the applications fill in, and the names of this lldap."""
-    names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
-    names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
-    names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login, "%[1]s": login}
-    for name, value in names.items():
-        query = query.replace(name, value)
-    return query
-
-
-class Application(Ldap):
-    def finds(self, query, user):
-        return user in self._values(fill_in(query, user), "uid")
-
-    def set_password(self, user, password):
-        """Return the result code of the extended operation that Authelia uses."""
-        writer = ASN1Writer()
-        with writer.push_sequence() as request:
-            for number, value in ((0, f"uid={user},ou=people,{BASE}"), (2, password)):
-                tag = ASN1Tag(TagClass.CONTEXT_SPECIFIC, number, is_constructed=False)
-                request.write_octet_string(value.encode(), tag)
-        self._client.extended_request(PASSWORD_MODIFY, bytes(writer.get_data()))
-        return self._exchange()[-1].result.result_code.value
 
 
 def settings_of_authelia(bed):

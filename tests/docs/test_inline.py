@@ -5,39 +5,12 @@ import re
 import pytest
 
 from controller.commands.cli import _parser
+from tests.docs.inline import ELSEWHERE, FILLED, PLUGIN, commands, kubectl_commands
 from tests.support.bed import Bed
-from tests.support.docpages import ROOT, blocks, inline_commands, pages
+from tests.support.docpages import ROOT, blocks
 
-# What a place to fill in is in the walk.
-FILLED = {"NAME": "alice-password", "POD": "lldap-operator-0", "DIR": "people"}
-# Run as a block of another page, for it ends the operator.
-ELSEWHERE = "kubectl -n lldap-operator scale deploy lldap-operator --replicas=0"
-PLUGIN = "kubectl lldap"
-FLAGS = re.compile(r" -[no] \S+| --?\S+")
 # What a command cannot do without, where a sentence only names it.
 NEEDED = {"import-bootstrap": ["bootstrap"], "release": ["--all"]}
-
-
-def commands(program):
-    return {
-        command
-        for page in pages()
-        for command in inline_commands(page)
-        if command.startswith(f"{program} ")
-    }
-
-
-def kubectl_commands():
-    """Those that are whole, filled in. One without a noun only names a kind of command."""
-    whole = {
-        each
-        for each in commands("kubectl") - commands(PLUGIN)
-        if len(FLAGS.sub("", each).split()) > 2
-    }
-    return {
-        re.sub(r"\b[A-Z]{3,}\b", lambda found: FILLED[found[0]], each)
-        for each in whole - {ELSEWHERE}
-    }
 
 
 def test_a_command_is_whole_with_verb_and_noun():

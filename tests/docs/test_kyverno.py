@@ -1,25 +1,17 @@
 """The Kyverno patterns: who gets into the default group."""
 
-import yaml
-
 from controller.api import LLDAP_USER
 from sandbox.apiserver import cel
+from tests.docs.kyverno import policy
 from tests.support.bed import Bed
 from tests.support.directory import Directory
-from tests.support.docpages import DOCS
 from tests.support.envtest import (
     Key,
     manifest,
 )
 from tests.support.migration import apply_object
 
-FOLDER = DOCS / "examples" / "kyverno"
-PATTERNS = ["default-group", "group-names", "own-secrets"]
 APP = "app.kubernetes.io/name"
-
-
-def policy(name):
-    return next(yaml.safe_load_all((FOLDER / f"{name}.yaml").read_text()))
 
 
 def test_whoever_becomes_a_user_is_in_the_default_group():

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER, Kind
-from tests.docs.test_consumers import manifests_of_authelia
-from tests.docs.test_kyverno import FOLDER, PATTERNS, policy
+from tests.docs.applications import manifests_of_authelia
+from tests.docs.kyverno import FOLDER, PATTERNS, policy
 from tests.support.docpages import DOCS, ROOT, blocks
 from tests.support.envtest import (
     JSON_PATCH,

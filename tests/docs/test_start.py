@@ -9,10 +9,11 @@ import yaml
 
 from lldap.opaque import Argon2
 from sandbox.lldap.server import Lldap
+from tests.docs.applications import GUIDE, guide_block, manifests_of_authelia
 from tests.docs.household import START, authelia_values, household
 from tests.docs.picture import PICTURE, SHOWN
-from tests.docs.test_consumers import GUIDE, guide_block, manifests_of_authelia
-from tests.docs.test_walks import Reader
+from tests.docs.reader import Reader
+from tests.docs.sections import ADD, ADOPT, BACK_OUT, QUICK_START, REMOVE
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS, blocks
@@ -22,19 +23,6 @@ from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.migration import VIRTUAL, apply_text
 
-ADOPT, ADD, BACK_OUT = "## 2. Adopt", "## 5. Add a person", "## Back out"
-WITH_HELM, REMOVE = "### With Helm", "### Remove the operator"
-QUICK_START, ADD_PEOPLE = DOCS / "quickstart.md", "## 3. Add your people"
-README = DOCS.parent / "README.md"
-INSTALLERS = {
-    "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
-    "Kustomize": (DOCS / "run/install.md", {"stop": "## Raw manifest"}),
-    "raw manifest": (
-        DOCS / "run/install.md",
-        {"start": "## Raw manifest", "stop": "## Settings in Git"},
-    ),
-}
-(APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
 MOVE_IN = DOCS / "move/from-lldap.md"
 
 

@@ -1,33 +1,16 @@
 """Every command and every manifest of every page is run and applied, in the page's order."""
 
-import re
 from base64 import b64decode
-from dataclasses import replace
 
 import pytest
-import yaml
 
-from controller.api import API_VERSION
+from tests.docs.reader import Reader, our_objects
+from tests.docs.sections import ON_A_CLUSTER
 from tests.support.docpages import DOCS, ROOT, blocks, pages, setup_of
-from tests.support.docwalk import Walk, walk
+from tests.support.docwalk import walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 
-# Pages that need Deployments and service accounts: test_cluster_walks.py.
-ON_A_CLUSTER = {
-    DOCS / name
-    for name in (
-        "quickstart.md",
-        "start.md",
-        "run/install.md",
-        "run/helm.md",
-        "run/troubleshooting.md",
-        "run/upgrade.md",
-        "run/uninstall.md",
-        "guides/tenants.md",
-    )
-}
 RUN = {"sh", "yaml"}
-INSTANCE_LABEL = "lldap-operator.lukidoescode.com/lldap-instance"
 
 
 def has_something_to_run(page):
@@ -43,38 +26,6 @@ HERE = [
 
 def all_blocks():
     return [block for page in pages() for block in blocks(page)]
-
-
-def our_objects(block):
-    documents = yaml.safe_load_all(block.text)
-    return [each for each in documents if each and each.get("apiVersion") == API_VERSION]
-
-
-class Reader(Walk):
-    """Also checks the reason of each object in a saved file, after the block that applies it."""
-
-    def __init__(self, bed, shell):
-        super().__init__(bed, shell)
-        self._saved = {}
-
-    def _manifest(self, block):
-        super()._manifest(block)
-        if block.file:
-            self._saved[block.file] = block
-
-    def _command(self, block):
-        super()._command(block)
-        for name, saved in self._saved.items():
-            if re.search(rf"apply --server-side.* -f {name}\s", block.text):
-                for document in our_objects(saved):
-                    self._check_saved(saved, document)
-
-    def _check_saved(self, block, document):
-        metadata = document["metadata"]
-        if metadata["name"].startswith("default--lldap-"):
-            block = replace(block, remark="becomes: BuiltIn")
-        if INSTANCE_LABEL not in metadata.get("labels", {}):  # no second operator runs here
-            self._check(block, document)
 
 
 @pytest.mark.slow

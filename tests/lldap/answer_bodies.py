@@ -37,3 +37,6 @@ def recorded_directory(database):
             "groupSchema": {"attributes": whole["groupSchema"]["attributes"]},
         },
     }
+
+
+DATABASE = "Database error: `Execution Error: error returned from database: "

@@ -2,55 +2,11 @@
 
 import pytest
 
-from lldap import AnswerTooLarge, Client, Credentials, OutcomeUnknown, Session, bulk, documents
+from lldap import AnswerTooLarge, OutcomeUnknown, bulk, documents
 from lldap.models import Digest
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, delay, garble, lose_answer, on
-from sandbox.lldap.transport import InProcessTransport
-from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap
-
-PHOTO = 100_000
-
-
-def photo(name):
-    return name.ljust(PHOTO, "A")
-
-
-class RecordingTransport(InProcessTransport):
-    """`sizes` are those of the answers that were read."""
-
-    def __init__(self, users, with_photo=slice(0), **options):
-        self.lldap = new_lldap()
-        super().__init__(self.lldap)
-        self.ids = [f"u{number:05}" for number in range(users)]
-        self.sizes = []
-        with self.lldap.database() as store:
-            for name in self.ids:
-                store.create_user(name, f"{name}@example.org")
-                store.add_member(name, 3)
-        self.upload(with_photo)
-        own = Credentials("admin", ADMIN_PASSWORD)
-        session = Session(self, lambda: own, clock=self.lldap.clock, call_seconds=8.0)
-        session.login()
-        self.client = Client(session, **options)
-        self.requests()
-
-    def send(self, *arguments, **options):
-        answer = super().send(*arguments, **options)
-        self.sizes.append(len(answer.body))
-        return answer
-
-    def upload(self, which):
-        with self.lldap.database() as store:
-            for name in self.ids[which]:
-                store.state.users.rows[name].attributes["avatar"] = [photo(name)]
-
-    def requests(self):
-        """How many answers were read and how many dropped, since the last look."""
-        found = len(self.sizes), len(self.lldap.log) - len(self.sizes)
-        self.sizes.clear()
-        self.lldap.log.clear()
-        return found
+from tests.lldap.photos import PHOTO, RecordingTransport, photo
 
 
 @pytest.fixture(autouse=True)

@@ -25,6 +25,7 @@ from lldap import (
 )
 from lldap.answers import data_of
 from lldap.classify import LOGIN, Asked, graphql_error, http_error
+from tests.lldap.answer_bodies import DATABASE
 from tests.lldap.recordings import DATABASES, exchanges
 
 EXPECTED = {
@@ -127,7 +128,6 @@ DELETE_BOB = Asked("deleteUser", user="bob")
 GROUP_7 = Asked("group", group=7)
 EDGE = Asked("removeUserFromGroup", user="bob", group=7)
 ADD = Asked("createUser", user="bob")
-DATABASE = "Database error: `Execution Error: error returned from database: "
 NO_ATTRIBUTE = "Attribute nosuch is not defined in the schema"
 
 TEXTS = [

@@ -5,7 +5,7 @@ import pytest
 
 from lldap import AttributeSchema, AttributeType, BadAnswer, NotFound, Target, bulk
 from sandbox.lldap.faults import garble, on
-from tests.lldap.test_bulk import RecordingTransport
+from tests.lldap.photos import RecordingTransport
 from tests.support.bed import Bed
 
 STORED = {"first_name", "last_name", "room", "kubernetes-owner", "kubernetes-grants"}

@@ -125,3 +125,8 @@ def answers(url):
         return requests.get(f"{url}/health", timeout=1).ok
     except (requests.ConnectionError, requests.Timeout):
         return False
+
+
+def on_real_servers(test):
+    each = pytest.mark.parametrize("real_server", SERVERS, indirect=True)
+    return pytest.mark.slow(needs_servers(each(test)))

@@ -17,9 +17,9 @@ from controller.commands.cluster.connections import opaque_clients
 from lldap import AttributeSchema, AttributeType, Credentials, Session, Target
 from lldap.passwords import OwnCredentials, Passwords
 from sandbox.apiserver.http import ApiServerHttp
-from tests.deploy.test_folders import settings_of
+from tests.deploy.manifests import settings_of
+from tests.docs.applications import Application
 from tests.docs.household import PEOPLE, START, accounts_of, authelia_values, make_groups
-from tests.docs.test_consumers import Application
 from tests.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
 from tests.reallldap.ldap import BASE
 from tests.reallldap.servers import VERSIONS, LldapProcess

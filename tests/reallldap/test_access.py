@@ -13,6 +13,7 @@ import pytest
 from controller.api import GROUP as API_GROUP
 from tests.reallldap.installation import Installation
 from tests.reallldap.ldap import Ldap
+from tests.reallldap.people import FIRST, GROUP, MEMBERSHIP, OWN, USER, login, person
 from tests.reallldap.servers import SERVERS, needs_servers
 from tests.support.envtest import wait_until
 from tests.support.installed import OWN_NAMESPACE
@@ -20,9 +21,7 @@ from tests.support.lldap_session import log_in
 
 pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow, pytest.mark.timeout(300)]
 
-USER, GROUP, MEMBERSHIP = "LldapUser", "LldapGroup", "LldapMembership"
 ADMINS, READERS = "default--lldap-admin", "default--lldap-strict-readonly"
-FIRST, OWN = "the first password", "a password of one's own"
 RESET = "reset-password-at"
 PROMISED_SECONDS = 5.0
 
@@ -40,24 +39,6 @@ def site(request, installed_plane, tmp_path_factory):
 def group(site, name, namespace="", **spec):
     site.group(name, namespace, **spec)
     site.wait(GROUP, name, namespace=namespace)
-
-
-def login(name, policy):
-    return {"passwordPolicy": policy, "passwordSecretRef": {"name": name}}
-
-
-def person(site, name, *groups, policy="Manage"):
-    """Returns the password, which is the person's own where the policy allows it."""
-    if not policy.startswith("Generate"):
-        site.secret(name, FIRST)
-    site.user(name, groups=list(groups), **login(name, policy))
-    site.wait(USER, name)
-    password = site.password_in(name)
-    if policy in {"InitialOnly", "Ignore"}:
-        site.set_password(name, password := OWN)
-    assert site.binds(name, password)
-    assert all(name in site.ldap.members(each) for each in groups)
-    return password
 
 
 def expire(site, kind, name, moment):

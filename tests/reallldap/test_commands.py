@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from tests.reallldap.test_reallldap import on_real_servers, real_server  # noqa: F401 - a fixture
+from tests.reallldap.servers import on_real_servers
 from tests.support.envtest import wait_until
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.live import Replica, running
@@ -25,7 +25,7 @@ def people(password, **ida):
 @on_real_servers
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_a_change_is_planned_applied_and_exported(real_server, crds, namespace, tmp_path):  # noqa: F811
+def test_a_change_is_planned_applied_and_exported(real_server, crds, namespace, tmp_path):
     environ = {
         "LLDAP_URL": real_server,
         "KUBECONFIG": str(crds.write_kubeconfig(crds.admin)),

@@ -5,8 +5,8 @@ from contextlib import ExitStack
 import pytest
 
 from tests.reallldap.installation import Installation
+from tests.reallldap.people import OWN, USER, person
 from tests.reallldap.servers import SERVERS, needs_servers
-from tests.reallldap.test_access import OWN, USER, person
 from tests.support.envtest import wait_until
 
 pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow, pytest.mark.timeout(300)]

@@ -9,6 +9,7 @@ from controller.commands.cluster.connections import opaque_clients
 from lldap import Credentials, Session
 from lldap.passwords import OwnCredentials, Passwords
 from tests.behaviour.access import password_in
+from tests.docs.sections import PATCH_SECRET
 from tests.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
 from tests.reallldap.servers import VERSIONS, LldapProcess
 from tests.support import docsetups
@@ -25,7 +26,6 @@ pytestmark = [
 ]
 
 PRINT, NEW_KEY, RESCUE = (each.text for each in blocks(DOCS / "run/locked-out.md"))
-(PATCH,) = (e.text for e in blocks(DOCS / "run/settings.md") if "patch secret" in e.text)
 USER, OPERATORS, MINE = "LldapUser", "the operator's password", "my new password"
 LLDAP_ADMIN = 1
 
@@ -147,7 +147,7 @@ def test_the_operators_password_changes_and_the_hash_key_stays(site):
     site.run(10)
     site.server.restart()
     site.check_that_the_message_leads_to_the_page()
-    site.type(PATCH)
+    site.type(PATCH_SECRET)
     site.settle()
     assert (site.operator.gate.is_open, site.stored("hash-key")) == (True, "key")
     site.check_that_the_operator_works()

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.reallldap.test_reallldap import on_real_servers, real_server  # noqa: F401 - a fixture
+from tests.reallldap.servers import on_real_servers
 from tests.support.envtest import wait_until
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.live import Replica, running
@@ -16,7 +16,7 @@ from tests.support.manifestfiles import group, stream_of, user
 @on_real_servers
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
-def test_doctor_lists_the_bin_and_purge_empties_it(real_server, crds, namespace, tmp_path):  # noqa: F811
+def test_doctor_lists_the_bin_and_purge_empties_it(real_server, crds, namespace, tmp_path):
     environ = {
         "LLDAP_URL": real_server,
         "KUBECONFIG": str(crds.write_kubeconfig(crds.admin)),

@@ -10,7 +10,7 @@ from lldap.transport import COMPRESSED_ABOVE
 from sandbox.lldap.server import Lldap
 from tests.reallldap.__main__ import differences, play, real_bed
 from tests.reallldap.cases import CASES
-from tests.reallldap.servers import SERVERS, needs_servers, running_lldap
+from tests.reallldap.servers import on_real_servers
 from tests.support.accounts import refused, without_dates
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.clock import FakeClock
@@ -33,20 +33,9 @@ def on_http(name, url, *, has_dates=True):
         return list(differences(expected(name, has_dates), play(CASES[name], bed)))
 
 
-@pytest.fixture(scope="module")
-def real_server(request):
-    with running_lldap(request.param) as (url, _):
-        yield url
-
-
 @pytest.fixture
 def on_mariadb(request):
     return request.node.callspec.params["real_server"].endswith("+mariadb")
-
-
-def on_real_servers(test):
-    each = pytest.mark.parametrize("real_server", SERVERS, indirect=True)
-    return pytest.mark.slow(needs_servers(each(test)))
 
 
 @on_real_servers

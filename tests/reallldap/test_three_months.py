@@ -2,7 +2,8 @@
 
 import re
 
-from tests.docs.test_consumers import GUIDE
+from tests.docs.applications import GUIDE
+from tests.docs.sections import PATCH_SECRET
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.startpage import (
     APPLY,
@@ -13,7 +14,6 @@ from tests.reallldap.startpage import (
     after_the_start_page,
     line_of_page,
 )
-from tests.reallldap.test_locked_out import PATCH
 from tests.support.docsetups import own_password
 from tests.support.household import ADMINS
 from tests.support.oneadmin import GROUP, USER
@@ -156,7 +156,7 @@ def the_operators_password_changes(site):
     give_group(site, "person10")
     site.wait(90)
     assert "docs/run/locked-out.md" in site.type(DOCTOR, 1)
-    site.type(PATCH)
+    site.type(PATCH_SECRET)
     assert site.groups("person10") == {"nobody"}
     assert "RecordLost" not in site.events.reasons()
     site.type(DOCTOR)

@@ -4,6 +4,8 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
+import yaml
+
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
 
@@ -134,3 +136,7 @@ def _anchor(title):
 def standby_edits():
     """Return the manual's line for a second replica: for Helm, Kustomize and the raw manifest."""
     return re.findall(r"\| `(replica[^`]+)` \|", (DOCS / "run/settings.md").read_text())
+
+
+def saved_file(page):
+    return next(yaml.safe_load(block.text) for block in blocks(DOCS / page) if block.file)

@@ -18,27 +18,22 @@ from controller.access.facts import (
     Written,
 )
 from controller.access.generated import digest
-from controller.access.grants import ENDED, Author, Grant, Source
+from controller.access.grants import ENDED, Source
 from controller.access.verdict import Cause
-from controller.api import LLDAP_MEMBERSHIP
-from controller.kubernetes.resource import Resource
 from lldap import Group
+from tests.controller.access.facts import (
+    BY_M,
+    BY_NAME,
+    BY_TEAM,
+    OLD,
+    RETAINED,
+    THEIRS,
+    THEM,
+    US,
+    obj,
+)
 
-US, THEM = Author("here", "default"), Author("there", "default")
 IDS = {"devs": 7, "team": 8, "lldap_admin": 1}
-
-
-def obj(name, namespace="home", *, deleting=False, finalizer=True, generation=2, **spec):
-    metadata = {
-        "name": name,
-        "namespace": namespace,
-        "uid": f"{name}-uid",
-        "generation": generation,
-    }
-    metadata["finalizers"] = [LLDAP_MEMBERSHIP.finalizer] if finalizer else []
-    if deleting:
-        metadata["deletionTimestamp"] = "2030-01-01T00:00:00Z"
-    return Resource({"metadata": metadata, "spec": spec})
 
 
 def in_lldap(name):
@@ -69,19 +64,8 @@ def named(admission=Admission.ADMITTED, name="devs"):
     return SpecName(name, admission)
 
 
-def reason(source, **fields):
-    known = {"given": True, "namespace": "home", "name": "devs", "author": US}
-    return Grant(source=source, group_id=7, group_uuid="devs-uuid", **known | fields)
-
-
-BY_NAME = reason(Source.GROUPS)
-BY_M = reason(Source.MEMBERSHIP, by=digest("m"), owner_uid="alice-uid")
 BY_N = replace(BY_M, by=digest("n"))
-RETAINED = reason(Source.MEMBERSHIP, given=False)
-BY_TEAM = reason(Source.INCLUDE, by="8", name="team")
 SHARED = replace(BY_NAME, shared=True)
-OLD = replace(BY_NAME, author=None)
-THEIRS = replace(BY_NAME, author=THEM)
 
 INCLUDES_TEAM = (Inclusion(in_lldap("team"), "team"),)
 IN_TEAM = group(name="team", is_member=True)

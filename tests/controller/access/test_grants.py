@@ -10,7 +10,7 @@ from controller.access.grants import (
     parse_record,
 )
 from controller.access.recovery import next_revision
-from tests.controller.access.test_decision import BY_M, BY_NAME, BY_TEAM, OLD, RETAINED, THEIRS
+from tests.controller.access.facts import BY_M, BY_NAME, BY_TEAM, OLD, RETAINED, THEIRS
 
 
 def record(*reasons, revision=0):

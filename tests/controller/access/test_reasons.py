@@ -11,7 +11,7 @@ from controller.dispatch.dispatch import Dispatcher
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
 from tests.behaviour.access import generate, groups_of, wait_out, warnings
-from tests.lldap.test_classify import DATABASE
+from tests.lldap.answer_bodies import DATABASE
 from tests.support import accounts, backups, beds
 from tests.support.bed import Bed
 from tests.support.directory import Directory, reason_values

@@ -5,7 +5,7 @@ from cryptography.hazmat.primitives import serialization
 
 from controller.configuration import values
 from controller.configuration.config import VARIABLES, CredentialsError, ignored_variables, load
-from tests.controller.configuration.test_config import DETECTED, SECRET, made, mistakes
+from tests.controller.configuration.loading import DETECTED, SECRET, made, mistakes
 from tests.support.certificates import Authority
 
 

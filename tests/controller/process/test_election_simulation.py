@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from controller.process.loop import FOREVER
 from informers import ConnectionFailed, DeadlineExceeded
-from tests.controller.process.test_election import TIMES, Candidate, LeaseServer
+from tests.controller.process.candidates import TIMES, Candidate, LeaseServer
 from tests.support.clock import FakeClock
 
 TICK = 0.25

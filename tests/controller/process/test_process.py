@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from sandbox.lldap.faults import on
-from tests.controller.telemetry.test_canary import forms_of
+from tests.controller.telemetry.leaks import forms_of
 from tests.support.certificates import Authority
 from tests.support.envtest import wait_until
 from tests.support.live import ADMIN_PASSWORD, Replica, new_lldap

@@ -1,8 +1,6 @@
 """Passwords are in no log, event, condition, metric or exception, whatever goes wrong."""
 
-import base64
 import logging
-from urllib.parse import quote
 
 import orjson
 import pytest
@@ -14,27 +12,11 @@ from informers import RawResponse
 from lldap.passwords import Passwords
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import lose_answer, lose_request, on, refuse
+from tests.controller.telemetry.leaks import forms_of
 from tests.support.bed import ADMIN_PASSWORD, Bed
 
 CANARY = "S3cr3t-CANARY-é"
 ANOTHER = "An0ther-CANARY-ß"
-
-
-def forms_of(secret):
-    """The shapes in which a secret could turn up in a text."""
-    raw = secret.encode()
-    return {
-        secret,
-        repr(secret)[1:-1],
-        repr(raw)[2:-1],
-        base64.b64encode(raw).decode().rstrip("="),
-        base64.b64encode(b"admin:" + raw).decode().rstrip("="),
-        quote(secret),
-        quote(secret, safe=""),
-        orjson.dumps(secret).decode()[1:-1],
-        secret.encode("unicode_escape").decode(),
-        raw.hex(),
-    }
 
 
 OPERATIONS = (

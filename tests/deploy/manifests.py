@@ -1,0 +1,45 @@
+"""Reads and compares the manifests that an installer renders."""
+
+import json
+import re
+
+from controller.configuration.config import VARIABLES
+from tests.support.kustomize import identity, one
+
+SECURE = """
+resources: [DEPLOY/operator]
+components: [DEPLOY/components/secure-metrics]
+"""
+
+
+def operator_of(manifests):
+    """The operator's Deployment, beside which there may be an lldap."""
+    return next(
+        each
+        for each in manifests
+        if each["kind"] == "Deployment" and each["metadata"]["name"].startswith("lldap-operator")
+    )
+
+
+def settings_of(manifests):
+    """The environment that the operator gets, but for what a Pod says of itself."""
+    (container,) = operator_of(manifests)["spec"]["template"]["spec"]["containers"]
+    (source,) = container["envFrom"]
+    settings = dict(one(manifests, "ConfigMap", source["configMapRef"]["name"])["data"])
+    settings |= {each["name"]: each.get("value", "") for each in container["env"]}
+    assert settings.keys() <= {name.upper() for name in VARIABLES}
+    return settings
+
+
+OF_HELM = {"checksum/config"} | {
+    f"app.kubernetes.io/{name}" for name in ("instance", "managed-by", "version", "part-of")
+}
+
+
+def comparable(manifests):
+    """Without what Helm and Kustomize each do in their own way: labels, and the settings' hash."""
+    text = re.sub(r"(lldap-operator-config)-\w+", r"\1", json.dumps(manifests))
+    objects = json.loads(text, object_hook=lambda o: {k: o[k] for k in o.keys() - OF_HELM})
+    for each in objects:
+        each["metadata"].setdefault("labels", {}).pop("app.kubernetes.io/name", None)
+    return {identity(each): each for each in objects}

@@ -1,0 +1,25 @@
+"""An operator that runs with the rights of an installed service account."""
+
+from tests.support.live import Replica, new_lldap, running
+
+HOME, SECOND = "lldap-operator", "lldap-operator-team"
+
+
+def serve(stack, cluster, account, folder, **environ):
+    """An operator at work for an lldap of its own, until the stack ends.
+
+    `environ` goes before what is set here.
+    """
+    lldap = new_lldap()
+    url = stack.enter_context(lldap.door())
+    whole = {"KUBECONFIG": str(cluster.write_kubeconfig(account)), "LLDAP_URL": url, **environ}
+    namespace = whole.setdefault("POD_NAMESPACE", HOME)
+    cluster.released_lease(namespace, f"lldap-operator-{whole.get('LLDAP_INSTANCE', 'default')}")
+    replica = Replica("operator", folder, whole)
+    stack.enter_context(running(replica))
+    return replica, lldap
+
+
+def groups_of(user, lldap):
+    groups = lldap.directory()["groups"].values()
+    return [group["display_name"] for group in groups if user in group["links"]]

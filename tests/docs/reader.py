@@ -1,0 +1,43 @@
+"""A walk through a page that also checks the objects which the page applies."""
+
+import re
+from dataclasses import replace
+
+import yaml
+
+from controller.api import API_VERSION
+from tests.support.docwalk import Walk
+
+INSTANCE_LABEL = "lldap-operator.lukidoescode.com/lldap-instance"
+
+
+def our_objects(block):
+    documents = yaml.safe_load_all(block.text)
+    return [each for each in documents if each and each.get("apiVersion") == API_VERSION]
+
+
+class Reader(Walk):
+    """Also checks the reason of each object in a saved file, after the block that applies it."""
+
+    def __init__(self, bed, shell):
+        super().__init__(bed, shell)
+        self._saved = {}
+
+    def _manifest(self, block):
+        super()._manifest(block)
+        if block.file:
+            self._saved[block.file] = block
+
+    def _command(self, block):
+        super()._command(block)
+        for name, saved in self._saved.items():
+            if re.search(rf"apply --server-side.* -f {name}\s", block.text):
+                for document in our_objects(saved):
+                    self._check_saved(saved, document)
+
+    def _check_saved(self, block, document):
+        metadata = document["metadata"]
+        if metadata["name"].startswith("default--lldap-"):
+            block = replace(block, remark="becomes: BuiltIn")
+        if INSTANCE_LABEL not in metadata.get("labels", {}):  # no second operator runs here
+            self._check(block, document)

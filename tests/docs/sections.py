@@ -1,0 +1,35 @@
+"""The pages and sections of the manual that several walks follow."""
+
+from tests.docs.household import START
+from tests.support.docpages import DOCS, blocks
+
+ADOPT, ADD, BACK_OUT = "## 2. Adopt", "## 5. Add a person", "## Back out"
+WITH_HELM, REMOVE = "### With Helm", "### Remove the operator"
+QUICK_START, ADD_PEOPLE = DOCS / "quickstart.md", "## 3. Add your people"
+README = DOCS.parent / "README.md"
+INSTALLERS = {
+    "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
+    "Kustomize": (DOCS / "run/install.md", {"stop": "## Raw manifest"}),
+    "raw manifest": (
+        DOCS / "run/install.md",
+        {"start": "## Raw manifest", "stop": "## Settings in Git"},
+    ),
+}
+(APPLY_AGAIN,) = (block.text for block in blocks(START) if "people && " in block.text)
+
+# Pages that need Deployments and service accounts: test_cluster_walks.py.
+ON_A_CLUSTER = {
+    DOCS / name
+    for name in (
+        "quickstart.md",
+        "start.md",
+        "run/install.md",
+        "run/helm.md",
+        "run/troubleshooting.md",
+        "run/upgrade.md",
+        "run/uninstall.md",
+        "guides/tenants.md",
+    )
+}
+
+(PATCH_SECRET,) = (e.text for e in blocks(DOCS / "run/settings.md") if "patch secret" in e.text)
