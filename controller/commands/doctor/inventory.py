@@ -1,10 +1,11 @@
 """What lldap and the cluster hold, as the checks that compare the two need it."""
 
 import datetime
+from collections import defaultdict
 from dataclasses import dataclass
 from functools import cached_property
 
-from controller.api import LLDAP_USER
+from controller.api import LLDAP_USER, Kind
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.configuration.rules import Rules
 from controller.harness import Resource
@@ -44,7 +45,11 @@ class Inventory:
 
     def claimant(self, entry: Entry) -> Resource | None:
         """Return an object that asks for the entry's name."""
-        return self._by_claim.get((kind_of(entry).kind, name_of(entry)))
+        return next(reversed(self.rivals(kind_of(entry), name_of(entry))), None)
+
+    def rivals(self, kind: Kind, name: str) -> list[Resource]:
+        """Return all objects that ask for the name."""
+        return self._by_claim.get((kind.kind, name), [])
 
     def state(self, entry: Entry) -> OwnerState:
         """Return who has the entry."""
@@ -57,5 +62,8 @@ class Inventory:
         return {(each.kind, each.recorded.get("uuid")): each for each in self.objects}
 
     @cached_property
-    def _by_claim(self) -> dict[tuple[str, str], Resource]:
-        return {(each.kind, claim_of(each)): each for each in self.objects}
+    def _by_claim(self) -> dict[tuple[str, str], list[Resource]]:
+        found = defaultdict(list)
+        for each in self.objects:
+            found[each.kind, claim_of(each)].append(each)
+        return found

@@ -10,17 +10,20 @@ from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.terminal.words import list_names, name_or_placeholder
+from controller.kubernetes.resource import reserves_name
 from controller.login.record import read_record
 from controller.ownership.binned import (
     Binned,
     binned,
     binned_entries,
+    claim_in_bin,
     deletions_command,
     describe_binned,
     describe_stay,
     format_time,
 )
 from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
+from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
 from lldap import User
 
 _SUBJECT = "recycle bin"
@@ -60,7 +63,7 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
-            f"{format_time(state.delete_at)}",
+            f"{format_time(state.delete_at)}{_describe_wait(site, entry, state, held)}",
             "apply its file to restore it (adopt NAME writes a lost one), or delete it now with "
             + purge_command(kind_of(entry), to_purge[kind_of(entry)], rules.instance),
         )
@@ -70,6 +73,19 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
     if rules.recycle_bin_seconds and not any(map(binned, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
+
+
+def _describe_wait(
+    site: Inventory, entry: Entry, state: Binned, held: list[tuple[Entry, Binned]]
+) -> str:
+    """Say what keeps the entry from being deleted at its time, if anything does."""
+    for each in site.rivals(kind_of(entry), claim_in_bin(entry, state)):
+        # An LldapGroup that has a group, or that may not restore this one, does not need it.
+        waits = isinstance(entry, User) or (state.is_for(each) and "uuid" not in each.recorded)
+        if waits and reserves_name(each, is_named=each.key == state.successor):
+            return f", but not while {each.kind} {each.key} waits for it"
+    is_kept = is_kept_by_hold(site.rules, state, (other for _, other in held))
+    return ", but not while the deletion that it was part of is held" if is_kept else ""
 
 
 def has_lost_access(entry: Entry, state: Binned) -> bool:
@@ -82,8 +98,7 @@ def _has_lost_password(entry: Entry, state: Binned, now: datetime.datetime) -> b
     if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
         return False
     record = read_record(entry)
-    had_expired = state.expires_at is not None and state.expires_at <= state.lock_out_at
-    was_out = had_expired or (record is not None and bool(record.disabled_by))
+    was_out = state.had_expired or (record is not None and bool(record.disabled_by))
     return not was_out and now - state.lock_out_at < _ONE_PRUNE
 
 

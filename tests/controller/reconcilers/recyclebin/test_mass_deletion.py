@@ -119,6 +119,7 @@ def test_disabled_and_expired_accounts_stay_in_lldap_as_long_as_the_hold(bed, is
     wait(bed, 16 * DAY)
     assert (in_bin(bed).keys(), can_log_in(bed)) == (set(PEOPLE), {"cem", "dan"})
     assert "part of a deletion that is held" in warnings(bed, "DeletionPostponed")[0]
+    assert command(bed, "doctor")[1].count("not while the deletion that it was part of") == 2
     assert command(bed, "purge", "--user", "ben")[0] == 0
     if is_reverted:
         declare(bed, "ann")
@@ -140,6 +141,7 @@ def test_an_account_is_locked_out_but_stays_while_another_namespace_waits_for_it
     wait(bed, 16 * DAY)
     assert Directory(bed).uuid("ann") == uuid
     assert "LldapUser apps/ann waits for it" in warnings(bed, "DeletionPostponed")[0]
+    assert "not while LldapUser apps/ann waits for it" in command(bed, "doctor")[1]
     if is_purged:
         assert command(bed, "purge", "--user", "ann")[0] == 0
     else:
