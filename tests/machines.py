@@ -26,7 +26,7 @@ ABOUT = """
 import ensurepip, sys
 print(sys.executable, "%d.%d" % sys.version_info[:2], ensurepip.version())
 """
-LOGIN = "alice logs in with the password"
+LOGIN = "alice logs in"
 # Of the caller's environment, commands get only these variables and those of pip.
 KEPT = {"PATH", "LANG", "PYTEST_ADDOPTS"}
 LARGEST_MIB = 200
