@@ -189,7 +189,8 @@ class Existing:
         dormant = tuple(pair(user.id, "") for user in source.users if has_disabled_address(user))
         for identity, objects in list(self._objects.items()):
             kind, claim = identity[0], identity[-1]
-            if kind == SECRET or identity in known or claim.startswith(dormant):
+            is_patch = not any(identity[1:])  # It has no name in lldap.
+            if kind == SECRET or is_patch or identity in known or claim.startswith(dormant):
                 continue
             if not variables_in(claim):
                 self.stale += objects

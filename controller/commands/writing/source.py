@@ -17,7 +17,7 @@ def describe_obstacle(existing: Existing, written: Written) -> str | None:
     if written.is_encrypted:
         return f"{path}: the file is encrypted: change it with sops"
     if not (os.access(path, os.W_OK) and path.stat().st_mode & stat.S_IWUSR):
-        return f"{path}: the file is read-only"
+        return f"{path}: the file is read-only: make it writable"
     return describe_other_sources(existing, written)
 
 
