@@ -21,7 +21,7 @@ SPELT_OUT = re.compile(rf"kubectl (?:-\S+ (?:\S+ )?)*(?:lldap ([\w{{}}-]+)|({VER
 # These write the reference, --help and the comments of manifests, and no message.
 NO_MESSAGES = re.compile(
     r"__main__|api/(names|reasons|reference|user)|telemetry/events|"
-    r"commands/(flags|generate)/\w+"
+    r"commands/generate/\w+|commands/flags/(?!values)\w+"
 )
 
 

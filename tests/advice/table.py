@@ -433,4 +433,15 @@ READS_OF_THE_DEPLOYMENT = [
     Row("plugin/portforward _connect get", [deployment.use_port_forward], output("access"),
         "port-forward failed", shows("lldap .*Pending")),
 ]
+
+# A command line, words of its refusal, and the command line of somebody who follows them.
+BOBS_FILE = "accounts/people/users/bob.yaml"
+USAGE_ERRORS = [
+    ("disable bob --output bob.yaml", "Name a folder", "disable bob --output accounts"),
+    ("adopt --output yaml", "write ./yaml", "adopt --output ./yaml"),
+    ("adopt --output json", "Leave it out", "adopt"),
+    ("adopt --add-policies", "folder or file", f"adopt --add-policies --output {BOBS_FILE}"),
+    *((f"{line} --output {BOBS_FILE}", "give --output a folder", f"{line} --output accounts")
+      for line in ("adopt", "export --access-only", "create group chess")),
+]
 # fmt: on

@@ -1,6 +1,8 @@
 """Each advised kubectl command works as printed, and changes nobody else's access."""
 
 import ast
+import re
+from pathlib import Path
 
 import pytest
 
@@ -9,6 +11,7 @@ from tests.advice import deployment, steps, table
 from tests.advice.admin import Admin
 from tests.advice.places import all_places, places_in
 from tests.support.cluster import new_cluster
+from tests.support.docpages import ROOT
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.oneadmin import GROUP, one_admin_bed, wait
 
@@ -77,6 +80,25 @@ def test_an_advice_works_as_printed(admin, row):
 def test_so_does_an_advice_about_the_deployment(plane, admin, row):
     with deployment.connected(admin, plane):
         follow(admin, row)
+
+
+@pytest.mark.parametrize(("line", "advice", "corrected"), table.USAGE_ERRORS)
+def test_following_a_usage_error_loses_nothing_of_a_file(admin, line, advice, corrected):
+    before = {each: each.read_text() for each in Path("accounts").rglob("*.yaml")}
+    refused = admin.run(line)
+    assert (refused.code > 0, advice in refused.said) == (True, True), refused.said
+    admin.must(corrected)
+    assert all(each.read_text().startswith(text) for each, text in before.items())
+
+
+def test_no_message_or_example_redirects_output_into_a_file():
+    redirecting = [
+        f"{path}:{node.lineno}"
+        for path in (ROOT / "controller/commands").rglob("*.py")
+        for node in ast.walk(ast.parse(path.read_text()))
+        if isinstance(node, ast.Constant) and re.search(r" > (\S*[./]\w|$)", str(node.value))
+    ]
+    assert redirecting == []
 
 
 def test_each_advice_has_a_row():

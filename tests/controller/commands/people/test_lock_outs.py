@@ -12,6 +12,7 @@ from sandbox.lldap.faults import refuse
 from tests.controller.commands.people.home import Home
 from tests.support import appliers, docsetups
 from tests.support.cluster import new_cluster
+from tests.support.helm import HELM, NO_HELM
 from tests.support.kustomize import KUBECTL
 from tests.support.oneadmin import GROUP, USER, wait
 from tests.support.realbed import CRDS, RealBed
@@ -149,47 +150,79 @@ def test_under_flux_no_password_is_printed_until_the_file_was_seen(flux_home):
     assert (home.logs_in("bob", password), password in said) == (True, False)
 
 
+@pytest.fixture
+def cluster():
+    with new_cluster() as cluster:
+        cluster.install(CRDS)
+        yield cluster
+
+
+@pytest.fixture
+def real_home(cluster, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with RealBed(cluster) as bed:
+        docsetups.install(bed)
+        bed.home = "people"
+        yield Home(bed)
+
+
+@pytest.mark.envtest
+@pytest.mark.slow
+@pytest.mark.timeout(400)
+@pytest.mark.skipif(not HELM, reason=NO_HELM)
+def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster, real_home):
+    home, is_3 = real_home, appliers.run(cluster, HELM, "version", "--short").startswith("v3")
+    Path("accounts/people").rename("accounts/templates")
+    Path("accounts/Chart.yaml").write_text("apiVersion: v2\nname: people\nversion: 1.0.0\n")
+
+    def upgrade():
+        flags = [] if is_3 else ["--server-side=false"]
+        appliers.run(cluster, HELM, "upgrade", "--install", "people", "./accounts", *flags)
+        home.bed.settle()
+
+    upgrade()
+    home.must(f"{DISABLE} bob")
+    assert "no applied file" in home.run("doctor").said
+    upgrade()
+    assert "no applied file" not in home.run("doctor").said
+    home.must(f"{ENABLE} bob", code=1)
+    upgrade()
+    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
+
+
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.timeout(400)
 @pytest.mark.parametrize("way", ["--server-side", "--server-side=false"])
 def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
-    tmp_path, monkeypatch, way
+    cluster, real_home, way
 ):
-    monkeypatch.chdir(tmp_path)
+    home, bed = real_home, real_home.bed
 
     def apply():
         appliers.run(cluster, KUBECTL, "apply", way, "-R", "-f", "accounts")
         bed.settle()
 
-    with new_cluster() as cluster:
-        cluster.install(CRDS)
-        with RealBed(cluster) as bed:
-            docsetups.install(bed)
-            bed.home = "people"
-            home = Home(bed)
-            home.file("carol").write_text(f"{home.file('carol').read_text()}  disabled: false\n")
-            apply()
-            home.web_ui.make_user("walt", "family")
-            bed.annotate(USER, "bob", PAUSED_ANNOTATION, "true")
-            advised = home.must(f"{DISABLE} bob", code=1).split("`")[1]
-            appliers.run(cluster, KUBECTL, *advised.split()[1:])
-            names = ("bob", "carol", "walt")
-            home.must(f"{DISABLE} bob carol walt")
-            assert is_unapplied(home, "bob")
-            apply()
-            assert all(home.is_out(name) and not is_unapplied(home, name) for name in names)
+    home.file("carol").write_text(f"{home.file('carol').read_text()}  disabled: false\n")
+    apply()
+    home.web_ui.make_user("walt", "family")
+    bed.annotate(USER, "bob", PAUSED_ANNOTATION, "true")
+    advised = home.must(f"{DISABLE} bob", code=1).split("`")[1]
+    appliers.run(cluster, KUBECTL, *advised.split()[1:])
+    names = ("bob", "carol", "walt")
+    home.must(f"{DISABLE} bob carol walt")
+    assert is_unapplied(home, "bob")
+    apply()
+    assert all(home.is_out(name) and not is_unapplied(home, name) for name in names)
 
-            home.file("bob").write_text(
-                home.file("bob").read_text().replace("  disabled: true\n", "")
-            )
-            apply()
-            assert is_unapplied(home, "bob") == (way == "--server-side")
+    home.file("bob").write_text(home.file("bob").read_text().replace("  disabled: true\n", ""))
+    apply()
+    assert is_unapplied(home, "bob") == (way == "--server-side")
 
-            said = {name: home.must(f"{ENABLE} {name}") for name in names}
-            walt = yaml.safe_load(home.file("walt").read_text())
-            walt["spec"] |= {"email": "walt@example.org", "groups": []}
-            home.file("walt").write_text(yaml.safe_dump(walt))
-            apply()
-            bed.until(lambda: "walt" not in home.web_ui.members("family"))
-            assert all(home.logs_in(name, said[name]) for name in names)
+    said = {name: home.must(f"{ENABLE} {name}") for name in names}
+    walt = yaml.safe_load(home.file("walt").read_text())
+    walt["spec"] |= {"email": "walt@example.org", "groups": []}
+    home.file("walt").write_text(yaml.safe_dump(walt))
+    apply()
+    bed.until(lambda: "walt" not in home.web_ui.members("family"))
+    assert all(home.logs_in(name, said[name]) for name in names)

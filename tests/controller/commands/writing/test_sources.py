@@ -1,0 +1,206 @@
+"""A command edits a file only if that file is the object's one source, and can take the edit."""
+
+import json
+import os
+import re
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+import yaml
+
+from controller.api import API_VERSION
+from tests.support import appliers
+from tests.support.oneadmin import USER
+
+DISABLE, ENABLE = "disable bob --yes --output accounts", "enable bob --output accounts"
+ADD_POLICIES = "adopt --add-policies --output accounts"
+BOB = "accounts/people/users/bob.yaml"
+
+
+def user(name, namespace="people", **spec):
+    metadata = {"name": name, "namespace": namespace}
+    spec = spec or {"username": name, "email": f"{name}@example.org", "passwordPolicy": "Ignore"}
+    return {"apiVersion": API_VERSION, "kind": USER, "metadata": metadata, "spec": spec}
+
+
+def as_list(*items):
+    return {"apiVersion": "v1", "kind": "List", "items": list(items)}
+
+
+def write(files):
+    for name, content in files.items():
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_text(content if isinstance(content, str) else yaml.safe_dump(content))
+
+
+def texts():
+    return {str(each): each.read_text() for each in Path().rglob("*.*")}
+
+
+def kustomization(**fields):
+    return {"accounts/kustomization.yaml": {"resources": ["people/users/bob.yaml"], **fields}}
+
+
+def flux(**fields):
+    return {
+        "apiVersion": "kustomize.toolkit.fluxcd.io/v1",
+        "spec": {"path": "./accounts", **fields},
+    }
+
+
+def patch(path, name="bob"):
+    operation = {"op": "add", "path": path, "value": True}
+    return {"target": {"kind": USER, "name": name}, "patch": json.dumps([operation])}
+
+
+OUT = [patch("/spec/disabled")]
+REPLACED = {"select": {"kind": USER}, "fieldPaths": ["spec.disabled"]}
+# The command has to name the last file of each.
+OTHER_SOURCES = {
+    "a patch file": kustomization(patches=[{"path": "out.yaml"}])
+    | {"accounts/out.yaml": user("bob", disabled=True)},
+    "an inline patch": kustomization(patches=OUT),
+    "a replacement": kustomization(replacements=[{"targets": [REPLACED]}]),
+    "a component": kustomization(components=["../out"]) | {"out/Kustomization": {"patches": OUT}},
+    "an overlay": kustomization()
+    | {"home/kustomization.yaml": {"resources": ["../accounts"], "patches": OUT}},
+    "a patch of Flux": {"cluster/sync.yaml": flux(patches=OUT)},
+    "a copy": {"accounts/staging/bob.yaml": user("bob", username="bob", disabled=True)},
+    "an encrypted copy": {"accounts/b.yaml": user("bob", username="ENC[AES256_GCM,data:eA==]")},
+}
+
+
+@pytest.mark.parametrize("files", OTHER_SOURCES.values(), ids=OTHER_SOURCES)
+def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(home, files):
+    write({BOB: user("bob"), **files})
+    before = texts()
+    for line, what in (
+        ("export --access-only --user bob --output accounts", "spec.email"),
+        (ADD_POLICIES, "`deletionPolicy: Delete`"),
+        (DISABLE, "Commit `disabled: true`"),
+        (ENABLE, "Take `disabled` out"),
+    ):
+        said = home.must(line, code=1)
+        assert all(each in said for each in (BOB, [*files][-1], what)), said
+        assert "delete those of leavers" not in said
+    assert (texts(), home.is_out("bob")) == (before, True)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        kustomization(patches=[patch("/spec/disabled", "bobby")]),
+        kustomization(patches=[patch("/metadata/labels/team")]),
+        {"wiki/kustomization.yaml": {"patches": OUT}},
+        {"accounts/staging/bob.yaml": user("bob", "staging")},
+    ],
+)
+def test_what_cannot_change_the_spec_does_not_stop_an_edit(home, files):
+    write(files)
+    Path("accounts/link.yaml").symlink_to(Path(BOB).absolute())
+    before = texts()
+    home.must(DISABLE)
+    assert Path(BOB).read_text() == f"{before[BOB]}  disabled: true\n"
+    assert (home.logs_in("bob", home.must(ENABLE)), texts()) == (True, before)
+
+
+def test_enable_works_once_no_candidate_has_the_field(home):
+    write(kustomization(patches=[patch("/spec/firstName")]))
+    home.must(DISABLE, code=1)
+    assert home.logs_in("bob", home.must(ENABLE))
+
+
+@pytest.mark.parametrize("is_flux", [False, True])
+def test_enable_notices_a_source_that_is_out_of_sight(home, is_flux):
+    def apply_with_a_patch():
+        body = yaml.safe_load(Path(BOB).read_text())
+        body["spec"]["disabled"] = True
+        appliers.server_side(home.bed, body, "kustomize-controller" if is_flux else "kubectl")
+        if is_flux:
+            appliers.flux(home.bed, body)
+        home.bed.settle()
+
+    for _ in range(2):
+        apply_with_a_patch()
+        said = home.must(ENABLE, code=1)
+    assert f"the last apply had `disabled`, but {BOB} has not" in said
+    assert home.is_out("bob")
+
+
+def test_output_may_name_one_of_two_files(home):
+    text = Path(BOB).read_text() + home.file("carol").read_text()
+    write({"accounts/staging.yaml": re.sub(".*deletionPolicy.*\n", "", text)})
+    before = texts()
+    home.must(f"{DISABLE}/staging.yaml")
+    assert [name for name, text in texts().items() if "disabled:" in text] == [
+        "accounts/staging.yaml"
+    ]
+    assert home.logs_in("bob", home.must(f"{ENABLE}/staging.yaml"))
+    assert texts() == before
+    assert "added to 2 objects" in home.must(f"{ADD_POLICIES}/staging.yaml")
+
+
+def test_new_files_follow_an_overlays_namespace_or_get_a_note(home):
+    overlay = {"resources": ["../accounts"], "namespace": "identity"}
+    write(kustomization() | {"home/kustomization.yaml": overlay})
+    said = home.must("create application wiki -n wiki --output accounts")
+    assert "home/kustomization.yaml moves objects and their Secrets from wiki to identity" in said
+    assert "accounts/identity/groups/go.yaml" in home.must("create group go --output accounts")
+    write({"lab/kustomization.yaml": overlay | {"namespace": "lab"}})
+    said = home.must("create group chess --output accounts")
+    assert all(e in said for e in ("people to identity", "people to lab", "Add to its resources"))
+
+
+def test_disable_warns_of_an_address_that_flux_would_fill_in(home):
+    home.web_ui.make_user("vera")
+    home.web_ui.edit("vera", mail="${TOKEN}@example.org")
+    assert "Flux would replace" in home.must("disable vera --yes --output accounts")
+
+
+HEAD = f"apiVersion: {API_VERSION}\nkind: {USER}\nmetadata:\n  name: &name bob\n"
+
+
+@pytest.mark.parametrize(
+    ("content", "mode", "why"),
+    [
+        (as_list(user("bob")) | {"sops": {"version": "3.13.1"}}, 0o644, "is encrypted"),
+        (json.dumps(user("bob"), indent=2), 0o644, "JSON or flow style"),
+        (HEAD + "spec: {\n  username: bob, # short\n}\n", 0o644, "JSON or flow style"),
+        (HEAD + "spec: {username: *name}\n", 0o644, "JSON or flow style"),
+        (user("bob"), 0o444, "is read-only"),
+    ],
+    ids=["encrypted List", "JSON", "flow style", "alias", "read-only"],
+)
+def test_a_file_that_an_edit_would_harm_stays(home, content, mode, why):
+    write({BOB: content})
+    Path(BOB).chmod(mode)
+    before = texts()
+    assert why in home.must(ADD_POLICIES, code=1)
+    assert why in home.must(DISABLE, code=1)
+    assert (texts(), home.is_out("bob")) == (before, True)
+
+
+def test_an_edit_keeps_the_mode_whatever_the_umask(home):
+    Path(BOB).chmod(0o664)
+    umask = os.umask(0o077)
+    try:
+        home.must(DISABLE)
+    finally:
+        os.umask(umask)
+    assert Path(BOB).stat().st_mode & 0o777 == 0o664
+
+
+def test_only_templates_of_our_kinds_are_reported(home):
+    write(dict.fromkeys(("accounts/a.yaml", "accounts/b.yaml.j2"), "kind: Pod\nspec: {{ pod }}\n"))
+    assert "cannot be read" not in home.must(ADD_POLICIES)
+    write({"accounts/c.yaml.j2": HEAD})
+    assert "c.yaml.j2 cannot be read" in home.must(ADD_POLICIES, code=1)
+
+
+def test_a_long_list_is_not_parsed_again_for_each_item(home, monkeypatch):
+    write({"accounts/all.yaml": as_list(*(user(f"person{number}") for number in range(200)))})
+    monkeypatch.setattr(yaml, "compose", compose := Mock(wraps=yaml.compose))
+    home.must(ADD_POLICIES)
+    assert texts()["accounts/all.yaml"].count("deletionPolicy: Delete") == 200
+    assert compose.call_count == 1
