@@ -1,4 +1,4 @@
-"""After the start page, no single slip costs anybody a password or a group."""
+"""After the start page, a slip costs nothing, or one password, whose loss is announced."""
 
 import re
 from contextlib import contextmanager
@@ -18,9 +18,12 @@ from tests.reallldap.startpage import (
     line_of_page,
 )
 from tests.support.bed import ADMIN_PASSWORD
+from tests.support.docsetups import own_password
 from tests.support.oneadmin import PAST_THE_DELAY, held, in_bin
 
 pytestmark = MARKS
+PERSON = "accounts/people/users/person5.yaml"
+DAY = 86_400
 FOLDERS = (
     "accounts",
     "accounts/auth",  # It has nothing but accounts/auth/users.
@@ -71,6 +74,63 @@ def delete_and_revert(site, deletion, revert):
 def test_a_folder_is_deleted(site, folder):
     assert set(site.type("find accounts -type d").split()) == {*FOLDERS, "accounts/auth/users"}
     delete_and_revert(site, [f"kubectl delete -R -f {folder} --wait=false"], APPLY)
+
+
+def delete_person(site, seconds):
+    site.type(f"kubectl delete -f {PERSON} --wait=false")
+    assert "its password is destroyed at" in site.type(DOCTOR, 1)
+    assert "recycle bin: its password is destroyed at" in str(site.events.seen)
+    site.wait(seconds)
+
+
+def choose_password_again(site):
+    assert site.locked_out() == {"bob", "person5"}
+    assert site.login("person5", site.type("kubectl lldap password person5").strip()) == 200
+    site.set_password("person5", own_password("person5"))
+
+
+def test_one_persons_file_is_deleted(site):
+    with nothing_is_lost(site):
+        delete_person(site, 60)
+        site.type(APPLY)
+    with nothing_is_lost(site):
+        delete_person(site, PAST_THE_DELAY)
+        site.type(APPLY)
+        choose_password_again(site)
+
+
+def test_one_groups_file_is_deleted(site):
+    deletion = "kubectl delete -f accounts/people/groups/family.yaml --wait=false"
+    delete_and_revert(site, [deletion], APPLY)
+
+
+def test_a_file_is_lost_for_good(site):
+    def adopt_again():
+        site.type(f"rm {PERSON}")
+        return site.type("kubectl lldap adopt person5 --output accounts")
+
+    with nothing_is_lost(site):
+        delete_person(site, 60)
+        adopt_again()
+        site.type(APPLY)
+    with nothing_is_lost(site):
+        groups = sorted(site.groups("person5"))
+        delete_person(site, PAST_THE_DELAY)
+        assert "add the groups again" in adopt_again()
+        site.edit(PERSON, groups=groups)
+        site.type(APPLY)
+        choose_password_again(site)
+
+
+def test_a_hold_lasts_eight_days(site):
+    """No file says that bob is disabled, so only his account in lldap keeps him out."""
+    site.type("sed -i.old '/disabled: true/d' accounts/people/users/bob.yaml")
+    with nothing_is_lost(site):
+        site.type("kubectl delete -R -f accounts/people/users --wait=false")
+        site.wait(8 * DAY)
+        assert site.locked_out() == {"bob"}
+        assert re.search("user bob of .* is held", site.type(DOCTOR, 1))
+        site.type(APPLY)
 
 
 def test_a_commit_gives_the_people_a_wrong_namespace(site):
