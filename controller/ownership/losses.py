@@ -1,7 +1,7 @@
 """Says what a coming deletion destroys, in the same words for events, conditions and commands."""
 
 from controller.ownership.entries import Entry, is_disabled_address
-from lldap import Mirror, User
+from lldap import User
 
 
 def describe_loss(entry: Entry, members: int, when: str) -> str:
@@ -9,8 +9,3 @@ def describe_loss(entry: Entry, members: int, when: str) -> str:
     if not isinstance(entry, User):
         return f"{members} {'member loses' if members == 1 else 'members lose'} the group {when}"
     return f"its password is destroyed {'already' if is_disabled_address(entry.email) else when}"
-
-
-def count_members(mirror: Mirror, entry: Entry) -> int:
-    """Count the members of a group. An account has none."""
-    return 0 if isinstance(entry, User) else len(mirror.members(entry.id))

@@ -36,7 +36,7 @@ from controller.ownership.binned import (
 )
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import is_retained
-from controller.ownership.losses import count_members, describe_loss
+from controller.ownership.losses import describe_loss
 from controller.ownership.mark import Mark, mark_of
 from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.returning import real_addresses
@@ -102,8 +102,9 @@ class RecycleBin:
 
     def describe_loss(self, entry: Entry, when: str) -> str:
         """Say what the entry's deletion destroys, as the cache shows the entry now."""
-        entry = self.directory.latest(entry) if isinstance(entry, User) else entry
-        return describe_loss(entry, count_members(self.directory.mirror, entry), when)
+        if isinstance(entry, User):
+            return describe_loss(self.directory.latest(entry), 0, when)
+        return describe_loss(entry, len(self.directory.mirror.members(entry.id)), when)
 
     def entries(self) -> list[Entry]:
         """List what the cache shows in this operator's bin, and what has to be put back there."""
