@@ -268,7 +268,8 @@ def indexes(kind: Kind, instance: str) -> dict[str, IndexFunction]:
 
     def ours(function: IndexFunction) -> IndexFunction:
         def indexed(obj: Object) -> Iterable[str]:
-            return function(obj) if instance_of(obj) == instance else ()
+            values = function(obj)
+            return values if values and instance_of(obj) == instance else ()
 
         return indexed
 

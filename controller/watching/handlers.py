@@ -130,7 +130,7 @@ class KindHandler:
                 self._unless_wrote(new, add)
         if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
             return  # A reconcile of the others would end the back-off.
-        if self._shown(old) != self._shown(new) and (asks or not self._confirms_user(new)):
+        if (asks or not self._confirms_user(new)) and self._shown(old) != self._shown(new):
             self._tell_others(old, new, overtake=asks)
         elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):
             self._tell_about_edit(old, new, overtake=asks)
