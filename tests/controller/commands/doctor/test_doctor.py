@@ -281,7 +281,7 @@ def test_the_base_dn_is_compared_with_that_of_a_real_lldap(ward, version):
         code, said = ward.doctor(**ldap, LLDAP_BASE_DN="dc=example,dc=org")
         assert code == 1
         assert "-> set LLDAP_BASE_DN=dc=example,dc=com" in said
-        code, said = ward.doctor(LLDAP_LDAP_URL=url.replace("http", "ldap"))
+        code, said = ward.doctor(LLDAP_LDAP_URL=url.replace("http", "ldap"), LLDAP_BASE_DN="dc=a")
         assert code == 1
         assert "WRONG   LLDAP_LDAP_URL: " in said
 
