@@ -10,7 +10,7 @@ from tests.support.bed import Bed
 from tests.support.docpages import ROOT, blocks
 
 # What a command cannot do without, where a sentence only names it.
-NEEDED = {"import-bootstrap": ["bootstrap"], "release": ["--all"]}
+NEEDED = {"disable": ["bob"], "import-bootstrap": ["bootstrap"], "release": ["--all"]}
 
 
 def test_a_command_is_whole_with_verb_and_noun():
