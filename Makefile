@@ -85,8 +85,11 @@ databases: ## Debian's PostgreSQL and MariaDB, for tests/reallldap with LLDAP_DA
 real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
 	$(BIN)/python -m tests.reallldap $(URL)
 
-linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, LLDAP_SERVERS)
-	$(BIN)/python -m tests.linux
+linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, kubectl, LLDAP_SERVERS)
+	$(BIN)/python -m tests.linux logins
+
+applications-test: $(STAMP) ## the recipes with Gitea, Postfix and Dovecot (needs what linux-test needs, and micromamba)
+	$(BIN)/python -m tests.linux applications
 
 cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS= (needs pipx)
 	$(BIN)/python -m tests.cluster

@@ -36,6 +36,7 @@ def fill_in(query, login):
     names = {"{username_attribute}": "uid", "{mail_attribute}": "mail"}
     names |= {"{input}": login, "$username": login, "dc=example,dc=org": BASE}
     names |= {"mail=%s": f"mail={login}@example.org", "%s": login, "%uid": login, "%[1]s": login}
+    names |= {"%u": login, "cn=lldap_admin": "cn=family"}
     for name, value in names.items():
         query = query.replace(name, value)
     return query

@@ -24,6 +24,10 @@ from tests.support.migration import apply_text
 
 RECIPES = (DOCS / "guides/application-recipes.md").read_text()
 FILTER_START = re.compile(r"\((?:[&|!]\(|(?:memberOf|objectClass|uid|mail)=)", re.IGNORECASE)
+IDENTIFYING_SETTING = re.compile(
+    r"(?:(?:Username|Uid|Identifier) Attribute:|username-attribute|UsernameAttr"
+    r'|(?:result_attribute|pass_attrs|username) =) "?(\w+)'
+)
 INSUFFICIENT_ACCESS = 50
 
 
@@ -93,24 +97,24 @@ def test_the_filters_of_authelia_sssd_nslcd_and_other_applications_are_found():
 
 
 def test_each_recipe_has_a_filter_that_is_run():
-    _, *sections = RECIPES.split("\n### ")
-    assert [any(each in section for each in FILTERS) for section in sections] == [True] * 6
+    _, *sections = RECIPES.split("\n## ")
+    assert [any(each in section for each in FILTERS) for section in sections] == [True] * 7
 
 
 @pytest.mark.slow
 @needs_servers
-def test_the_filter_for_gitea_finds_a_person_by_address(site):
-    query = next(filters_in(RECIPES.partition("### Gitea")[2]))
-    assert list(site[1]._values(fill_in(query, "ann@example.org"), "uid")) == ["ann"]
+def test_the_filter_for_gitea_finds_nobody_by_address(site):
+    query = next(filters_in(RECIPES.partition("## Gitea")[2]))
+    assert not site[1]._values(fill_in(query, "ann@example.org"), "uid")
 
 
 @pytest.mark.slow
 @needs_servers
 def test_a_person_can_change_cn_but_no_attribute_by_which_a_recipe_identifies_them(site):
     bed, application, _ = site
-    rows = [line.split(" | ") for line in RECIPES.splitlines() if line.startswith("| [")]
-    assert [bool(re.match(r"`\w+`", row[2])) for row in rows] == [True] * 6
-    identifying = {name for row in rows for name in re.findall(r"`(\w+)`", row[2] + row[3])}
+    recipes = RECIPES.split("\n## ")[1:]
+    assert all(IDENTIFYING_SETTING.search(each) for each in recipes)
+    identifying = {"entryuuid", *IDENTIFYING_SETTING.findall(RECIPES)}
     LldapAdmin(bed).make_user("ida", "ida@example.org")
     assert application.set_password("ida", "what ida chose") == 0
     session = log_in(bed.lldap, "ida", "what ida chose")

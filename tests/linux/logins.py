@@ -1,117 +1,174 @@
 """Who can log in over SSH on a machine that follows the Linux guide. Run by `make linux-test`."""
 
-import base64
-from contextlib import ExitStack
-from types import SimpleNamespace
+import time
 
 import pytest
 
-from lldap.opaque import Argon2, Version
-from tests.linux.machine import GUIDE, HOST, PACKAGES, Machine, block_starting
-from tests.reallldap.__main__ import real_bed
-from tests.reallldap.bed import LldapAdmin
-from tests.reallldap.servers import VERSIONS, running_lldap
-from tests.support import accounts
+from tests.linux.admin import NEWEST_RELEASE, Admin
+from tests.linux.machine import HOST, SECONDS
+from tests.linux.manual import LINUX_GUIDE, paste
+from tests.linux.sshd import DAEMONS, Sshd
+from tests.reallldap.servers import VERSIONS
+from tests.support import accounts, oneadmin
 from tests.support.certificates import Authority
-from tests.support.docpages import DOCS
 from tests.support.envtest import wait_until
-from tests.support.migration import apply_text
-from tests.support.oneadmin import command
 
-NAS = "create application nas -n people"
-PASSWORD = "mia's own password"
-RULES = {"group_object_classes": ("posixGroup",), "virtual_group_namespace": "people"}
-pytestmark = pytest.mark.timeout(300)
+CACHE_SECONDS = {"sssd": 61, "nslcd": 0}
+pytestmark = pytest.mark.timeout(600)
 
 
-@pytest.fixture(params=PACKAGES)
-def service(request):
-    return request.param
+@pytest.fixture
+def version():
+    return NEWEST_RELEASE
 
 
-@pytest.fixture(params=VERSIONS)
-def site(request, service, tmp_path):
-    """A real lldap with LDAPS that holds the guide's objects, and a machine."""
-    authority, certificate, key = Authority("home"), tmp_path / "cert.pem", tmp_path / "key.pem"
-    authority.issue(certificate, key, host=HOST)
-    ldaps = {"ENABLED": "true", "PORT": 6360, "CERT_FILE": certificate, "KEY_FILE": key}
-    settings = {f"LDAPS_OPTIONS__{name}": value for name, value in ldaps.items()}
-    with ExitStack() as stack:
-        machine = Machine(stack, tmp_path / "machine", service)
-        server = stack.enter_context(ExitStack())
-        url, _ = server.enter_context(running_lldap(request.param, **settings))
-        bed = stack.enter_context(real_bed(url, None))
-        bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
-        bed.start(rules=RULES)
-        people = (DOCS / "examples/posix/posix.yaml").read_text()
-        apply_text(bed, people.replace("ssh-ed25519 HER-PUBLIC-KEY mia@laptop", machine.public_key))
-        assert NAS in GUIDE.read_text()
-        apply_text(bed, command(bed, *NAS.split(), "--dry-run=client")[1])
-        bed.run(40)
-        speaks = Version.V4_0 if request.param == "opaque4" else Version.V0_7
-        LldapAdmin(bed).session.register("mia", PASSWORD, speaks, Argon2(permits=1))
-        secret = bed.get("Secret", "svc-nas-password", "people")
-        login = base64.b64decode(secret["data"]["password"]).decode(), authority
-        yield SimpleNamespace(bed=bed, machine=machine, login=login, stop_lldap=server.close)
+@pytest.fixture
+def admin(stack, tmp_path, machine, version):
+    """The admin has followed the guide in the cluster, and given lldap a certificate."""
+    authority = Authority("home")
+    authority.issue(tmp_path / "tls.crt", tmp_path / "tls.key", host=HOST)
+    machine.write("/etc/ssl/certs/ca-certificates.crt", authority.pem.decode())
+    lines = paste(LINUX_GUIDE, "LLDAP_LDAPS").replace("/certs", str(tmp_path)).splitlines()
+    ldaps = dict(line.removeprefix("LLDAP_").split("=") for line in lines)
+    admin = Admin(stack, tmp_path, version, **ldaps)
+    name, value = paste(LINUX_GUIDE, "LLDAP_GROUP_OBJECT_CLASSES").split("=")
+    oneadmin.restart(admin.bed, **{name: value})
+    # The guide says to skip this command, because `family` was adopted.
+    admin.reader.shell.replacements[paste(LINUX_GUIDE, "kubectl lldap create group")] = ""
+    admin.reader.go(LINUX_GUIDE, stop="## 3. Configure the machine")
+    return admin
 
 
-def edit_mia(bed, reason, **spec):
-    bed.merge("LldapUser", "mia", {"spec": spec}, "people")
-    bed.until(lambda: bed.current("LldapUser", "mia", "people") == ("True", reason))
-    bed.run(2)
+@pytest.fixture(params=DAEMONS)
+def sshd(request, machine, admin):
+    sshd = Sshd(machine, request.param)
+    sshd.configure(admin.password("svc-nas"))
+    return sshd
 
 
-def test_only_an_enabled_member_logs_in(site):
-    bed, machine = site.bed, site.machine
-    machine.configure(*site.login)
-    lines = block_starting("$ getent passwd mia").splitlines()
+@pytest.fixture
+def give_key(admin, machine, sshd):
+    """Return a function that gives a person the guide's attributes, with one new SSH key."""
+
+    def give(user, key, number="5002"):
+        public_key = machine.new_key(key)
+        attributes = accounts.attributes(
+            uidnumber=[number],
+            gidnumber=["5000"],
+            homedirectory=[f"/home/{user}"],
+            loginshell=["/bin/bash"],
+            sshpublickey=[public_key],
+        )
+        admin.edit(user, attributes=attributes)
+        if sshd.service == "nslcd":
+            line = f"mkdir -p .ssh && echo {public_key} > .ssh/authorized_keys && echo saved"
+            assert sshd.with_password(user, admin.password(user), line) == "saved"
+
+    return give
+
+
+@pytest.fixture
+def password(admin, sshd, give_key):
+    """carol has joined `family` and `admins`, and has logged in with her laptop's key."""
+    admin.bed.group("admins", "people", attributes=accounts.attributes(gidnumber=["6000"]))
+    password = admin.create_user("carol", "carol@example.org", "family,admins")
+    give_key("carol", "laptop")
+    assert sshd.with_key("carol", "laptop", "id -G") == "5000 6000"
+    return password
+
+
+def test_a_life_from_joining_to_a_newcomer_with_the_same_name(
+    admin, machine, sshd, give_key, password
+):
+    assert sshd.with_password("carol", password, "echo hers > diary; pwd") == "/home/carol"
+    # SSSD trusts its cache more while the person has a session.
+    session, process_id = sshd.open_session("carol", "laptop")
+
+    admin.edit("carol", email="c@example.org", groups=["family"])
+    give_key("carol", "desktop")
+    time.sleep(CACHE_SECONDS[sshd.service])
+    assert not sshd.with_key("carol", "laptop"), "the removed key still works"
+    assert sshd.with_key("carol", "desktop", "id -G") == "5000"
+
+    for leave, come_back in ((admin.disable, admin.enable), (admin.move_to_bin, admin.restore)):
+        leave("carol")
+        assert not sshd.with_key("carol", "desktop")
+        assert not sshd.with_password("carol", password)
+        password = come_back("carol")
+        assert sshd.with_key("carol", "desktop", "cat diary") == "hers"
+        assert sshd.with_password("carol", password)
+
+    admin.disable("carol")
+    admin.create_user("cleo", "c@example.org")
+    give_key("cleo", "cleo", "5003")
+    assert sshd.with_key("cleo", "cleo", "pwd; ls") == "/home/cleo"
+    assert sshd.with_password("c@example.org", admin.password("cleo")) != "5002"
+    assert not sshd.with_key("carol", "desktop")
+
+    assert session.poll() is None
+    machine.run(f"kill {process_id}")
+    session.wait(SECONDS)
+    machine.run("mv /home/carol /root/former-carol")
+    if sshd.service == "sssd":
+        machine.run(paste(LINUX_GUIDE, "sss_cache"))
+    admin.purge("carol")
+    admin.create_user("carol", "another.carol@example.org")
+    give_key("carol", "newcomer")
+    assert not sshd.with_key("carol", "desktop")
+    assert sshd.with_key("carol", "newcomer", "pwd; ls") == "/home/carol"
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_only_an_enabled_member_logs_in_and_gets_no_group_from_the_bin(
+    admin, machine, sshd, password
+):
+    lines = paste(LINUX_GUIDE, "$ getent passwd mia").splitlines()
     for line, output in zip(lines[::2], lines[1::2], strict=True):
-        assert machine.run(*line.split()[1:]) == f"{output}\n"
-    assert machine.logs_in(PASSWORD)
-    assert not machine.logs_in("another password")
+        assert machine.run(line.removeprefix("$ ")) == f"{output}\n"
+    assert sshd.with_password("carol", password)
+    assert not sshd.with_password("carol", "another password")
+    by_address = sshd.with_password("carol@example.org", password)
+    assert by_address == {"sssd": "5002", "nslcd": ""}[sshd.service]
 
-    edit_mia(bed, "Disabled", disabled=True)
-    assert not machine.logs_in()
-    assert not machine.logs_in(PASSWORD)
-    edit_mia(bed, "Verified", disabled=None)
-    assert machine.logs_in()
+    for closed, opened in (
+        ({"disabled": True}, {"disabled": False}),
+        ({"expiresAt": "2001-01-01"}, {"expiresAt": "2101-01-01"}),
+        ({"groups": []}, {"groups": ["family"]}),
+    ):
+        admin.edit("carol", **closed)
+        assert not sshd.with_key("carol", "laptop"), closed
+        admin.edit("carol", **opened)
+        assert sshd.with_key("carol", "laptop"), opened
 
-    edit_mia(bed, "Expired", expiresAt="2001-01-01T00:00:00Z")
-    assert not machine.logs_in()
-    edit_mia(bed, "Verified", expiresAt=None)
-    assert machine.logs_in()
-
-    bed.delete("LldapMembership", "mia-family", "people")
-    bed.run(2)
-    assert not machine.logs_in()
-
-
-def test_a_group_in_the_recycle_bin_gives_nobody_its_number(site):
-    bed, machine = site.bed, site.machine
-    bed.start(rules={**RULES, "recycle_bin_seconds": 86_400})
-    number = accounts.attributes(gidnumber=["6000"])
-    bed.group("payroll", "people", attributes=number)
-    bed.membership("mia", "payroll", "people")
-    bed.run(2)
-    machine.configure(*site.login)
-    assert machine.groups_at_login() == {"5000", "6000"}
-
-    bed.delete("LldapGroup", "payroll", "people")
-    bed.run(2)
-    assert any(name.startswith("group recycle-bin-") for name in LldapAdmin(bed).identities())
+    admin.bed.delete("LldapGroup", "admins", "people")
+    oneadmin.wait(admin.bed, oneadmin.PAST_THE_DELAY)
+    assert "admins" in oneadmin.in_bin(admin.bed)
     # SSSD asks lldap again at a login, but not more often than every few seconds.
-    wait_until(lambda: machine.groups_at_login() == {"5000"}, "mia loses the number", 60)
-    assert machine.run("id", "-G", "mia") == "5000\n"
+    wait_until(lambda: sshd.with_key("carol", "laptop", "id -G") == "5000", "she loses it", 60)
+    assert machine.run("id -G carol") == "5000\n"
 
 
-def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(site):
-    site.machine.configure(*site.login, access_rule=False)
-    edit_mia(site.bed, "Disabled", disabled=True)
-    assert site.machine.logs_in()
+@pytest.mark.usefixtures("password")
+def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(admin, machine, sshd):
+    machine.write("/etc/ssh/sshd_config.d/groups.conf", "AllowGroups family\n")
+    sshd.configure(admin.password("svc-nas"), access_rule=False)
+    admin.disable("carol")
+    assert sshd.with_key("carol", "laptop")
 
 
-def test_without_lldap_sssd_repeats_its_last_decision_and_nslcd_refuses(site, service):
-    site.machine.configure(*site.login)
-    edit_mia(site.bed, "Disabled", disabled=True)
-    site.stop_lldap()
-    assert site.machine.logs_in() == (service == "sssd")
+@pytest.mark.usefixtures("password")
+def test_without_lldap_or_its_rotated_password_only_sssd_admits_a_leaver(admin, sshd):
+    rotated = admin.rotate("nas")
+    admin.disable("carol")
+    admin.lldap.stop()
+    assert bool(sshd.with_key("carol", "laptop")) == (sshd.service == "sssd")
+    admin.lldap.restart()
+    sshd.restart_service()
+    if sshd.service == "sssd":
+        wait_until(lambda: sshd.with_key("carol", "laptop"), "SSSD answers from its cache", SECONDS)
+    else:
+        assert not sshd.with_key("carol", "laptop")
+
+    sshd.configure(rotated)
+    assert not sshd.with_key("carol", "laptop")
+    assert sshd.with_password("carol", admin.enable("carol"))

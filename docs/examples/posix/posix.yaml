@@ -1,4 +1,4 @@
-# An account and a group that Linux and NAS systems know: see docs/guides/posix.md.
+# An account that Linux and NAS systems know: see docs/guides/posix.md.
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:
@@ -59,17 +59,6 @@ spec:
   attributeName: gidnumber
   attributeType: Integer
   target: Group
----
-apiVersion: lldap-operator.lukidoescode.com/v1alpha1
-kind: LldapGroup
-metadata:
-  name: family
-  namespace: people
-spec:
-  displayName: family
-  attributes:
-    - name: gidnumber
-      value: ["5000"]
 ---
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
