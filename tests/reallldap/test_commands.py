@@ -60,7 +60,7 @@ def test_a_change_is_planned_applied_and_exported(real_server, crds, namespace, 
     joins = "joins family, media (through family)"
     assert text.splitlines()[:2] == [
         f"~ ida       set the password; firstName: Ida → (none); {joins}",
-        "- max       delete the account",
+        "- max       delete the account; its password is destroyed at once",
     ]
     assert run("plan", "--prune", "-", files=files) == (code, text) == (1, text)
 

@@ -47,10 +47,10 @@ def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> 
     state = binned(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
     if new is None:
-        what = "account" if isinstance(old, User) else "group"
-        return Entry(word, name, Action.DELETE, steps=[f"delete the {what}"])
-    steps = [] if state else ["move to the recycle bin"]
-    if (now := binned(new)) and now.held and not (state and state.held):
+        steps = [f"delete the {'account' if isinstance(old, User) else 'group'}"]
+    else:
+        steps = [] if state else ["move to the recycle bin"]
+    if new and (now := binned(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:
         steps.append(

@@ -43,7 +43,7 @@ def test_it_speaks_of_people_and_has_nothing_to_do_once_that_is_applied(bed):
         "+ dana      create; email: dana@example.org; joins family, media (through family)",
         "~ alice     email: alice@old.example → alice@example.org",
         "! bob       joins lldap_admin",
-        "- carol     delete the account",
+        "- carol     delete the account; its password is destroyed at once",
         (
             "unknown: whether the objects of namespace team-b would be pruned: the files have no "
             "object there. Give --selector without --namespace to say which objects the files own"
@@ -100,7 +100,7 @@ CHANGES = {
     ),
     "~ ida set attribute pin": ([user("ida")], [schema("pin"), user("ida", attributes=PIN)]),
     "- user attribute pin delete": ([schema("pin", deletionPolicy="Delete")], [CREW]),
-    "- group crew delete the group": ([CREW, IDA], [IDA]),
+    "- group crew delete the group; 1 member loses the group at once": ([CREW, IDA], [IDA]),
     "~ group Team displayName: crew → Team": ([CREW], [group("crew", displayName="Team")]),
     f"~ ida expiresAt in crew: (none) → {DAY}": (
         [CREW, IDA],
@@ -112,7 +112,10 @@ CHANGES = {
         [MANAGED, password("S3cr3t two")],
     ),
     "+ app create; set the password; email: app@example.org": ([], [GENERATED]),
-    "- app delete the account; delete the Secret team-a/app": ([GENERATED], [CREW]),
+    "- app delete the account; its password is destroyed at once; delete the Secret team-a/app": (
+        [GENERATED],
+        [CREW],
+    ),
     "0 to create, 0 to change, 0 to delete, 1 blocked": (
         [],
         [user("ida", None, {"annotations": {DRY_RUN_ANNOTATION: "true"}})],

@@ -44,7 +44,9 @@ def test_all_that_a_variable_in_a_name_may_stand_for_is_named(synced):
 def test_a_label_with_a_variable_may_match_the_selector(synced):
     alice = user("alice", None, {"labels": {"app": "${APP}"}})
     found = lines(synced, [alice], "--prune", "-l", "app=people")
-    assert [line for line in found if line[0] == "-"] == ["- bob delete the account"]
+    assert [line for line in found if line[0] == "-"] == [
+        "- bob delete the account; its password is destroyed at once"
+    ]
 
 
 @pytest.mark.parametrize("name", ["poeple", "wiki"])
@@ -66,7 +68,10 @@ def test_a_selector_that_matches_no_manifest_is_an_error(synced, flags):
 
 def test_the_last_manifest_of_an_application_can_go_while_others_stay(synced):
     found = lines(synced, [user("wiki")], "--prune", "--selector=app=people")
-    assert found[:2] == ["- alice delete the account", "- bob delete the account"]
+    assert found[:2] == [
+        "- alice delete the account; its password is destroyed at once",
+        "- bob delete the account; its password is destroyed at once",
+    ]
 
 
 @pytest.mark.parametrize("flags", [[], [f"-l{FLUX}/name=people"]])
@@ -85,8 +90,8 @@ def test_helm_keeps_an_object_only_for_the_exact_annotation(bed):
     }
     apply(bed, [user(name, None, each) for name, each in metadata.items()])
     assert lines(bed, "", "--prune")[:2] == [
-        "- bob delete the account",
-        "- carol delete the account",
+        "- bob delete the account; its password is destroyed at once",
+        "- carol delete the account; its password is destroyed at once",
     ]
 
 
@@ -100,8 +105,10 @@ def test_the_selector_of_the_guides_workflow_finds_a_removal_from_the_example(be
     ]
     apply(bed, objects)
     rest = [each for each in objects if each["metadata"]["name"] != "bob"]
-    assert "- bob delete the account; delete the Secret team-a/bob-first-password" in lines(
-        bed, rest, "--prune", "--selector=app=people"
+    assert (
+        "- bob delete the account; its password is destroyed at once; "
+        "delete the Secret team-a/bob-first-password"
+        in lines(bed, rest, "--prune", "--selector=app=people")
     )
 
 

@@ -136,7 +136,7 @@ def test_what_the_tool_would_not_prune_stays(bed):
     appliers.flux(bed, user("wiki"), "wiki")
     bed.run(3)
     change, unknown, _ = lines(bed, [user("ida")], "--prune")
-    assert change == "- gone delete the account"
+    assert change == "- gone delete the account; its password is destroyed at once"
     assert "LldapUser team-a/wiki would be pruned" in unknown
     assert "Flux Kustomization flux-system/wiki" in unknown
 
