@@ -51,7 +51,8 @@ class MailServer:
 
     def write_settings(self, password):
         for name in ("postfix/lldap.cf", "dovecot/local.conf", "dovecot/lldap.conf.ext"):
-            self._machine.write(f"/etc/{name}", paste(RECIPES, f"# /etc/{name}", password), 0o600)
+            self._machine.write(f"/etc/{name}", paste(RECIPES, f"# /etc/{name}", password), 0o640)
+        self._machine.run("chgrp postfix /etc/postfix/lldap.cf")
 
     def reload(self):
         self._machine.run("postfix stop && postfix start && doveadm reload")
