@@ -65,7 +65,10 @@ class Fitting:
             return selected
         self._note_undeclared_members(selected)
         if elsewhere:
-            self._report.note(f"left out, because they have an object already: {elsewhere}")
+            self._report.note(
+                f"left out, because they have an object already: {elsewhere}. If a file is lost, "
+                "export --access-only with --user or --group writes it again"
+            )
         for entry in found:
             claimant = self._declared.claimant(kind_of(entry), name_of(entry))
             if claimant and not isinstance(mark_of(entry.attributes), Mark):

@@ -46,6 +46,13 @@ class Accounts:
             return None if self.admins is None else self._servers.client.user(username)
         return None
 
+    def find_by_address(self, user: Resource) -> str | None:
+        """Return the username of the account that is seen to have the user's spec.email."""
+        with suppress(*UNREADABLE):
+            if self._serves(user):
+                return self._servers.client.find_user_by_email(user.spec.get("email", ""))
+        return None
+
     def describe_privileges(self, user: Resource) -> list[str]:
         """Name the account's built-in groups, also those given in the web UI."""
         name, groups = claim_of(user), set(named_groups(user))

@@ -51,6 +51,11 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     user = users.find(name)
     require_account(user, "enabled")
     require_unexpired(user, servers.clock.now())
+    if (holder := users.accounts.find_by_address(user)) not in {None, name}:
+        raise RefusedError(
+            f"{name} was not enabled, because {holder} has its address now. Give one of the two "
+            "another spec.email, apply that, and repeat this command"
+        )
     _settle_file(files, user)
     is_file_unknown = user.spec.get("disabled") and not files.path
     may_be_undone = is_file_unknown and (application_of(user.raw) or applies_disabled(user))
@@ -61,7 +66,8 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     if is_file_unknown:
         lines.append(
             "If its file says `disabled: true`, the next apply or sync disables it again. "
-            f"To check the file and print the password, run {enable_command(user)}."
+            f"To check the file{' and print the password' if may_be_undone else ''}, "
+            f"run {enable_command(user)}."
         )
     for line in lines:
         complain(printable(line))
@@ -107,7 +113,7 @@ def _is_enabled(user: Resource) -> bool:
     if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
         return False
     if reason_of(user) != Reason.VERIFIED:
-        raise RefusedError(describe_state(user))
+        raise RefusedError(f"{claim_of(user)} may have access again, but {describe_state(user)}")
     return True
 
 
@@ -124,7 +130,7 @@ def _describe_groups(user: Resource) -> list[str]:
     else:
         lines.append(
             "No lost group is on record. If the object or the account was created anew, check "
-            "which groups you had given in the web UI."
+            "its spec.groups, and the groups that you had given in the web UI."
         )
     return lines
 

@@ -64,7 +64,7 @@ class Files:
         existing = self._existing(user)
         if not (written := existing.find_object(user)):
             unread = list_names([f"{e.path} ({e.why})" for e in existing.find_unread(user.kind)])
-            where = f". It may be in {unread}" if unread else ""
+            where = f". It may be in {unread}" if unread else " (a patch does not count)"
             raise OutputError(f"no readable file in {self.path} has {user.key}{where}")
         if why := describe_other_sources(existing, written, field):
             raise OutputError(why)

@@ -12,7 +12,7 @@ from controller.commands.appliers.applied import how_to_settle
 from controller.commands.checks.addresses import describe_reuse, find_former_holders
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.installers import how_to_allow_secrets, locate_settings
-from controller.commands.plan.lldapdiff import HELD, diff_lldap
+from controller.commands.plan.lldapdiff import diff_lldap
 from controller.commands.plan.losses import add_deleted_secrets, mark_last_admins
 from controller.commands.plan.objectdiff import diff_objects, find_blocked
 from controller.commands.plan.privileges import is_privileged, prolonged_privileges
@@ -28,6 +28,7 @@ from controller.configuration.rules import Rules
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.disabled import inherited_lock_out
+from controller.ownership.binned import binned_entries
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
 from lldap.names import email_key
@@ -81,7 +82,8 @@ def _simulate(
     after = simulation.lldap.picture
     shared = describe_shared_ids([*after.users.values(), *after.groups.values()])
     plan.warnings.extend(f"{each}: {ADVICE}" for each in shared)
-    if any(HELD in each.steps for each in plan.changes):
+    in_bin = binned_entries([*after.users.values(), *after.groups.values()], sources.rules)
+    if any(state.held for _, state in in_bin):
         plan.warnings.append(
             "held accounts can still log in, and held groups keep their members, until you confirm "
             f"with {command_line('deletions', instance=sources.rules.instance)}"

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.support.manifestfiles import validate
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, wait
@@ -88,3 +89,23 @@ def test_doctor_forgets_a_retained_person_as_the_start_page_says(home):
     home.bed.operator.directory.client.update_user("alice", remove=["kubernetes-former-owner"])
     wait(home.bed, 100)
     assert "can still log in" not in home.run("doctor --timeout 1").said
+
+
+@pytest.mark.parametrize(("kind", "name"), [("user", "bob"), ("group", "family")])
+def test_adopt_says_how_to_get_the_lost_file_of_an_object_that_exists(home, kind, name):
+    home.must("disable bob --yes --output accounts")
+    home.apply()
+    file = home.folder / f"people/{kind}s/{name}.yaml"
+    before = yaml.safe_load(file.read_text())
+    file.unlink()
+    assert "export --access-only with --user" in home.must(f"adopt {name} --output accounts")
+    home.must(f"export --access-only --{kind} {name} --output accounts")
+    assert yaml.safe_load(file.read_text()) == before
+
+
+def test_plan_reports_a_hold_that_has_begun(home):
+    home.delete("bob", "carol", "dave")
+    assert "held accounts can still log in" not in home.run("plan accounts").said
+    for name in ("bob", "carol", "dave"):
+        home.file(name).unlink()
+    assert "held accounts can still log in" in home.must("plan accounts --prune")

@@ -226,3 +226,16 @@ def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
     apply()
     bed.until(lambda: "walt" not in home.web_ui.members("family"))
     assert all(home.logs_in(name, said[name]) for name in names)
+
+
+def test_enable_changes_nothing_while_somebody_else_has_the_address(home):
+    address = home.bed.get(USER, "bob")["spec"]["email"]
+    home.must(f"{DISABLE} bob")
+    home.must(f"create user robert --email {address} --output accounts")
+    home.apply()
+    text = home.file("bob").read_text()
+    assert "robert has its address now" in home.must(f"{ENABLE} bob", code=1)
+    assert (home.is_out("bob"), home.file("bob").read_text()) == (True, text)
+    home.file("bob").write_text(text.replace(address, "back@example.org"))
+    home.apply()
+    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
