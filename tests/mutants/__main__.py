@@ -1,74 +1,79 @@
 """`make mutants`: small errors put into the product; the tests that cover their lines notice."""
 
 import argparse
-import concurrent.futures
 import math
+import os
+import pkgutil
 import random
 import sys
+import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
+import pytest
+
 from tests.mutants.candidates import mutants
-from tests.mutants.covering import Covering, learn
-from tests.mutants.subject import EQUIVALENT, files
-from tests.mutants.trial import Copy
+from tests.mutants.covering import Covering
+from tests.mutants.running import Functions
+from tests.mutants.subject import DECISION_TESTS, DECISIONS, EQUIVALENT, files, warm_up
+from tests.mutants.trial import Trial
 
 ROOT = Path(__file__).parents[2]
 BUILD = ROOT / "build" / "mutants"
 WANTED = 0.95
-SECOND_TRY = 15  # A survivor gets so many times the budget.
 
 
 def main():
     """Draw mutants, try them, list what survived; 1 if too many did."""
     given = _arguments()
-    seed = given.seed if given.seed is not None else random.SystemRandom().randrange(10**6)
-    files(ROOT, given.paths)  # A mistyped path fails before the long run for coverage.
-    if given.learn or not (BUILD / "coverage").exists():
-        learn(ROOT, BUILD, given.tests, given.marks)
-    drawn = _drawn(seed, given.count, [*given.paths, *given.files])
-    print(f"seed {seed}: {len(drawn)} mutants", flush=True)
-    begun = time.monotonic()
-    verdicts = _tried(drawn, given.jobs, given.budget, begun + 60 * given.minutes)
-    return _report(verdicts, minutes=(time.monotonic() - begun) / 60)
+    sample = _Sample(given)
+    tests = given.tests or (DECISION_TESTS if given.paths == ["decisions"] else ["tests"])
+    os.environ["HYPOTHESIS_PROFILE"] = "ci"  # A test must fail twice, so with the same examples.
+    with tempfile.TemporaryDirectory() as folder:
+        options = ["-qq", "--tb=native", "-o", "timeout_func_only=true", f"--basetemp={folder}"]
+        return pytest.main([*options, "-m", given.marks, *tests], plugins=[sample]) or sample.code
 
 
-def _drawn(seed, count, wanted):
-    everything = [mutant for file in files(ROOT, wanted) for mutant in mutants(file, ROOT)]
-    return random.Random(seed).sample(everything, min(count, len(everything)))
+class _Sample:
+    """A plugin that tries mutants where pytest would run the tests that it has collected."""
 
+    def __init__(self, given):
+        self._given = given
+        self._files = files(ROOT, DECISIONS if given.paths == ["decisions"] else given.paths)
+        self.code = 1
 
-def _tried(drawn, jobs, budget, deadline):
-    """In as many processes of pytest as there are jobs; each thread has its own copy."""
-    covering = Covering(ROOT, BUILD)
-    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        shares = pool.map(
-            lambda job: _share(job, drawn[job::jobs], covering, budget, deadline), range(jobs)
-        )
-        return [verdict for share in shares for verdict in share]
+    def pytest_runtestloop(self, session):
+        if session.testsfailed:
+            raise session.Interrupted("the tests cannot be collected")
+        for file in self._files:
+            pkgutil.resolve_name(".".join(file.relative_to(ROOT).with_suffix("").parts))
+        warm_up()
+        functions, covering = Functions(), Covering(ROOT, self._files, BUILD)
+        left_out = covering.learn(functions, session.items)
+        print(f"{len(session.items)} tests, of which {len(left_out)} fail or are skipped")
+        begun = time.monotonic()
+        verdicts = list(self._try_all(Trial(ROOT, functions, covering.seconds), covering))
+        self.code = _report(verdicts, minutes=(time.monotonic() - begun) / 60)
+        return True
 
+    def _try_all(self, trial, covering):
+        deadline = time.monotonic() + 60 * self._given.minutes
+        for mutant in self._draw():
+            if time.monotonic() > deadline:
+                return
+            tests = covering.tests(mutant.file, mutant.line, self._given.budget)
+            verdict = trial.try_out(mutant, tests)
+            said = f"{verdict.word:12} {mutant.name} ({verdict.tests} tests) {verdict.noticed_by}"
+            print(said.rstrip(), flush=True)
+            yield verdict
 
-def _share(job, drawn, covering, budget, deadline):
-    copy = Copy(ROOT, BUILD / f"tree-{job}")
-    verdicts = []
-    for mutant in drawn:
-        if time.monotonic() > deadline:
-            break
-        verdict = _verdict(copy, mutant, covering, budget)
-        verdicts.append(verdict)
-        print(f"{verdict.word:12} {mutant.name} ({verdict.tests} tests)", flush=True)
-    return verdicts
-
-
-def _verdict(copy, mutant, covering, budget):
-    """By the fast tests of its line; what they do not notice is left to all of them."""
-    quick = covering.tests(mutant.file, mutant.line, budget)
-    every = covering.tests(mutant.file, mutant.line, SECOND_TRY * budget)
-    verdict = copy.try_out(mutant, quick, budget)
-    if verdict.killed or len(every) == len(quick):
-        return verdict
-    return copy.try_out(mutant, every, SECOND_TRY * budget)
+    def _draw(self):
+        given = self._given
+        everything = [mutant for file in self._files for mutant in mutants(file, ROOT)]
+        drawn = random.Random(given.seed).sample(everything, min(given.count, len(everything)))
+        print(f"seed {given.seed}: {len(drawn)} of {len(everything)} mutants", flush=True)
+        return [each for each in drawn if any(text in each.name for text in given.only)]
 
 
 def _report(verdicts, minutes):
@@ -93,16 +98,14 @@ def _is_equivalent(mutant):
 
 def _arguments():
     parser = argparse.ArgumentParser(prog="python -m tests.mutants", description=__doc__)
-    parser.add_argument("paths", nargs="*", help="files and folders, instead of the usual ones")
+    parser.add_argument("paths", nargs="*", help="files and folders, or the word decisions")
     parser.add_argument("--minutes", type=float, default=math.inf, help="begin no mutant later")
     parser.add_argument("--count", type=int, default=300, help="how many mutants")
-    parser.add_argument("--seed", type=int, help="which; printed when it is drawn")
-    parser.add_argument("--files", nargs="*", default=[], help="the same as paths")
-    parser.add_argument("--learn", action="store_true", help="run the tests for coverage again")
-    parser.add_argument("--tests", nargs="*", default=["tests"], help="which tests, with --learn")
-    parser.add_argument("--marks", default="not envtest", help="of the tests, with --learn")
-    parser.add_argument("--budget", type=float, default=20.0, help="seconds of tests a mutant")
-    parser.add_argument("--jobs", type=int, default=2)
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="which")
+    parser.add_argument("--only", nargs="+", default=[""], help="of those, such as lock.py:52")
+    parser.add_argument("--tests", nargs="*", help="which tests")
+    parser.add_argument("--marks", default="not envtest and not slow", help="of the tests")
+    parser.add_argument("--budget", type=float, default=300.0, help="CPU seconds of tests a mutant")
     return parser.parse_args()
 
 

@@ -1,5 +1,7 @@
 """What is mutated, and the mutants that are known to change nothing."""
 
+import pkgutil
+
 _PRODUCT = ("controller", "informers", "lldap", "workqueue")
 _PATTERNS = (
     "controller/harness/lifecycle.py",
@@ -13,6 +15,40 @@ _PATTERNS = (
     "workqueue/*.py",
     "informers/*.py",
     "lldap/mirror.py",
+)
+
+DECISIONS = (
+    "controller/access/admins.py",
+    "controller/access/decision.py",
+    "controller/access/exactloss.py",
+    "controller/access/facts.py",
+    "controller/access/lockout.py",
+    "controller/access/plan.py",
+    "controller/access/privileges.py",
+    "controller/access/recovery.py",
+    "controller/access/sources/",
+    "controller/access/verdict.py",
+    "controller/login/",
+    "controller/ownership/leavers.py",
+    "controller/reconcilers/entry/decision.py",
+    "controller/reconcilers/recyclebin/decision.py",
+    "controller/reconcilers/recyclebin/massdeletion.py",
+    "controller/reconcilers/recyclebin/memberships.py",
+)
+DECISION_TESTS = (
+    "tests/behaviour",
+    "tests/controller/access",
+    "tests/controller/commands/access",
+    "tests/controller/commands/people",
+    "tests/controller/login",
+    "tests/controller/reconcilers/entry",
+    "tests/controller/reconcilers/group",
+    "tests/controller/reconcilers/membership",
+    "tests/controller/reconcilers/recyclebin",
+    "tests/controller/reconcilers/user",
+    "tests/controller/test_rebuild.py",
+    "tests/controller/test_restore.py",
+    "tests/controller/test_safety.py",
 )
 
 EQUIVALENT = {
@@ -53,3 +89,10 @@ def files(root, paths=()):
     if unknown := [path for path in paths if not found[path]]:
         raise SystemExit(f"the product has no file at {', '.join(unknown)}")
     return sorted({file for each in found.values() for file in each})
+
+
+def warm_up():
+    """Load what the test bed loads at its first use, so that the forks need not."""
+    bed = pkgutil.resolve_name("tests.support.bed:Bed")()  # pytest has to import it first.
+    bed.user("alice")
+    bed.settle()

@@ -1,32 +1,73 @@
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
-from tests.mutants.candidates import Mutant, mutants
-from tests.mutants.trial import Copy
+from tests.mutants.candidates import mutants
+from tests.mutants.subject import DECISION_TESTS, DECISIONS, files
 
 ROOT = Path(__file__).parents[2]
+MODULE = """
+import functools
+
+@functools.cache
+def two():
+    return 1 + 1
+
+def spare():
+    return "spare"
+
+def unused():
+    return "unused"
+
+def drain(items):
+    while items:
+        items.pop()
+"""
+TESTS = """
+import os
+from module import drain, spare, two
+
+two()
+
+def test_two():
+    assert two() == 2
+
+def test_drain():
+    drain([1])
+
+def test_that_passes_only_once():
+    spare()
+    os.mkdir("once")
+"""
+CONFTEST = """
+from tests.mutants import candidates, covering, running, trial
+
+def pytest_runtestloop(session):
+    trial.SPARE_SECONDS = 0.5
+    root, functions = session.path, running.Functions()
+    known = covering.Covering(root, [root / "module.py"], root / "build")
+    assert not known.learn(functions, session.items)
+    for mutant in candidates.mutants(root / "module.py", root):
+        tests = known.tests(mutant.file, mutant.line, 10)
+        word = trial.Trial(root, functions, known.seconds).try_out(mutant, tests).word
+        print(f"{mutant.old}: {word}", flush=True)
+    return True
+"""
 
 
 @pytest.mark.slow
-def test_a_mutant_lives_or_dies_by_the_tests_and_the_tree_stays_as_it_is(tmp_path):
-    tree = tmp_path / "tree"
-    tree.mkdir()
-    (tree / "module.py").write_text("def two() -> int:\n    return 1 + 1\n")
-    (tree / "test_module.py").write_text(
-        "from module import two\n\n\ndef test_two():\n    assert two() == 2\n\n\n"
-        "def test_any():\n    assert two() is not None\n"
-    )
-    subprocess.run(["git", "init", "-q"], cwd=tree, check=True)
-    subprocess.run(["git", "add", "."], cwd=tree, check=True)
-    copy = Copy(tree, tmp_path / "copy")
-    mutant = next(m for m in mutants(tree / "module.py", tree) if m.old == "+")
-    assert mutant == Mutant("module.py", 2, 31, 32, "+", "-")
-    words = [
-        copy.try_out(mutant, tests, 1.0).word
-        for tests in (["test_module.py::test_two"], ["test_module.py::test_any"], [])
-    ]
-    assert words == ["killed", "survived", "not covered"]
-    assert (tree / "module.py").read_text() == "def two() -> int:\n    return 1 + 1\n"
-    assert (tmp_path / "copy" / "module.py").read_text() == (tree / "module.py").read_text()
+def test_only_a_failure_that_the_mutant_causes_counts_and_the_file_stays_as_it_is(tmp_path):
+    for name, text in {"module": MODULE, "test_module": TESTS, "conftest": CONFTEST}.items():
+        (tmp_path / f"{name}.py").write_text(text)
+    command = [sys.executable, "-m", "pytest", "-q", "-o", f"pythonpath='{ROOT}'"]
+    ran = subprocess.run(command, cwd=tmp_path, check=True, capture_output=True, text=True)
+    expected = {"+: killed", '"spare": survived', '"unused": not covered', "items.pop(): hanging"}
+    assert expected <= set(ran.stdout.splitlines())
+    assert (tmp_path / "module.py").read_text() == MODULE
+
+
+def test_the_decisions_and_their_tests_are_where_the_lists_say():
+    assert mutants(files(ROOT, DECISIONS)[0], ROOT)
+    assert [path for path in DECISION_TESTS if not (ROOT / path).exists()] == []

@@ -1,17 +1,17 @@
-"""Runs tests against mutants in copies of the tree, so that the tree itself stays as it is."""
+"""Runs tests against a mutant. Only a failure that the mutant has caused counts."""
 
-import shutil
-import subprocess
-import sys
+import contextlib
+import resource
+import signal
 from dataclasses import dataclass
 
-import pytest
-
 from tests.mutants.candidates import Mutant
+from tests.mutants.running import in_fork, run_tests
 
-SLOWER = 4.0  # times what the tests take by themselves: then they hang
-START_SECONDS = 60.0
-MOST_KIB = 4_000_000  # a loop that never ends must not take all of the machine's memory
+# A test hangs after so much CPU time. Time on the clock would depend on the machine's load.
+SLOWER = 4.0
+SPARE_SECONDS = 3.0
+MOST_BYTES = 4 * 2**30  # A loop that never ends must not take all of the machine's memory.
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,52 +21,50 @@ class Verdict:
     mutant: Mutant
     word: str
     tests: int
+    noticed_by: str = ""
 
     @property
     def killed(self):
         return self.word in {"killed", "hanging"}
 
 
-class Copy:
-    """A copy of the tree in which one mutant after the other is tried. One process."""
+class Trial:
+    """Tries one mutant after the other."""
 
-    def __init__(self, root, folder):
-        self._folder = folder
-        if folder.exists():
-            shutil.rmtree(folder)
-        listed = subprocess.run(
-            ["git", "ls-files", "-z"], cwd=root, check=True, capture_output=True, text=True
-        ).stdout
-        for name in filter(None, listed.split("\0")):
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(root / name, folder / name, follow_symlinks=False)
+    def __init__(self, root, functions, seconds_of):
+        self._root = root
+        self._functions = functions
+        self._seconds_of = seconds_of
 
-    def try_out(self, mutant, tests, seconds):
-        """Run the tests with the mutant in its place, until the first that fails."""
-        if not tests:
-            return Verdict(mutant, "not covered", 0)
-        file = self._folder / mutant.file
+    def try_out(self, mutant, items):
+        """Look for a test that fails with the mutant, again by itself, and passes without it."""
+        file = self._root / mutant.file
         source = file.read_text()
-        file.write_text(mutant.applied(source))
-        try:
-            return Verdict(mutant, self._run(tests, seconds), len(tests))
-        finally:
-            file.write_text(source)
+        mutated = mutant.applied(source)
+        done = 0
+        while (done := done + self._count_passing(file, mutated, items[done:])[0]) < len(items):
+            suspect = items[done]
+            done += 1
+            passes, ended_by = self._count_passing(file, mutated, [suspect])
+            if not passes and self._count_passing(file, source, [suspect])[0]:
+                word = "hanging" if ended_by == signal.SIGPROF else "killed"
+                return Verdict(mutant, word, done, suspect.nodeid)
+        return Verdict(mutant, "survived" if items else "not covered", done)
 
-    def _run(self, tests, seconds):
-        command = ["sh", "-c", f'ulimit -v {MOST_KIB} && exec "$0" "$@"', sys.executable]
-        command += ["-B", "-m", "pytest", "-x", "-q", "-p", "no:cacheprovider"]
-        try:
-            ran = subprocess.run(
-                [*command, *tests],
-                cwd=self._folder,
-                check=False,
-                capture_output=True,
-                text=True,
-                timeout=START_SECONDS + SLOWER * seconds,
-            )
-        except subprocess.TimeoutExpired:
-            return "hanging"
-        if ran.returncode in {pytest.ExitCode.USAGE_ERROR, pytest.ExitCode.NO_TESTS_COLLECTED}:
-            raise RuntimeError(f"pytest did not run: {ran.stdout}{ran.stderr}")
-        return "killed" if ran.returncode else "survived"
+    def _count_passing(self, file, source, items):
+        """Return how many tests pass before the first that fails, and the signal that ended it."""
+
+        def run():
+            with contextlib.suppress(ValueError):  # macOS refuses this limit.
+                resource.setrlimit(resource.RLIMIT_AS, (MOST_BYTES, MOST_BYTES))
+            self._functions.replace(file, source)
+            results = run_tests(items)
+            for item in items:
+                limit = SPARE_SECONDS + SLOWER * self._seconds_of(item)
+                signal.setitimer(signal.ITIMER_PROF, limit)
+                if not next(results)[1]:
+                    return
+                yield item.nodeid
+
+        passed, ended_by = in_fork(run)
+        return len(passed), ended_by
