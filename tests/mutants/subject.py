@@ -53,6 +53,18 @@ DECISION_TESTS = (
 
 EQUIVALENT = {
     (
+        "controller/access/decision.py",
+        "if len(answers) < 2:",
+        "len(answers) < 2",
+        "False",
+    ): "a single answer cannot supersede itself: only slower",
+    (
+        "controller/access/recovery.py",
+        "if owner is not None and _revision_in_status(owner) > max(latest, record.revision):",
+        ">",
+        ">=",
+    ): "an equal revision raises no maximum: only one more signature is checked",
+    (
         "controller/watching/handlers.py",
         'deleting = "deletionTimestamp" in metadata',
         "in",

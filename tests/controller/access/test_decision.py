@@ -9,6 +9,7 @@ from dataclasses import replace
 import pytest
 
 from controller.access.decision import decide, decide_all
+from controller.access.exactloss import leaves_after_deletion
 from controller.access.facts import (
     AccountFacts,
     Admission,
@@ -18,7 +19,8 @@ from controller.access.facts import (
     Written,
 )
 from controller.access.generated import digest
-from controller.access.grants import ENDED, Source
+from controller.access.grants import ENDED, GrantRecord, Source
+from controller.access.plan import AccessPlan
 from controller.access.verdict import Cause
 from lldap import Group
 from tests.controller.access.facts import (
@@ -629,3 +631,28 @@ def test_a_group_passes_up_the_member_whom_its_inclusion_only_keeps():
         1: admins(is_member=True),
     }
     assert outcome_of(AccountFacts(author=US, groups=groups), groups[7]) == "JOIN INCLUDED: include"
+
+
+def test_an_account_joins_through_a_group_that_it_has_yet_to_join():
+    groups = {
+        7: group(inclusions=INCLUDES_TEAM),
+        8: group(name="team", inclusions=[Inclusion(in_lldap("lldap_admin"), "lldap_admin")]),
+        1: admins(is_member=True),
+    }
+    assert outcome_of(AccountFacts(author=US, groups=groups), groups[7]) == "JOIN INCLUDED: include"
+
+
+def plan_for(devs, **account):
+    groups = {7: devs, 8: IN_TEAM}
+    alice = AccountFacts(author=US, groups=groups, owner=obj("alice"), is_active=True, **account)
+    return AccessPlan(None, alice, decide_all(alice, groups), [], [], GrantRecord())
+
+
+def test_the_preview_of_a_deletion_names_only_the_groups_that_are_lost():
+    plan = plan_for(group(RETAINED, owner=EXACT))
+    assert [each.group.display_name for each in leaves_after_deletion(plan)] == ["devs"]
+
+
+def test_an_inclusion_that_waits_for_a_password_adds_the_account_when_its_object_goes():
+    plan = plan_for(group(inclusions=INCLUDES_TEAM), joining_blocked=Cause.AWAITS_PASSWORD)
+    assert [each.group.display_name for each in plan.joins_without_owner] == ["devs"]

@@ -10,6 +10,7 @@ from controller.login.decision import (
     KeepGenerated,
     SetFirst,
     TryOutSecret,
+    describe,
     plan_password,
 )
 from controller.login.facts import LoginFacts
@@ -21,13 +22,13 @@ from controller.login.lock import (
     decide_lock,
     voids_generated_password,
 )
-from controller.login.record import PasswordRecord, Stage, reset_digest
+from controller.login.record import PasswordRecord, Stage
 from controller.login.transitions import Transition, advance
 from tests.controller.login.facts import CREATED, LATER, NOW, PROVED, SET, facts
 
 ONCE, INITIAL = "GenerateOnce", "InitialOnly"
 DUE, FIRST, REVOKED = "due by=me key=A", f"first date={SET} key=A", f"revoked date={SET} key=A"
-ONE, TWO = reset_digest("1"), reset_digest("2")
+ONE, TWO = "6b86b273ff34", "d4735e3a265e"  # Records store the values "1" and "2" so.
 RESET = SetFirst(begins_reset=True)
 SECRET = {"has_generated_secret": True, "status": PROVED}
 LOCKED = {"has_disabled_address": True, "has_declared_address": False}
@@ -98,6 +99,8 @@ PASSWORDS = {
         (facts(INITIAL, FIRST, SET, server_key="B", status={"server_key": None}), FollowKey("A")),
     "an account without a password takes the new key":
         (facts("Ignore", "none key=A", CREATED, server_key="B"), FollowKey()),
+    "so does a disabled account":
+        (facts(INITIAL, REVOKED, SET, server_key="B", is_disabled=True), FollowKey()),
     "a changed key is reported once":
         (facts(INITIAL, f"{FIRST} invalid={SET}", SET, server_key="B"), None),
     "without dates the annotation reconcile-at says that the password works again":
@@ -138,6 +141,17 @@ AMENDMENTS = {
     "but a first password that is due counts as its reset":
         (facts(ONCE, DUE, CREATED, reset_value="1", status={"state": None}),
          f"due by=me resets={ONE} result=begun key=A", []),
+    "also for a value that comes later":
+        (facts(ONCE, DUE, CREATED, reset_value="1"),
+         f"due by=me resets={ONE} result=begun key=A", []),
+    "and for a reset that an older database lacks":
+        (facts(ONCE, DUE, CREATED, reset_value="1",
+               status={"resets": {"observed": ONE, "done": ONE}}),
+         f"due by=me resets={ONE} result=begun key=A", []),
+    "a reset that 0.3.0 has done counts as done":
+        (facts(ONCE, f"first date={SET} resets={ONE}", SET, reset_value="1",
+               status={"reset_at": "1"}),
+         f"first date={SET} resets={ONE} result=done key=A", []),
     "Ignore uses a value up":
         (facts("Ignore", FIRST, SET, reset_value="1"),
          f"first date={SET} resets={ONE} result=policy key=A", ["ResetIgnored"]),
@@ -166,8 +180,6 @@ AMENDMENTS = {
 LOCKS = {
     "a disabled account is locked out":
         (facts(ONCE, FIRST, SET, is_disabled=True), LockOut()),
-    "so is one in the recycle bin":
-        (LoginFacts.without_object(facts(ONCE, FIRST, SET).user), LockOut()),
     "a confirmed lock-out holds":
         (facts(ONCE, REVOKED, SET, **CONFIRMED), None),
     "a new password is revoked too":
@@ -247,3 +259,18 @@ def test_a_first_password_never_comes_back_with_the_account(policy, is_void):
 def test_without_dates_the_object_that_enables_sets_the_first_password():
     given = facts(ONCE, "revoked by=another dates=no", None, **LOCKED)
     assert after_enabling(given, Enable(Transition.ENABLE_FOR_FIRST)).is_first_password_due
+
+
+def test_an_account_in_the_recycle_bin_is_locked_out():
+    assert decide_lock(LoginFacts.without_object(facts(ONCE, FIRST, SET).user)) == LockOut()
+
+
+@pytest.mark.parametrize(
+    ("policy", "words"),
+    [
+        (ONCE, "make a first password and its Secret"),
+        (INITIAL, "set the first password from the Secret"),
+    ],
+)
+def test_a_dry_run_says_where_the_first_password_comes_from(policy, words):
+    assert describe(facts(policy, DUE, CREATED), SetFirst()) == words

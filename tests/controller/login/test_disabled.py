@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from controller.access.lockout import seems_locked_out
 from controller.access.specs import disabled_address
 from controller.harness import Resource
 from controller.kubernetes.resource import may_be_disabled
@@ -51,3 +52,11 @@ def test_the_queue_and_the_index_miss_no_disabled_user(spec, status, reason, is_
     user, now = alice(spec, status), datetime(2030, 1, 1, tzinfo=UTC)
     assert disabled_reason(user, now) == reason
     assert (may_be_disabled(user, now), may_be_disabled(user)) == (is_queued, is_indexed)
+
+
+@pytest.mark.parametrize(
+    ("record", "expected"), [(f"revoked date={SET}", True), (None, True), ("revoking", False)]
+)
+def test_when_a_report_takes_a_replaced_address_for_a_lock_out(record, expected):
+    account = replace(facts("Ignore", record, SET).user, email=disabled_address("alice"))
+    assert seems_locked_out(account) is expected

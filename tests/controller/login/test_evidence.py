@@ -6,6 +6,7 @@ from controller.login.failedproof import decide_failed_proof
 from controller.login.lock import revoking_record, what_was_set
 from controller.login.record import PasswordRecord, Stage
 from controller.login.transitions import Transition, advance
+from controller.login.verdict import derive_status, judge_password, password_state
 from tests.controller.login.facts import CREATED, LATER, PROVED, SET, VERSION, facts
 
 ONCE, INITIAL = "GenerateOnce", "InitialOnly"
@@ -98,6 +99,24 @@ FAILED_PROOFS = {
     "nor a password that never worked":
         (facts(ONCE, None, None), (None, False)),
 }
+
+STATES = {
+    "the date shows that there is no password": (facts("Ignore", "none", CREATED), "NotSet"),
+    "without dates there may be one": (facts("Ignore", "none dates=no", None), "Unknown"),
+    "unless the first one is due": (facts(ONCE, "due dates=no", None), "NotSet"),
+}
+
+DONE = {"status": {"resets": {"done": "digest"}}}
+LAST_RESETS = {
+    "it is remembered": (facts(ONCE, FIRST, SET, **DONE), "digest"),
+    "until Manage replaces the password": (facts("Manage", FIRST, SET, **DONE), None),
+    "or a lock-out does": (facts(ONCE, REVOKED, SET, is_disabled=True, **DONE), None),
+}
+
+NOTES = {
+    "the person's own password": (facts(INITIAL, FIRST, LATER), ""),
+    "an adopted account": (facts(INITIAL, None, SET, mark=ADOPTED), "It keeps its old password"),
+}
 # fmt: on
 
 
@@ -119,6 +138,21 @@ def test_what_somebody_has_set_on_a_disabled_account(given, expected):
 @table(BEFORE_THE_LOCK_OUT)
 def test_a_lock_out_remembers_an_account_without_a_password(given, expected):
     assert revoking_record(given).was == expected
+
+
+@table(STATES)
+def test_the_state_in_the_status(given, expected):
+    assert password_state(given) == expected
+
+
+@table(LAST_RESETS)
+def test_the_last_reset_in_the_status(given, expected):
+    assert derive_status(given).done_reset == expected
+
+
+@table(NOTES)
+def test_the_first_sentence_of_the_note_in_ready(given, expected):
+    assert judge_password(given).note.partition(".")[0] == expected
 
 
 @table(FAILED_PROOFS)

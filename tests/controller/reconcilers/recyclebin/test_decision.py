@@ -1,16 +1,24 @@
 """The rules of the recycle bin and its guard: facts in, decision out."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from controller.access.lockout import count_pending_lock_outs
 from controller.api.names import MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.configuration.rules import Rules
-from controller.ownership.binned import Binned
+from controller.ownership.binned import Binned, Held, Remembered, binned
 from controller.ownership.mark import Mark, Origin
 from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
-from controller.reconcilers.recyclebin.massdeletion import deleted_near, is_among_many
+from controller.reconcilers.recyclebin.massdeletion import (
+    deleted_near,
+    is_among_many,
+    is_kept_by_hold,
+)
+from controller.reconcilers.recyclebin.memberships import plan_return
 from lldap import Group
+from tests.controller.reconcilers.recyclebin.helpers import DELAY, bed_with_bin
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 LOCKED = {"is_past_delay": True, "gives_access": False}
@@ -89,3 +97,35 @@ def test_deletions_count_together_within_one_delay(seconds, is_many):
 def test_earlier_confirmed_and_foreign_deletions_do_not_count():
     entries = [deleted(-119), deleted(-120), deleted(0, is_confirmed=True), deleted(0, "there")]
     assert [each for _, each in deleted_near(RULES, entries, NOW)] == entries[:1]
+
+
+@pytest.mark.parametrize(("seconds", "is_kept"), [(119, True), (120, False)])
+def test_a_hold_keeps_what_was_deleted_within_one_delay(seconds, is_kept):
+    held = binned(deleted(0, held=Held(NOW, NOW)))
+    assert is_kept_by_hold(RULES, binned(deleted(seconds)), [held]) is is_kept
+
+
+@pytest.mark.parametrize(("seconds", "pending"), [(0, 0), (DELAY + 1, 1)])
+def test_a_lock_out_is_pending_only_after_the_delay(seconds, pending):
+    bed = bed_with_bin()
+    bed.user("alice")
+    bed.settle()
+    bed.delete("LldapUser", "alice")
+    bed.settle()
+    declared = bed.operator.reconcilers.declarations()
+    later = replace(declared, now=declared.now + timedelta(seconds=seconds))
+    assert count_pending_lock_outs(later) == pending
+
+
+@pytest.mark.parametrize("is_paused", [False, True])
+def test_a_restored_group_takes_a_retained_member_back_unless_that_is_paused(bed, is_paused):
+    bed.group("staff")
+    bed.user("alice", groups=["staff"])
+    bed.settle()
+    if is_paused:
+        bed.annotate("LldapUser", "alice", "paused")
+        bed.settle()
+    declared = bed.operator.reconcilers.declarations()
+    alice, staff = declared.mirror.user("alice"), declared.mirror.group_by_name("staff")
+    state = replace(binned(deleted(0)), memberships={Remembered(alice.uuid, is_retained=True)})
+    assert plan_return(declared, staff, state) == ([] if is_paused else [(alice, staff)], [])
