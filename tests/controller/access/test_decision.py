@@ -5,6 +5,7 @@ says otherwise. It gives the verdict, its cause, and the reasons that the record
 """
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -645,7 +646,8 @@ def test_an_account_joins_through_a_group_that_it_has_yet_to_join():
 def plan_for(devs, **account):
     groups = {7: devs, 8: IN_TEAM}
     alice = AccountFacts(author=US, groups=groups, owner=obj("alice"), is_active=True, **account)
-    return AccessPlan(None, alice, decide_all(alice, groups), [], [], GrantRecord())
+    found = SimpleNamespace(group_ids={key for key in groups if groups[key].is_member})
+    return AccessPlan(found, alice, decide_all(alice, groups), [], [], GrantRecord())
 
 
 def test_the_preview_of_a_deletion_names_only_the_groups_that_are_lost():
@@ -656,3 +658,7 @@ def test_the_preview_of_a_deletion_names_only_the_groups_that_are_lost():
 def test_an_inclusion_that_waits_for_a_password_adds_the_account_when_its_object_goes():
     plan = plan_for(group(inclusions=INCLUDES_TEAM), joining_blocked=Cause.AWAITS_PASSWORD)
     assert [each.group.display_name for each in plan.joins_without_owner] == ["devs"]
+
+
+def test_a_group_that_is_no_longer_named_is_one_too_many():
+    assert plan_for(group(BY_NAME)).extra == {"devs": Cause.NOT_NAMED}

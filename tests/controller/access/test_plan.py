@@ -7,7 +7,6 @@ import pytest
 from controller.access.grants import LOGOUT_DUE, Grant, GrantRecord, Source, format_record
 from controller.access.plan import plan_access
 from controller.access.privileges import privilege_gained
-from controller.access.verdict import Cause
 from controller.api.names import GRANTS_ATTRIBUTE
 
 
@@ -44,15 +43,6 @@ def test_the_record_of_a_group_that_the_account_has_left(bed, directory, name, r
     bed.user("alice")
     plan = plan_with(bed, name, **recorded)
     assert (bool(plan.leave), not plan.changes_record) == expected
-
-
-def test_a_group_that_is_no_longer_named_is_one_too_many(bed, directory):
-    bed.group("devs")
-    bed.user("alice")
-    bed.settle()
-    directory.add("alice", "devs")
-    bed.start()
-    assert plan_with(bed, "devs", **NAMED).extra == {"devs": Cause.NOT_NAMED}
 
 
 @pytest.mark.parametrize(
