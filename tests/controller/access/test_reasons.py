@@ -250,7 +250,8 @@ def test_another_namespace_gets_nobody_with_the_former_name_of_a_renamed_group()
     bed.group("devs", "team-b", allowedNamespaces=["*"])
     resync(bed)
     assert groups_of(bed, "alice") == groups_of(bed, "bob") == {"engineers", "wiki"}
-    assert "renamed group" in bed.condition("LldapUser", "alice", "GroupsReady")["message"]
+    groups_ready = bed.condition("LldapUser", "alice", "GroupsReady")
+    assert groups_ready["message"].startswith("renamed: devs to engineers.")
     assert "renamed group" in bed.message("LldapMembership", "bob-devs")
 
 
