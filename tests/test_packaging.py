@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from controller.version import VERSION
-from tests.machines import IN_IMAGE, OLDEST
+from tests.machines import NEWEST, OLDEST
 
 ROOT = Path(__file__).parent.parent
 PRODUCT = ("controller", "informers", "lldap", "workqueue")
@@ -179,4 +179,4 @@ def test_every_declared_dependency_is_locked_with_hashes(files, extras):
 
 def test_the_table_of_versions_names_the_pythons_that_are_tried():
     table = (ROOT / "docs" / "releases.md").read_text()
-    assert f"| Python, without the image | {OLDEST} to {IN_IMAGE} |" in table
+    assert f"| Python, without the image | {OLDEST} to {NEWEST} |" in table
