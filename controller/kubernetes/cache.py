@@ -321,7 +321,7 @@ def _previewed(obj: Object) -> Iterable[str]:
 
 
 def _ends(obj: Object) -> Iterable[str]:
-    return (ENDS,) if may_be_disabled(Resource(obj)) else ()
+    return (ENDS,) if _spec(obj) and may_be_disabled(Resource(obj)) else ()
 
 
 def _awaited_finalizers(obj: Object) -> Iterable[str]:

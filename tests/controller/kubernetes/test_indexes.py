@@ -1,7 +1,7 @@
 """Under what an object is found, whatever stands in it."""
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from controller.api import (
@@ -98,6 +98,7 @@ FIELDS = [
 
 
 @given(st.sampled_from(KINDS), VALUES | st.dictionaries(st.sampled_from(FIELDS), VALUES))
+@example(LLDAP_USER, "text")
 def test_an_object_that_breaks_its_crd_is_found_under_texts_or_not_at_all(kind, spec):
     """They run under the store's lock: one that raised would end the informer."""
     for values in found_under(kind, spec).values():
