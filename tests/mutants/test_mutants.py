@@ -58,7 +58,10 @@ def pytest_runtestloop(session):
 
 
 @pytest.mark.slow
-def test_only_a_failure_that_the_mutant_causes_counts_and_the_file_stays_as_it_is(tmp_path):
+def test_only_a_failure_that_the_mutant_causes_counts_and_the_file_stays_as_it_is(
+    tmp_path, monkeypatch
+):
+    monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     for name, text in {"module": MODULE, "test_module": TESTS, "conftest": CONFTEST}.items():
         (tmp_path / f"{name}.py").write_text(text)
     command = [sys.executable, "-m", "pytest", "-q", "-o", f"pythonpath='{ROOT}'"]

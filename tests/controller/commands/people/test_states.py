@@ -72,7 +72,7 @@ STATES = {
     "with a taken address": (
         (edit(email="dave@by-hand.example"),),
         WORKS,
-        "EmailConflict",
+        "dave has its address",
         "EmailConflict",
     ),
     "deleted in lldap": ((delete_in_lldap,), WORKS, WORKS, RECREATE),
