@@ -91,9 +91,8 @@ class RecycleBin:
         )
         self.write(entry, state)
         self.enqueue(entry)
-        loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}")
-        if self.rules.mass_deletion_threshold:
-            loss += " unless the deletion is held"
+        unless = " unless the deletion is held" if self.rules.mass_deletion_threshold else ""
+        loss = self.describe_loss(entry, f"at {format_time(state.lock_out_at)}{unless}")
         self.events.normal(
             resource,
             EventReason.RECYCLED,

@@ -109,3 +109,11 @@ def test_plan_reports_a_hold_that_has_begun(home):
     for name in ("bob", "carol", "dave"):
         home.file(name).unlink()
     assert "held accounts can still log in" in home.must("plan accounts --prune")
+
+
+def test_the_event_of_a_deletion_names_the_hold_only_while_there_is_a_password(home):
+    home.must("disable bob --yes")
+    home.delete("bob", "carol")
+    events = str(home.bed.events.seen)
+    assert "bob was moved to the recycle bin: its password is destroyed already, and" in events
+    assert re.search(r"carol was moved [^,]* destroyed at \S+ unless the deletion is held", events)
