@@ -51,13 +51,15 @@ def path(text: str) -> "Path":
 
 def folder(text: str) -> "Path":
     """Parse --output: a folder, or a file that is to be edited."""
+    from controller.commands.reading.files import is_absent
+
     found = path(not_empty(text))
     if text.lower() in _FORMATS and not found.is_dir():
         raise argparse.ArgumentTypeError(
             "it names a folder, not a format. Leave it out for YAML on standard output, or write "
             f"./{text} for a folder of that name"
         )
-    if found.suffix.lower() in {".yaml", ".yml", ".json"} and not found.exists():
+    if found.suffix.lower() in {".yaml", ".yml", ".json"} and is_absent(found):
         raise argparse.ArgumentTypeError("there is no such file to edit. Name a folder instead")
     return found
 

@@ -16,6 +16,7 @@ from controller.commands.migrate import bootstrap
 from controller.commands.migrate.addpolicies import add_policies
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
 from controller.commands.migrate.invitations import Inviter, invitations_for, note_other_invitations
+from controller.commands.reading.files import is_absent
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
 from controller.commands.terminal.words import counted
@@ -81,7 +82,7 @@ def run_migration(arguments: argparse.Namespace, servers: Servers, out: TextIO, 
 
 def _add_policies(arguments: argparse.Namespace, servers: Servers, report: Report) -> None:
     path, config = arguments.output, servers.config
-    if not (path and path.exists()) or arguments.names or arguments.invite or arguments.namespace:
+    if not path or is_absent(path) or arguments.names or arguments.invite or arguments.namespace:
         why = "needs --output with your folder or file, and takes no NAME, -n or --invite."
         raise mistaken("--add-policies", why)
     # Retain throughout would keep the leavers whom these files delete today.

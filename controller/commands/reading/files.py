@@ -20,6 +20,14 @@ def is_dir(path: Path) -> bool:
     return exists(path) and path.is_dir()
 
 
+def is_absent(path: Path) -> bool:
+    """Return whether nothing is there. A path without access is left for its reader to report."""
+    try:
+        return not exists(path)
+    except OSError:
+        return False
+
+
 def walk_files(
     folder: Path, is_excluded: Callable[[Path], bool] = lambda _: False, *, hidden: bool = False
 ) -> Iterator[Path]:

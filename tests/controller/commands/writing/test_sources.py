@@ -204,3 +204,18 @@ def test_a_long_list_is_not_parsed_again_for_each_item(home, monkeypatch):
     home.must(ADD_POLICIES)
     assert texts()["accounts/all.yaml"].count("deletionPolicy: Delete") == 200
     assert compose.call_count == 1
+
+
+@pytest.mark.parametrize("name", ["closed/people.yaml", "closed/accounts"])
+def test_an_output_without_access_does_not_count_as_absent(home, monkeypatch, name):
+    stat = Path.stat
+
+    def forbid(path, **options):
+        if path == Path(name):
+            raise PermissionError(13, "Permission denied", name)
+        return stat(path, **options)
+
+    monkeypatch.setattr(Path, "stat", forbid)
+    assert f"{name}: Permission denied" in home.must(f"adopt --add-policies --output {name}", 3)
+    assert f"{name}: Permission denied" in home.must(f"disable bob --yes --output {name}", 1)
+    assert home.is_out("bob")
