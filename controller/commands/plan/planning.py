@@ -31,6 +31,7 @@ from controller.login.disabled import inherited_lock_out
 from controller.ownership.binned import binned_entries
 from controller.ownership.entries import claim_of
 from controller.reconcilers.common.publisher import list_names
+from lldap import Group, User
 from lldap.names import email_key
 
 MAX_READS: Final = 3
@@ -80,10 +81,10 @@ def _simulate(
         may_be_deleted=[PossibleDeletion(*each) for each in sorted(staging.may_be_deleted.items())],
     )
     after = simulation.lldap.picture
-    shared = describe_shared_ids([*after.users.values(), *after.groups.values()])
+    entries: list[User | Group] = [*after.users.values(), *after.groups.values()]
+    shared = describe_shared_ids(entries)
     plan.warnings.extend(f"{each}: {ADVICE}" for each in shared)
-    in_bin = binned_entries([*after.users.values(), *after.groups.values()], sources.rules)
-    if any(state.held for _, state in in_bin):
+    if any(state.held for _, state in binned_entries(entries, sources.rules)):
         plan.warnings.append(
             "held accounts can still log in, and held groups keep their members, until you confirm "
             f"with {command_line('deletions', instance=sources.rules.instance)}"

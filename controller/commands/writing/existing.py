@@ -72,6 +72,10 @@ class File:
         except UnreadableError as error:
             self.error = error
 
+    def describe_error(self) -> str | None:
+        """Say where and why the file cannot be read, or return None if it can."""
+        return f"{self.path}:{self.error.line or 1}: {self.error}" if self.error else None
+
     def encode(self, text: str) -> bytes:
         """Encode a text as the file is encoded."""
         return self._byte_order_mark + text.encode(_ENCODINGS.get(self._byte_order_mark, "utf-8"))

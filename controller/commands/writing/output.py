@@ -226,8 +226,8 @@ def _mistake_in(body: Mapping[str, Any]) -> InvalidSpec | None:
 
 
 def _require_readable(file: File) -> None:
-    if file.error is not None:
-        raise OutputError(f"{file.path}:{file.error.line or 1}: {file.error}")
+    if why := file.describe_error():
+        raise OutputError(why)
 
 
 def _with_objects(value: Any, merged: Mapping[int, object]) -> object:  # noqa: ANN401 - of a document

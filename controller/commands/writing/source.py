@@ -11,9 +11,9 @@ from controller.commands.writing.existing import Existing, Written
 
 def describe_obstacle(existing: Existing, written: Written) -> str | None:
     """Say why a command must not edit the object, or return None if it may."""
-    path, error = written.file.path, written.file.error
-    if error:
-        return f"{path}:{error.line or 1}: {error}"
+    path = written.file.path
+    if why := written.file.describe_error():
+        return why
     if written.is_encrypted:
         return f"{path}: the file is encrypted: change it with sops"
     if not (os.access(path, os.W_OK) and path.stat().st_mode & stat.S_IWUSR):
