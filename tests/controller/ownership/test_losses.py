@@ -38,7 +38,8 @@ def lock_out_time(bed, name):
 @both_kinds
 def test_the_event_of_the_recycle_bin_names_the_loss(bed, kind, name, loss):
     delete(bed, kind, name)
-    assert f"recycle bin: {loss} at {lock_out_time(bed, name)}," in str(bed.events.seen)
+    when = f"at {lock_out_time(bed, name)} unless the deletion is held"
+    assert f"recycle bin: {loss} {when}," in str(bed.events.seen)
 
 
 def test_a_disabled_account_has_no_password_to_lose(bed):
