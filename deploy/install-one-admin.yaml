@@ -2215,7 +2215,7 @@ spec:
     spec:
       containers:
       - name: operator
-        image: lldap-operator:0.6.0
+        image: lldap-operator:0.7.0
         imagePullPolicy: IfNotPresent
         args:
         - run

@@ -49,5 +49,5 @@ def test_our_own_commands_are_understood(command):
 
 
 def test_docker_runs_commands_that_the_image_has():
-    inside = [each.partition("0.6.0 ")[2] for each in commands("docker") if " run " in each]
+    inside = [each.partition("0.7.0 ")[2] for each in commands("docker") if " run " in each]
     assert inside == ["--version"]

@@ -45,7 +45,7 @@ spec:
               app.kubernetes.io/name: lldap-operator
       containers:
         - name: operator
-          image: lldap-operator:0.6.0
+          image: lldap-operator:0.7.0
           imagePullPolicy: IfNotPresent
           args: [run]
           envFrom:
