@@ -75,24 +75,22 @@ class Drill:
     def _ready(self):
         """Until there is a leader that has written, and another replica that waits."""
         bed = self._bed
-        self._until(lambda: self._works(bed.holder), "a leader that works", *NAMES)
-        leader = bed.holder
         ready = bed.replicas.values()
         self._until(lambda: all(each.probe("/readyz") == 200 for each in ready), "two", *NAMES)
-        if bed.holder != leader:
-            raise DisturbedError
-        return leader
+        now = time.monotonic()
+        self._until(lambda: self._works(bed.holder, now), "a leader that works", *NAMES)
+        return bed.holder
 
-    def _works(self, holder):
-        """Whether this very process took or renewed the Lease, and has written since.
+    def _works(self, holder, after):
+        """Whether the replica took or renewed the Lease after that time, and has written since.
 
-        The Lease names a process for a while that has ended, and its replica may run again.
+        The Lease names a process for a while that has ended, and that process's last renewal may
+        arrive when its replica has started again.
         """
         if holder not in NAMES:
             return False
-        started = self._bed.replicas[holder].started_at
         since = max(each.at for each in self._bed.holders if each.replica == holder)
-        return since > started and self._has_written(holder, since)
+        return since > after and self._has_written(holder, since)
 
     def _until(self, condition, what, *alive):
         """Wait for a condition, in which these replicas are to stay alive."""
