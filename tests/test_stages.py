@@ -46,7 +46,6 @@ def collect(*runs):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(400)
 def test_each_test_is_in_exactly_one_stage(commands):
     whole, *stages = collect(commands(), *map(commands, STAGES))
     assert all(stages)

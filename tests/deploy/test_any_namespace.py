@@ -16,7 +16,7 @@ from tests.support.envtest import wait_until
 from tests.support.kustomize import overlay
 from tests.support.people import people
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 HOME = "security"
 OVERLAY = """

@@ -190,7 +190,6 @@ def test_a_mistake_in_the_values_is_named(values, named):
 
 
 @pytest.mark.envtest
-@pytest.mark.timeout(300)
 def test_crds_are_upgraded_with_the_chart_and_outlive_it(tmp_path):
     older = shutil.copytree(CHART, tmp_path / "chart")
     crd = older / "files" / "crds" / "lldapusers.yaml"

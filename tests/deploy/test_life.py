@@ -19,7 +19,7 @@ from tests.support.people import People, people
 from tests.support.promql import alerts, panels, uses
 from tests.support.system import needs_linux
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 HOME = "lldap-operator"
 FIRST, SECOND = f"{CANARY}-first", f"{CANARY}-second"

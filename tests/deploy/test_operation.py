@@ -16,7 +16,7 @@ from tests.support.envtest import wait_until
 from tests.support.kustomize import DEPLOY, overlay
 from tests.support.people import People, people
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 SECRETS = "/api/v1/namespaces/team-a/secrets"
 

@@ -17,7 +17,7 @@ from tests.support.cluster import new_cluster
 from tests.support.commandline import run_cli
 from tests.support.kustomize import KUBECTL
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 
 def test_each_missing_role_is_named_and_all_three_are_enough(tmp_path, monkeypatch):

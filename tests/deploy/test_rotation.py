@@ -11,7 +11,7 @@ from tests.support.live import Replica, new_lldap, running
 from tests.support.proxy import Proxy, Way
 from tests.support.sandboxed import Sandbox
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(240)]
+pytestmark = pytest.mark.slow
 
 ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 NO_UNSHARE = "needs the right to mount in a namespace of its own (unshare)"

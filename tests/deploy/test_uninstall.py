@@ -14,7 +14,7 @@ from tests.support.kustomize import DEPLOY
 from tests.support.live import ADMIN_PASSWORD, Replica, new_lldap, running
 from tests.support.people import people
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(180)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 HOME = "lldap-operator"
 PLACES = [

@@ -27,7 +27,7 @@ from tests.support.docsetups import make_family, own_password
 from tests.support.helm import CHART, HELM, NO_HELM, is_helm_3
 from tests.support.lldap_session import log_in
 
-pytestmark = [pytest.mark.slow, pytest.mark.envtest, pytest.mark.timeout(400)]
+pytestmark = [pytest.mark.slow, pytest.mark.envtest]
 
 PAGES = [
     "quickstart.md",

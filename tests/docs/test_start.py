@@ -90,7 +90,6 @@ def test_a_reader_sees_what_the_start_page_shows(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(400)
 @needs_kubectl
 @pytest.mark.parametrize("order", list(itertools.permutations(STEPS)), ids=", ".join)
 def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
@@ -107,7 +106,6 @@ def test_nobody_loses_access_in_any_order_of_the_pages(order, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(400)
 @needs_kubectl
 def test_backing_out_leaves_lldap_as_it_was(tmp_path):
     (back_out,) = (block for block in blocks(START) if "get crd" in block.text)

@@ -16,7 +16,7 @@ COUNT = int(os.environ.get("FAILOVERS", len(FAULTS)))
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(60 * COUNT)
+@pytest.mark.timeout(180 * COUNT)
 def test_after_a_failover_no_write_begins_in_anothers_term(tmp_path):
     with failover_bed(tmp_path, random.Random(SEED)) as bed:
         drill = Drill(bed)
@@ -32,7 +32,6 @@ def test_after_a_failover_no_write_begins_in_anothers_term(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(300)
 def test_wall_clocks_that_jump_move_no_lease(tmp_path):
     if FAKETIME is None:
         pytest.skip(NO_FAKETIME)

@@ -11,7 +11,6 @@ from tests.linux.manual import RECIPES, paste
 
 FIRST, SECOND = "carol@example.org", "c@example.org"
 EVERYTHING = {"session", "token", "key"}
-pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.fixture

@@ -14,7 +14,6 @@ from tests.support.certificates import Authority
 from tests.support.envtest import wait_until
 
 CACHE_SECONDS = {"sssd": 61, "nslcd": 0}
-pytestmark = pytest.mark.timeout(600)
 
 
 @pytest.fixture

@@ -32,6 +32,7 @@ def main():
     os.environ["HYPOTHESIS_PROFILE"] = "ci"  # A test must fail twice, so with the same examples.
     with tempfile.TemporaryDirectory() as folder:
         options = ["-qq", "--tb=native", "-o", "timeout_func_only=true", f"--basetemp={folder}"]
+        options.append("--timeout=120")  # A mutant that blocks never reaches its limit of CPU time.
         return pytest.main([*options, "-m", given.marks, *tests], plugins=[sample]) or sample.code
 
 

@@ -41,7 +41,6 @@ MARKS = [
     pytest.mark.skipif(LLDAP not in VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)"),
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
-    pytest.mark.timeout(300),
 ]
 (VALUES,) = (block.text for block in blocks(START) if block.file == "values.yaml")
 OPERATOR = yaml.safe_load(VALUES)["lldap"]["username"]

@@ -19,7 +19,7 @@ from tests.support.envtest import wait_until
 from tests.support.installed import OWN_NAMESPACE
 from tests.support.lldap_session import log_in
 
-pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow, pytest.mark.timeout(300)]
+pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
 
 ADMINS, READERS = "default--lldap-admin", "default--lldap-strict-readonly"
 RESET = "reset-password-at"

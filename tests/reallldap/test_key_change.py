@@ -9,7 +9,7 @@ from tests.reallldap.people import OWN, USER, person
 from tests.reallldap.servers import SERVERS, needs_servers
 from tests.support.envtest import wait_until
 
-pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow, pytest.mark.timeout(300)]
+pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
 
 
 @pytest.mark.parametrize("server", SERVERS)

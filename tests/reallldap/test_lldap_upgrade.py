@@ -15,7 +15,6 @@ pytestmark = [
         not {"0.6.2", "0.6.3"} <= set(VERSIONS), reason="needs real lldap servers (LLDAP_SERVERS)"
     ),
     pytest.mark.slow,
-    pytest.mark.timeout(300),
 ]
 
 OWN = "a password of his own"

@@ -22,7 +22,6 @@ pytestmark = [
     pytest.mark.skipif("0.6.3" not in VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)"),
     pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
     pytest.mark.slow,
-    pytest.mark.timeout(300),
 ]
 
 PRINT, NEW_KEY, RESCUE = (each.text for each in blocks(DOCS / "run/locked-out.md"))

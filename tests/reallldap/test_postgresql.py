@@ -19,7 +19,6 @@ SERVER = "0.6.3+postgresql"
 pytestmark = [
     pytest.mark.skipif(SERVER not in SERVERS, reason="needs real lldap servers (LLDAP_SERVERS)"),
     pytest.mark.slow,
-    pytest.mark.timeout(300),
 ]
 
 TABLES = ["users", "groups", "memberships"]

@@ -11,7 +11,7 @@ from tests.reallldap.servers import SERVERS, needs_servers, running_lldap
 from tests.support import accounts
 from tests.support.bed import ADMIN_PASSWORD
 
-pytestmark = [needs_servers, pytest.mark.slow, pytest.mark.timeout(300)]
+pytestmark = [needs_servers, pytest.mark.slow]
 
 NUMBER = {"attributes": accounts.attributes(gidnumber=["5000"])}
 

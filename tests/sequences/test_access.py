@@ -12,7 +12,7 @@ from tests.sequences.access.comparison import Comparison, compare, report
 from tests.sequences.access.histories import DEFAULTS, History, random_history
 from tests.sequences.objects import MANY
 
-pytestmark = pytest.mark.timeout(0 if MANY else 600)
+pytestmark = pytest.mark.timeout(0 if MANY else None)
 
 FIRST = int(os.environ.get("SEED") or 0)
 NUMBERS = range(FIRST, FIRST + (MANY or 20))

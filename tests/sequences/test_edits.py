@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from tests.sequences.objects import MANY, Edit, apply, edits, ends, examples, new_bed, standing
 
-pytestmark = pytest.mark.timeout(0 if MANY else 400)
+pytestmark = pytest.mark.timeout(0 if MANY else None)
 
 # An edit, the seconds that pass after it, and whether the operator is started anew then.
 MOVES = st.lists(

@@ -168,7 +168,6 @@ def real_home(cluster, tmp_path, monkeypatch):
 
 @pytest.mark.envtest
 @pytest.mark.slow
-@pytest.mark.timeout(400)
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
 def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster, real_home):
     home, is_3 = real_home, appliers.run(cluster, HELM, "version", "--short").startswith("v3")
@@ -192,7 +191,6 @@ def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster,
 
 @pytest.mark.envtest
 @pytest.mark.slow
-@pytest.mark.timeout(400)
 @pytest.mark.parametrize("way", ["--server-side", "--server-side=false"])
 def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
     cluster, real_home, way
