@@ -4,6 +4,7 @@ import os
 from dataclasses import dataclass
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 
@@ -20,6 +21,7 @@ from tests.support.directory import Directory
 from tests.support.samples import ALL_CASES
 
 MANY = int(os.environ.get("SEQUENCES", "0"))  # of `make sequences`
+no_timeout_if_many = pytest.mark.timeout(0 if MANY else None)
 
 
 def examples(count):

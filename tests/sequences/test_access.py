@@ -10,9 +10,9 @@ import yaml
 
 from tests.sequences.access.comparison import Comparison, compare, report
 from tests.sequences.access.histories import DEFAULTS, History, random_history
-from tests.sequences.objects import MANY
+from tests.sequences.objects import MANY, no_timeout_if_many
 
-pytestmark = pytest.mark.timeout(0 if MANY else None)
+pytestmark = no_timeout_if_many
 
 FIRST = int(os.environ.get("SEED") or 0)
 NUMBERS = range(FIRST, FIRST + (MANY or 20))

@@ -4,9 +4,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.sequences.objects import MANY, Edit, apply, edits, ends, examples, new_bed, standing
+from tests.sequences.objects import (
+    Edit,
+    apply,
+    edits,
+    ends,
+    examples,
+    new_bed,
+    no_timeout_if_many,
+    standing,
+)
 
-pytestmark = pytest.mark.timeout(0 if MANY else None)
+pytestmark = no_timeout_if_many
 
 # An edit, the seconds that pass after it, and whether the operator is started anew then.
 MOVES = st.lists(
