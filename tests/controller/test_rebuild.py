@@ -10,8 +10,8 @@ from controller.api.names import FORMER_OWNER_ATTRIBUTE, PASSWORD_ATTRIBUTE
 from controller.ownership.binned import format_time
 from controller.ownership.notes import MAX_NOTES, find_deleted, with_deleted
 from lldap import Group
-from tests.behaviour.access import groups_of, password_in
 from tests.support import beds
+from tests.support.access import groups_of, password_in
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CLUSTER
 from tests.support.directory import Directory

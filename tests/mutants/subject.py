@@ -36,11 +36,13 @@ DECISIONS = (
     "controller/reconcilers/recyclebin/memberships.py",
 )
 DECISION_TESTS = (
-    "tests/behaviour",
+    "tests/acceptance",
     "tests/controller/access",
     "tests/controller/commands/access",
     "tests/controller/commands/people",
+    "tests/controller/dispatch/test_deleted_namespaces_and_crds.py",
     "tests/controller/login",
+    "tests/controller/reconcilers/common/test_lldaps_namespace.py",
     "tests/controller/reconcilers/entry",
     "tests/controller/reconcilers/group",
     "tests/controller/reconcilers/membership",

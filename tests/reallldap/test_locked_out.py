@@ -8,11 +8,11 @@ import pytest
 from controller.commands.cluster.connections import opaque_clients
 from lldap import Credentials, Session
 from lldap.passwords import OwnCredentials, Passwords
-from tests.behaviour.access import password_in
 from tests.docs.sections import PATCH_SECRET
 from tests.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
 from tests.reallldap.servers import VERSIONS, LldapProcess
 from tests.support import docsetups
+from tests.support.access import password_in
 from tests.support.docpages import DOCS, blocks
 from tests.support.docwalk import HOME, walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL

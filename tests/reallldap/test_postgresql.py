@@ -8,9 +8,9 @@ from itertools import cycle
 import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from tests.behaviour.access import password_in, warnings
 from tests.reallldap.bed import RealLldap, RealLldapBed, hang_up
 from tests.reallldap.servers import SERVERS, LldapProcess
+from tests.support.access import password_in, warnings
 from tests.support.accounts import FIRST, forget_the_past, resync, status, with_password
 from tests.support.docpages import DOCS, blocks
 from tests.support.lldap_session import log_in

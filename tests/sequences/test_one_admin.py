@@ -19,9 +19,9 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.behaviour.access import groups_of, password_in
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import manifestfiles, planning
+from tests.support.access import groups_of, password_in
 from tests.support.accounts import attributes
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import HASH_KEY

@@ -18,13 +18,14 @@ from sandbox.controlplane import ASSETS_VARIABLE, INSTALLABLE, OPERATOR_NAMESPAC
 from sandbox.demo import manifests
 from tests.support.bed import Bed
 from tests.support.envtest import APPLY, Api, Key, admin_of, collection, manifest, wait_until
-from tests.support.realbed import RealBed
+from tests.support.realbed import CRDS, RealBed
 from tests.tools import gomodules
 
 OWN_NAMESPACE = "lldap-system"
 RBAC = "rbac.authorization.k8s.io"
 ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator"
 NO_MANAGER = "needs kube-controller-manager (make envtest ONLY=kube-controller-manager)"
+SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])]
 PROBE = {"username": "probe", "email": "probe@example.org", "passwordPolicy": "Ignore"}
 
 
@@ -183,3 +184,28 @@ def installed_plane():
         pytest.skip(NO_MANAGER)
     with InstalledPlane(assets, manager) as plane:
         yield plane
+
+
+@pytest.fixture(params=SERVERS)
+def installed_bed(request):
+    """Run the test under the shipped Roles and admission policies, once on each API server.
+
+    The real API server is used only if KUBEBUILDER_ASSETS is set.
+    """
+    if request.param == "sandbox":
+        yield InstalledBed()
+        return
+    with InstalledRealBed(request.getfixturevalue("installed_plane")) as bed:
+        yield bed
+
+
+@pytest.fixture(params=SERVERS)
+def bed_without_policies(request):
+    """Run the test with all permissions and no admission policy, once on each API server."""
+    if request.param == "sandbox":
+        yield Bed()
+        return
+    plane = request.getfixturevalue("real_plane")
+    plane.install(CRDS)
+    with RealBed(plane) as bed:
+        yield bed

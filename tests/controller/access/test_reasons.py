@@ -10,9 +10,9 @@ from controller.configuration.values import Adoption
 from controller.dispatch.dispatch import Dispatcher
 from sandbox.lldap.exchange import Response
 from sandbox.lldap.faults import answer, on
-from tests.behaviour.access import generate, groups_of, wait_out, warnings
 from tests.lldap.answer_bodies import DATABASE
 from tests.support import accounts, backups, beds
+from tests.support.access import generate, groups_of, wait_out, warnings
 from tests.support.bed import Bed
 from tests.support.directory import Directory, reason_values
 

@@ -8,10 +8,10 @@ from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.doctor.deployment import check_deployment
 from controller.commands.doctor.findings import Findings
 from sandbox.lldap.faults import refuse
-from tests.behaviour.access import groups_of
 from tests.controller.commands.staff import BOSS, OTHERS, PEOPLE, person, run_doctor, staffed_bed
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import planning
+from tests.support.access import groups_of
 from tests.support.accounts import attributes
 from tests.support.commandline import BedServers
 from tests.support.directory import Directory

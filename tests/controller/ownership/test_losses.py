@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.ownership.binned import format_time
-from tests.behaviour.access import warnings
+from tests.support.access import warnings
 from tests.support.oneadmin import GROUP, USER, in_bin, one_admin_bed, restart, wait
 
 PEOPLE = ("ann", "ben", "cem")

@@ -40,7 +40,7 @@ class Crash(BaseException):
 
 
 class _Bed(InstalledBed):
-    has_policies = False  # they would take most of the time; tests/behaviour has them
+    has_policies = False  # they would take most of the time; tests/acceptance has them
 
     def start(self, **options):
         return super().start(resync_seconds=RESYNC_SECONDS, **options)

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import PAUSED_ANNOTATION
-from tests.behaviour.access import groups_of, password_in, warnings
+from tests.support.access import groups_of, password_in, warnings
 from tests.support.accounts import refused
 from tests.support.directory import Directory
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, one_admin_bed, restart, wait

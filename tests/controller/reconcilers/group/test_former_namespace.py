@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.behaviour.access import groups_of
+from tests.support.access import groups_of
 from tests.support.directory import Directory
 from tests.support.oneadmin import GROUP, USER, one_admin_bed, restart, wait
 

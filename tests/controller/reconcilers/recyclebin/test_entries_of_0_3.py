@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests.behaviour.access import generate, groups_of, password_in
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -16,6 +15,7 @@ from tests.controller.reconcilers.recyclebin.helpers import (
     pass_the_period,
 )
 from tests.support import accounts
+from tests.support.access import generate, groups_of, password_in
 from tests.support.directory import Directory
 from tests.upgrade.releases import upgrade
 

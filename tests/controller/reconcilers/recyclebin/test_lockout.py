@@ -5,7 +5,6 @@ import pytest
 from controller.api import PAUSED_ANNOTATION
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.ownership import binned
-from tests.behaviour.access import generate, groups_of, password_in, warnings
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -22,6 +21,7 @@ from tests.controller.reconcilers.recyclebin.helpers import (
     resync,
 )
 from tests.support import accounts
+from tests.support.access import generate, groups_of, password_in, warnings
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 

@@ -6,8 +6,8 @@ import pytest
 
 from controller.ownership.binned import format_time
 from sandbox.lldap.faults import refuse
-from tests.behaviour.access import groups_of, warnings
 from tests.support import docsetups
+from tests.support.access import groups_of, warnings
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CLUSTER
 from tests.support.commandline import settings_of

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.behaviour.access import generate, groups_of, password_in
 from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED
 from tests.support import accounts
+from tests.support.access import generate, groups_of, password_in
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.lldap_session import ADMIN_PASSWORD

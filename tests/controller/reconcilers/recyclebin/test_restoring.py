@@ -5,7 +5,6 @@ import itertools
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
-from tests.behaviour.access import groups_of, warnings
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     GROUP,
@@ -20,6 +19,7 @@ from tests.controller.reconcilers.recyclebin.helpers import (
     resync,
 )
 from tests.support import accounts, beds
+from tests.support.access import groups_of, warnings
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
 

@@ -8,9 +8,9 @@ from controller.api import KINDS, PAUSED_ANNOTATION
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.commands.release import Release
 from sandbox.lldap.faults import lose_answer, on, refuse
-from tests.behaviour.access import generate, groups_of, warnings
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support import accounts, beds
+from tests.support.access import generate, groups_of, warnings
 from tests.support.bed import CLUSTER, Bed
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer

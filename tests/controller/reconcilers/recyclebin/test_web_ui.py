@@ -5,8 +5,8 @@ import pytest
 from controller.access.lockout import count_pending_lock_outs
 from controller.api import DRY_RUN_ANNOTATION
 from sandbox.lldap.faults import refuse
-from tests.behaviour.access import groups_of, warnings
 from tests.controller.reconcilers.recyclebin.helpers import purge
+from tests.support.access import groups_of, warnings
 from tests.support.directory import Directory
 from tests.support.docsetups import ONE_ADMIN, rules_of
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, one_admin_bed, wait

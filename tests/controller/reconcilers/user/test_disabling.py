@@ -6,7 +6,7 @@ import datetime
 import pytest
 
 from sandbox.lldap.faults import ConnectionLostError, refuse
-from tests.behaviour.access import generate, password_in
+from tests.support.access import generate, password_in
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 

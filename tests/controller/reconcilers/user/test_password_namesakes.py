@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
-from tests.behaviour.access import password_in
+from tests.support.access import password_in
 from tests.support.accounts import with_password, without_dates
 from tests.support.bed import Bed
 from tests.support.directory import Directory

@@ -3,9 +3,9 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION
-from tests.behaviour.access import warnings
 from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED, bed_with_bin, lock_out
 from tests.support import manifestfiles, planning
+from tests.support.access import warnings
 from tests.support.accounts import attributes, status
 from tests.support.directory import Directory
 

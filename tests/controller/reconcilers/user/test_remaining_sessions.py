@@ -5,8 +5,8 @@ import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.exchange import Response
-from tests.behaviour.access import password_in, warnings
 from tests.controller.reconcilers.recyclebin.helpers import purge
+from tests.support.access import password_in, warnings
 from tests.support.accounts import LOGIN, has_account, resync, status
 from tests.support.bed import Bed
 

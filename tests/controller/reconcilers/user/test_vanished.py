@@ -4,8 +4,8 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.api.names import RECREATE_ANNOTATION
-from tests.behaviour.access import groups_of, password_in
 from tests.controller.reconcilers.recyclebin.helpers import USER, VERIFIED
+from tests.support.access import groups_of, password_in
 from tests.support.accounts import status
 from tests.support.bed import Bed
 from tests.support.directory import Directory

@@ -1,9 +1,16 @@
 """Namespaces and CRDs that are deleted."""
 
+import pytest
+
 from controller.api import KINDS
 from controller.configuration.values import Adoption
-from tests.behaviour.looks import CRDS, VIRTUAL, alice_in_devs, becomes, delete, served
 from tests.support.directory import Directory
+from tests.support.lifecycle import CRDS, VIRTUAL, alice_in_devs, becomes, delete, served
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def test_the_deletion_of_a_namespace_carries_out_what_its_objects_say(bed):

@@ -2,11 +2,16 @@
 
 import pytest
 
-from tests.behaviour.access import generate, groups_of, joins, make_groups, password_in, warnings
-from tests.behaviour.looks import VIRTUAL, becomes, goes
+from tests.support.access import generate, groups_of, joins, make_groups, password_in, warnings
+from tests.support.lifecycle import VIRTUAL, becomes, goes
 
 DELAY, BIN = 120, 3600
 OWN = "a password of her own"
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 @pytest.fixture

@@ -6,15 +6,20 @@ import pytest
 import yaml
 
 from controller.api.names import USER_LABEL
-from tests.behaviour.access import delete_unseen, groups_of, password_in, wait_out
-from tests.behaviour.looks import becomes, delete, goes
+from tests.support.access import delete_unseen, groups_of, password_in, wait_out
 from tests.support.backups import restore
 from tests.support.bed import HASH_KEY, ROOT
 from tests.support.directory import Directory, mark
 from tests.support.kubectl import APPLY, CASCADES
+from tests.support.lifecycle import becomes, delete, goes
 
 STORED = ROOT / "tests/data/stored-1edcd8c.yaml"
 BOTH = {"staff", "vpn"}
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def seal(uid, status):

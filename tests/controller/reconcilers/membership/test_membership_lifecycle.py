@@ -1,6 +1,9 @@
 """The life of an LldapMembership."""
 
-from tests.behaviour.looks import (
+import pytest
+
+from tests.support.directory import Directory
+from tests.support.lifecycle import (
     POLICIES,
     VIRTUAL,
     alice_in_devs,
@@ -9,9 +12,13 @@ from tests.behaviour.looks import (
     goes,
     refusal,
 )
-from tests.support.directory import Directory
 
 WAITS = ("False", "DependencyNotReady")
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def test_it_waits_for_both_ends_and_then_holds(bed):

@@ -2,13 +2,20 @@
 
 import json
 
+import pytest
+
 from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.api.names import USER_LABEL
 from informers.transport import RawResponse
-from tests.behaviour.looks import VERIFIED, becomes, delete, goes, refusal
 from tests.support.bed import Bed
 from tests.support.beds import BesideBed, run
 from tests.support.directory import Directory
+from tests.support.lifecycle import VERIFIED, becomes, delete, goes, refusal
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def memberships(bed):

@@ -1,9 +1,9 @@
-"""What the tests of access do and look at."""
+"""Helpers that put users into groups, and read their groups, passwords and warnings."""
 
 import base64
 
-from tests.behaviour.looks import becomes
 from tests.support.directory import Directory
+from tests.support.lifecycle import becomes
 
 
 def generate(secret):

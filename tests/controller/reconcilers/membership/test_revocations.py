@@ -4,9 +4,14 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION
 from sandbox.lldap.faults import refuse
-from tests.behaviour.access import delete_unseen, groups_of, joins, make_groups, wait_out
-from tests.behaviour.looks import VIRTUAL, becomes, delete, goes
+from tests.support.access import delete_unseen, groups_of, joins, make_groups, wait_out
 from tests.support.backups import restore
+from tests.support.lifecycle import VIRTUAL, becomes, delete, goes
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def two_ways_into_wifi(bed, **spec):

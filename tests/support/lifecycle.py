@@ -1,4 +1,4 @@
-"""What an object says, of the generation that is there."""
+"""Helpers that wait for a Ready condition or a deletion, and set up the usual objects."""
 
 import pytest
 

@@ -2,11 +2,16 @@
 
 import pytest
 
-from tests.behaviour.looks import VIRTUAL, becomes, delete, refusal
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.lifecycle import VIRTUAL, becomes, delete, refusal
 
 READERS = "default--lldap-strict-readonly"
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def has_members(bed, **groups):

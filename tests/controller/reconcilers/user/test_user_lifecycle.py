@@ -2,9 +2,12 @@
 
 import json
 
+import pytest
+
 from controller.api import INSTANCE_LABEL, LLDAP_USER, UNTOUCHED
 from controller.harness.conditions import ready_of
-from tests.behaviour.looks import (
+from tests.support.directory import Directory
+from tests.support.lifecycle import (
     POLICIES,
     VERIFIED,
     VIRTUAL,
@@ -14,10 +17,14 @@ from tests.behaviour.looks import (
     goes,
     refusal,
 )
-from tests.support.directory import Directory
 from tests.support.migration import client_of
 
 REFERENCE = {"name": "pw", "key": "password"}
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def columns(bed, name="alice"):

@@ -4,7 +4,7 @@ import pytest
 
 from controller.commands.release import Release
 from sandbox.lldap.faults import refuse
-from tests.behaviour.access import (
+from tests.support.access import (
     delete_unseen,
     generate,
     groups_of,
@@ -14,9 +14,9 @@ from tests.behaviour.access import (
     wait_out,
     warnings,
 )
-from tests.behaviour.looks import VIRTUAL, goes
 from tests.support.directory import Directory
 from tests.support.kubectl import CASCADES
+from tests.support.lifecycle import VIRTUAL, goes
 
 pytestmark = pytest.mark.parametrize("cascade", CASCADES)
 
@@ -28,6 +28,11 @@ ROWS = {  # whether it is adopted, its policy, and the groups that it stays in
     "adopted-retained": (True, "Retain", {"by-hand", "before", "given"}),
     "adopted": (True, None, {"by-hand", "before"}),
 }
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 @pytest.fixture

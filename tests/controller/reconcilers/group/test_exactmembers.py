@@ -4,15 +4,20 @@ import pytest
 
 from controller.api import INSTANCE_LABEL
 from informers.transport import RawResponse
-from tests.behaviour.looks import VIRTUAL, becomes
 from tests.support.bed import Bed
 from tests.support.beds import BesideBed, run, settle
 from tests.support.directory import Directory, mark
+from tests.support.lifecycle import VIRTUAL, becomes
 from tests.support.waiting import while_waiting
 
 BUILT_IN = ("True", "BuiltIn")
 MINUTE = 70
 RESYNC = 610
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def strangers(bed, *users, group="devs", namespace="team-a", name="devs"):

@@ -5,8 +5,8 @@ from contextlib import nullcontext
 import pytest
 
 from sandbox.lldap.faults import refuse
-from tests.behaviour.looks import VIRTUAL
 from tests.support.directory import Directory
+from tests.support.lifecycle import VIRTUAL
 from tests.support.realbed import RealBed
 
 GUARD = {"mass_deletion_threshold": 3, "deletion_delay_seconds": 300, "recycle_bin_seconds": 9000}
@@ -14,7 +14,8 @@ READERS = "lldap_strict_readonly"
 
 
 @pytest.fixture
-def bed(bed, request):
+def bed(installed_bed, request):
+    bed = installed_bed
     is_real = isinstance(bed, RealBed)
     plane = request.getfixturevalue("installed_plane") if is_real else None
     with plane.namespace_controller() if plane else nullcontext():

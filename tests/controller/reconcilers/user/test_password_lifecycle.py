@@ -1,8 +1,15 @@
 """The password policies, and the Secret that comes, changes and goes."""
 
-from tests.behaviour.looks import VERIFIED, becomes
+import pytest
+
+from tests.support.lifecycle import VERIFIED, becomes
 
 REFERENCE = {"name": "pw", "key": "password"}
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def with_password(bed, policy):

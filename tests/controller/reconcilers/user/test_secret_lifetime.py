@@ -2,10 +2,15 @@
 
 import pytest
 
-from tests.behaviour.access import generate, joins, password_in
-from tests.behaviour.looks import becomes, delete
+from tests.support.access import generate, joins, password_in
 from tests.support.backups import restore
 from tests.support.directory import Directory
+from tests.support.lifecycle import becomes, delete
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 @pytest.fixture

@@ -3,12 +3,17 @@
 import pytest
 
 from sandbox.lldap.faults import ConnectionLostError
-from tests.behaviour.access import generate, groups_of, joins, make_groups, password_in, warnings
-from tests.behaviour.looks import VIRTUAL, becomes, goes
+from tests.support.access import generate, groups_of, joins, make_groups, password_in, warnings
 from tests.support.directory import Directory
+from tests.support.lifecycle import VIRTUAL, becomes, goes
 
 ADMINS = "default--lldap-admin"
 NO_PASSWORD = "warn that user dana gets no new password"
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def allow(bed, group):

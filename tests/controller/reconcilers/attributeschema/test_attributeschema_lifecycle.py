@@ -1,11 +1,18 @@
 """The life of an LldapAttributeSchema."""
 
-from tests.behaviour.looks import POLICIES, becomes, delete, goes, refusal
+import pytest
+
 from tests.support.accounts import attributes
 from tests.support.groups import attribute_names, make_attribute
+from tests.support.lifecycle import POLICIES, becomes, delete, goes, refusal
 
 NAME = "user-department"
 KIND = "LldapAttributeSchema"
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def test_an_object_that_uses_it_waits_for_it(bed):

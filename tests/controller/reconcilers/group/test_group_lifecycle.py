@@ -1,11 +1,18 @@
 """The life of an LldapGroup, and the virtual groups."""
 
+import pytest
+
 from controller.api import BUILT_IN_ANNOTATION
-from tests.behaviour.looks import VIRTUAL, alice_in_devs, becomes, delete
 from tests.support.directory import Directory
+from tests.support.lifecycle import VIRTUAL, alice_in_devs, becomes, delete
 
 ADMINS = "default--lldap-admin"
 SHOWN = ("True", "BuiltIn")
+
+
+@pytest.fixture
+def bed(installed_bed):
+    return installed_bed
 
 
 def rename(bed, name, display_name):
