@@ -1,4 +1,4 @@
-"""ValidatingAdmissionPolicies: CEL over a write that the schema has let pass."""
+"""Evaluates ValidatingAdmissionPolicies on writes, after schema validation."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ CODES = {"Forbidden": 403, "Invalid": 422}
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Admission:
-    """One write, as a policy sees it."""
+    """The input of an admission plugin: one create, update or delete request."""
 
     operation: str
     resource: Resource
@@ -35,7 +35,7 @@ class Admission:
     warnings: list[str]
 
     def request(self) -> Object:
-        """The variable `request`."""
+        """Return the value of the CEL variable `request`."""
         resource = self.resource
         return {
             "operation": self.operation,
@@ -54,9 +54,10 @@ class Admission:
 
 
 class Policies:
-    """The policies of a store. Any thread.
+    """Enforces the stored ValidatingAdmissionPolicies. Thread-safe.
 
-    A policy counts as soon as its binding is written. None lets an error pass.
+    A policy takes effect as soon as its binding is stored. A validation that cannot be evaluated
+    counts as failed, whatever the policy's `failurePolicy` is.
     """
 
     def __init__(self, store: Store, authorizer: Authorizer) -> None:
@@ -64,7 +65,10 @@ class Policies:
         self._authorizer = authorizer
 
     def admit(self, admission: Admission) -> None:
-        """Raises StatusError for what a policy denies."""
+        """Raise StatusError if a policy denies the write.
+
+        If the policy's binding lacks the Deny action, add a warning instead.
+        """
         if not self._store.count(BINDINGS):
             return
         for binding in self._store.snapshot(BINDINGS)[0]:
@@ -80,13 +84,14 @@ class Policies:
                     )
 
     def _failures(self, spec: Object, admission: Admission) -> Iterator[tuple[str, str]]:
-        """The message and reason of each validation that is not true."""
+        """Yield the message and reason of each validation of the policy that fails."""
         scope = cel.Scope(_variables(admission), self._functions(admission.user))
         conditions = (each["expression"] for each in spec.get("matchConditions") or ())
         if not all(_expression(text).evaluate(scope) is True for text in conditions):
             return
         for each in spec.get("variables") or ():
-            with suppress(cel.EvaluationError):  # then it is missing, and so fails who uses it
+            # A variable that fails to evaluate stays undefined, so validations that use it fail.
+            with suppress(cel.EvaluationError):
                 scope.add(each["name"], _expression(each["expression"]).evaluate(scope))
         for each in spec["validations"]:
             text = each["expression"]
@@ -100,7 +105,11 @@ class Policies:
                 yield f"expression '{text}' resulted in error: {error}", "Invalid"
 
     def _functions(self, user: User) -> dict[str, Callable[..., Value]]:
-        """CEL's functions, and those of `authorizer`, whose value is what was asked so far."""
+        """Return the CEL functions for a policy, including the methods of `authorizer`.
+
+        In a chain such as `authorizer.group(...).check(...).allowed()`, each call adds one
+        attribute to a dict. The final `allowed` checks those attributes for `user`.
+        """
 
         def allowed(asked: Mapping[str, str]) -> bool:
             return self._authorizer.allows(user, Attributes(**asked))

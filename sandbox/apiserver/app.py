@@ -1,4 +1,4 @@
-"""The API server without a network: a request in, an answer out."""
+"""The core of the API server, which turns a Request into a Response without a network."""
 
 from __future__ import annotations
 
@@ -40,7 +40,11 @@ NOT_FOUND = Response(404, b"404 page not found\n", TEXT)
 
 
 class ApiServer:
-    """Any thread may call `request`; nothing waits. Somebody calls `step` from time to time."""
+    """An in-memory Kubernetes API server.
+
+    `request` is thread-safe and does not wait for events. The caller must call `step` periodically
+    to run background work such as garbage collection.
+    """
 
     def __init__(
         self,
@@ -51,18 +55,21 @@ class ApiServer:
         authorizer: Authorizer | None = None,
         folder: Path | None = None,
     ) -> None:
-        """`source` makes uids, generated names and the order in which garbage is collected.
+        """Create the server and its initial namespaces.
 
-        `folder` keeps the state over a restart.
-        Without an authenticator everybody is the administrator.
+        `source` generates UIDs, name suffixes and the order of garbage collection. If `folder` is
+        given, objects are saved there and survive a restart. Without an `authenticator`, requests
+        that have no token run as the administrator.
         """
         self.store = Store(folder)
         self._clock = clock
         self._authenticator = authenticator or Authenticator(without_token=ADMIN)
         self._authorizer = authorizer or Authorizer()
         self._served = ServedResources()
-        self._crd_lock = threading.Lock()  # a CRD is read and served before the next one is
-        self._step_lock = threading.Lock()  # A test may step while the HTTP server does.
+        # This lock serializes updates of the served resources after CRD writes.
+        self._crd_lock = threading.Lock()
+        # A test and the HTTP server's thread may call `step` at the same time.
+        self._step_lock = threading.Lock()
         plugins = (
             OwnerReferencesPermissionEnforcement(self._authorizer, self._served).admit,
             Policies(self.store, self._authorizer).admit,
@@ -86,7 +93,10 @@ class ApiServer:
                 self._registry.create(call, body)
 
     def _crd_written(self, old: Object | None, new: Object | None) -> None:
-        """Serve what a CRD says now. A change ends the watches of its objects."""
+        """Update the served resources after a CRD was created, changed or deleted.
+
+        Changing the CRD's spec or deleting the CRD also ends the watches on its objects.
+        """
         if old and new and (new["spec"], is_deleting(new)) == (old["spec"], is_deleting(old)):
             return
         crd = new or old
@@ -98,13 +108,13 @@ class ApiServer:
             self.store.compact(name)
 
     def step(self) -> None:
-        """Do what is due without a request: collect garbage, end deleted namespaces and CRDs."""
+        """Run the garbage collector once, and clean up terminating namespaces and CRDs."""
         with self._step_lock:
             self.garbage_collector.step()
             self._lifecycle.step()
 
     def request(self, request: Request) -> Response:
-        """Answer a request; every failure is an answer."""
+        """Handle a request. An API error is returned as a Status response, not raised."""
         try:
             return self._answer(request)
         except errors.StatusError as error:
@@ -121,7 +131,8 @@ class ApiServer:
         if resource is None or bool(wanted.namespace) > resource.namespaced:
             return NOT_FOUND
         if wanted.subresource and wanted.subresource not in resource.subresources:
-            if resource.custom:  # as if the object were not there
+            # Report an unknown subresource of a custom resource as a missing object.
+            if resource.custom:
                 raise errors.not_found(resource, wanted.name)
             return NOT_FOUND
         self._authorizer.check(user, resource, wanted)
@@ -181,7 +192,7 @@ class ApiServer:
         return Response(200, stream=watch)
 
     def _write(self, request: Request, call: Call, verb: str, view: View) -> Response:
-        """Carry a write out; warnings go with a failure too."""
+        """Handle a create, update or patch, and include warnings even if the write fails."""
         if not call.name and verb != "create":
             raise errors.bad_request("name must be provided")
         apply = media_type(request.headers.get("content-type", "")) == APPLY_PATCH
@@ -194,7 +205,7 @@ class ApiServer:
 
 
 def _deleted(resource: Resource, obj: Object) -> Object:
-    """The Status of success of a deletion."""
+    """Return the Status object that reports a successful deletion."""
     details = {"name": meta(obj)["name"], "group": resource.group, "kind": resource.plural}
     filled = {key: value for key, value in details.items() if value}
     head = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success"}

@@ -1,4 +1,4 @@
-"""Who calls and what they may: a table of tokens and a table of rules, as RBAC has them."""
+"""Authentication by bearer token, and authorization by RBAC-style rules."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ AUTHENTICATED = "system:authenticated"
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Somebody who calls."""
+    """The identity of a client that sends requests."""
 
     name: str
     uid: str = ""
     groups: tuple[str, ...] = ()
 
     def info(self) -> Object:
-        """The user as reviews and policies show it."""
+        """Return the `userInfo` object for SelfSubjectReviews and admission policies."""
         found: Object = {"username": self.name, "uid": self.uid, "groups": list(self.groups)}
         return {key: value for key, value in found.items() if value}
 
@@ -37,7 +37,10 @@ VERBS_OF = {"POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "dele
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Attributes:
-    """What somebody wants to do; there is no `resource` if the path is none's."""
+    """The verb and target of a request, as used for routing and authorization.
+
+    `resource` is empty for a non-resource path such as `/version`.
+    """
 
     verb: str
     group: str = ""
@@ -49,7 +52,7 @@ class Attributes:
 
     @classmethod
     def of(cls, request: Request) -> Attributes:
-        """Read a request."""
+        """Derive the attributes from the request's method, path and query."""
         group, version, rest = "", "", list[str]()
         match [part for part in request.path.split("/") if part]:
             case ["api", version, *rest]:
@@ -75,7 +78,7 @@ class Attributes:
 
     @property
     def full_resource(self) -> str:
-        """Resource and subresource, as rules name them."""
+        """The resource as RBAC rules spell it, such as `secrets` or `namespaces/status`."""
         return f"{self.resource}/{self.subresource}" if self.subresource else self.resource
 
 
@@ -85,7 +88,7 @@ def _covers(allowed: Sequence[str], wanted: str) -> bool:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rule:
-    """A rule of RBAC, in some namespaces or (None) in all and in the cluster."""
+    """An RBAC rule. If `namespaces` is None, the rule applies cluster-wide."""
 
     verbs: Sequence[str]
     groups: Sequence[str]
@@ -94,7 +97,10 @@ class Rule:
     namespaces: Sequence[str] | None = None
 
     def allows(self, wanted: Attributes) -> bool:
-        """Whether the rule grants what is wanted. A namespace counts as inside itself."""
+        """Return whether this rule permits the request.
+
+        A request for the Namespace object `a` counts as a request in namespace `a`.
+        """
         namespace = wanted.namespace or (wanted.name if wanted.resource == "namespaces" else "")
         return (
             _covers(self.verbs, wanted.verb)
@@ -107,19 +113,19 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class Authorizer:
-    """Rules by the name of a user or of a group. `system:masters` may do everything."""
+    """RBAC rules, keyed by user or group name. Members of `system:masters` may do everything."""
 
     rules: Mapping[str, Sequence[Rule]] = field(default_factory=dict)
 
     def allows(self, user: User, wanted: Attributes) -> bool:
-        """Whether a user may do what is wanted."""
+        """Return whether the user has permission for the request."""
         if MASTERS in user.groups:
             return True
         named = (user.name, *user.groups)
         return any(rule.allows(wanted) for name in named for rule in self.rules.get(name, ()))
 
     def check(self, user: User, resource: Resource, wanted: Attributes) -> None:
-        """Raises StatusError 403."""
+        """Raise StatusError 403 unless the user has permission for the request."""
         if self.allows(user, wanted):
             return
         where = (
@@ -134,13 +140,17 @@ class Authorizer:
 
 @dataclass(frozen=True, slots=True)
 class Authenticator:
-    """Bearer tokens. kubectl sends none over plain HTTP, so who has none can be somebody too."""
+    """Maps bearer tokens to users.
+
+    A request without a token runs as the user `without_token`. This is configurable because kubectl
+    sends no token over plain HTTP.
+    """
 
     tokens: Mapping[str, User] = field(default_factory=dict)
     without_token: User = ANONYMOUS
 
     def user_of(self, request: Request) -> User:
-        """Raises StatusError 401 for a token that is not known."""
+        """Return the request's user, or raise StatusError 401 for an unknown token."""
         scheme, _, token = request.headers.get("authorization", "").partition(" ")
         if scheme.lower() != "bearer":
             return self.without_token
@@ -156,7 +166,7 @@ REVIEWS = {
 
 
 def review(kind: str, spec: Mapping[str, Value], user: User, authorizer: Authorizer) -> Object:
-    """Return the status of a question that is answered and not stored."""
+    """Return the status for a SelfSubjectReview or a SelfSubjectAccessReview."""
     if kind == "SelfSubjectReview":
         return {"userInfo": user.info()}
     return {"allowed": authorizer.allows(user, Attributes(**spec["resourceAttributes"]))}

@@ -1,4 +1,4 @@
-"""CEL: the validation rules of schemas and the expressions of admission policies."""
+"""Evaluates CEL for the validation rules of CRDs and for admission policies."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sandbox.apiserver.objects import Value
 
 
 class EvaluationError(Exception):
-    """An expression that failed at run time; the text is the server's."""
+    """A CEL expression failed at run time. The message is shown to the API client."""
 
 
 def _lower_ascii(text: str) -> str:
@@ -20,7 +20,7 @@ def _lower_ascii(text: str) -> str:
 
 
 def _optional_field(holder: Value, key: str) -> cel.OptionalValue:
-    """What `holder.?key` means; of an optional, of what it holds."""
+    """Evaluate CEL's `holder.?key`. If `holder` is itself an optional, unwrap it first."""
     if isinstance(holder, cel.OptionalValue):
         if not holder.has_value():
             return holder
@@ -30,8 +30,10 @@ def _optional_field(holder: Value, key: str) -> cel.OptionalValue:
     return cel.OptionalValue.none()
 
 
-# What the engine does not parse (outside of texts) and what it then gets instead. The engine also
-# compares optionals in a map wrongly, so each of a policy's variables is one by itself.
+# The CEL library cannot parse `.?field` or `[?'key']`, so both are rewritten to `optionalField`
+# calls, except inside string literals.
+# The library also compares optionals inside a map incorrectly, so `variables.x` is rewritten to a
+# separate variable, `variables__x`.
 SUGAR = re.compile(
     r"""(?P<text>'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*")"""
     r"""|\.\?\s*(?P<field>\w+)|\[\?\s*(?P<key>'[^']*'|"[^"]*")\s*\]|\bvariables\.(?P<variable>\w+)"""
@@ -47,7 +49,7 @@ def _desugar(found: re.Match[str]) -> str:
     return VARIABLE + found["variable"] if found["variable"] else found[0]
 
 
-# Of the extension libraries of Kubernetes only what the engine lacks and our rules use.
+# These are the Kubernetes CEL extensions that our rules use and the CEL library lacks.
 FUNCTIONS: dict[str, Callable[..., Value]] = {
     "optionalField": _optional_field,
     "join": lambda texts, separator: separator.join(texts),
@@ -57,7 +59,10 @@ FUNCTIONS: dict[str, Callable[..., Value]] = {
 
 
 class Scope:
-    """What expressions see; converted once for all of them. One thread."""
+    """The variables and functions available to CEL expressions. Not thread-safe.
+
+    The values are converted for the CEL library once, and reused for several expressions.
+    """
 
     __slots__ = ("_context",)
 
@@ -69,11 +74,11 @@ class Scope:
         self._context = cel.Context(variables=dict(variables), functions=dict(functions))
 
     def add(self, name: str, value: Value) -> None:
-        """Let the expressions that follow see one of a policy's variables."""
+        """Define `variables.<name>` for the expressions that are evaluated later."""
         self._context.add_variable(VARIABLE + name, value)
 
     def run(self, program: cel.Program) -> Value:
-        """Raises EvaluationError."""
+        """Run a compiled program in this scope. Raise EvaluationError if it fails."""
         try:
             return program.execute(self._context)
         except KeyError as error:
@@ -83,26 +88,26 @@ class Scope:
 
 
 class Expression:
-    """A compiled expression. Any thread may evaluate it.
+    """A compiled CEL expression. Thread-safe.
 
-    Of optional syntax it knows `.?field` and `[?'key']`, and what is called on the result.
+    The supported optional syntax is `.?field`, `[?'key']` and method calls on their results.
     """
 
     __slots__ = ("_program", "text")
 
     def __init__(self, text: str) -> None:
-        """Raises ValueError when the text is no expression."""
+        """Compile `text`, or raise ValueError if it is not valid CEL."""
         self.text = text
         self._program = cel.compile(SUGAR.sub(_desugar, text))
 
     def evaluate(self, scope: Scope) -> Value:
-        """Raises EvaluationError."""
+        """Return the expression's value in `scope`. Raise EvaluationError if it fails."""
         return scope.run(self._program)
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """One of `x-kubernetes-validations`."""
+    """A compiled entry of a schema's `x-kubernetes-validations`."""
 
     expression: Expression
     message: str
@@ -112,7 +117,7 @@ class Rule:
 
 
 def compile_rule(source: Mapping[str, Value]) -> Rule:
-    """Raises ValueError."""
+    """Compile an entry of `x-kubernetes-validations`. Raise ValueError for invalid CEL."""
     text = source["rule"]
     return Rule(
         expression=Expression(text),
@@ -124,7 +129,7 @@ def compile_rule(source: Mapping[str, Value]) -> Rule:
 
 
 def without_nulls(value: Value) -> Value:
-    """Return `value` as rules see it: `has()` is false for a stored null."""
+    """Return `value` without its null fields, so that CEL's `has()` is false for them."""
     if isinstance(value, dict):
         return {key: without_nulls(each) for key, each in value.items() if each is not None}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""Reads bodies: JSON or protobuf, of the right kind, without unknown fields."""
+"""Decodes JSON and protobuf request bodies, checks their kind and prunes unknown fields."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def read_object(resource: Resource, body: bytes, content_type: str) -> Object:
 
 
 def read_body(kind: str, body: bytes, content_type: str) -> Object:
-    """Return the object in a body, of whatever kind. Raises StatusError."""
+    """Decode a request body without checking its kind. Raise StatusError if it is malformed."""
     content_type = media_type(content_type) or JSON
     if content_type not in BODY_TYPES:
         raise unsupported_media_type(BODY_TYPES)
@@ -82,9 +82,9 @@ def _typed(resource: Resource, obj: Object, body: bytes) -> Object:
 
 
 def normalize(resource: Resource, obj: Object) -> tuple[Object, list[str]]:
-    """Return the object pruned and with its defaults, and the unknown fields.
+    """Prune and default the object, and return it with the paths of its unknown fields.
 
-    Raises DecodeError for metadata, or a built-in kind, of the wrong shape.
+    Raise DecodeError if the metadata, or any field of a built-in kind, has the wrong type.
     """
     unknown: list[str] = []
     metadata = obj.get("metadata") or {}
@@ -106,7 +106,7 @@ def _check_shape(resource: Resource, obj: Object) -> None:
 
 
 def undecodable(resource: Resource, error: DecodeError) -> StatusError:
-    """The answer to a whole object that cannot be decoded."""
+    """Return the 400 error for an object that cannot be decoded."""
     kind = resource.kind
     return bad_request(
         f'{kind} in version "{resource.version}" cannot be handled as a {kind}: {error}'
@@ -114,17 +114,19 @@ def undecodable(resource: Resource, error: DecodeError) -> StatusError:
 
 
 def undecodable_patch(patched: Object, error: DecodeError) -> StatusError:
-    """The answer to a patch whose result cannot be decoded: it shows the whole object."""
+    """Return the 422 error for a patched object that cannot be decoded, quoting that object."""
     shown = quote(json.dumps(patched, ensure_ascii=False, separators=(",", ":"), sort_keys=True))
     cause = Cause("FieldValueInvalid", f"Invalid value: {shown}: {error}", "patch")
     return invalid("", "", "", [cause])
 
 
-# --- protobuf: the few bodies that kubectl sends so; everything is answered in JSON ---
+# kubectl sends a few kinds as protobuf, which the code below decodes. Responses never use protobuf.
 
 MAGIC = b"k8s\x00"
 BYTES, TEXT, MAP = "bytes", "text", "map"
-Shape = dict[int, tuple[str, Value]]  # field number → name, and TEXT, BYTES, MAP or a shape
+# A shape maps a protobuf field number to the field's name and type. The type is TEXT, BYTES, MAP or
+# a nested shape.
+Shape = dict[int, tuple[str, Value]]
 
 META: Shape = {1: ("name", TEXT), 2: ("generateName", TEXT), 3: ("namespace", TEXT)}
 ATTRIBUTES: Shape = {
@@ -155,7 +157,7 @@ def _varint(data: bytes, at: int) -> tuple[int, int]:
 
 
 def _fields(data: bytes) -> Iterator[tuple[int, bytes]]:
-    """The length-delimited fields of a message; numbers are passed over."""
+    """Yield the number and bytes of each length-delimited protobuf field, skipping varints."""
     at = 0
     while at < len(data):
         tag, at = _varint(data, at)
@@ -181,7 +183,7 @@ def _read(data: bytes, shape: Shape) -> dict[str, Value]:
 
 
 def _decode_protobuf(body: bytes) -> dict[str, Value]:
-    """Return the object of a body. Raises ValueError for what is none of the known kinds."""
+    """Decode a protobuf body. Raise ValueError if it is malformed or its kind is not in SHAPES."""
     if not body.startswith(MAGIC):
         raise ValueError("no protobuf of Kubernetes")
     try:

@@ -1,4 +1,4 @@
-"""Deleting objects, and what follows: the contents of namespaces and CRDs."""
+"""Deletes objects, including the contents of terminating namespaces and CRDs."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ PROPAGATION = {"Foreground": [FOREGROUND], "Background": [], "Orphan": [ORPHAN]}
 
 @dataclass(frozen=True, slots=True)
 class DeleteOptions:
-    """Options of a deletion. Without `propagation` the object's finalizers decide."""
+    """The options of a delete request.
+
+    If `propagation` is empty, the object's existing finalizers determine the propagation policy.
+    """
 
     dry_run: bool = False
     uid: str = ""
@@ -29,7 +32,10 @@ class DeleteOptions:
 
     @classmethod
     def parse(cls, request: Request) -> DeleteOptions:
-        """Raises StatusError 400 and 422. Beside a body the query says nothing."""
+        """Read the options from the request's body, or from the query if there is no body.
+
+        Raise StatusError if the body or the propagation policy is invalid.
+        """
         chosen: Object = dict(request.query)
         wanted: Object = {}
         if request.body.strip():
@@ -48,7 +54,10 @@ DELETE = DeleteOptions(propagation="Background")
 
 
 class Lifecycle:
-    """One thread at a time calls `step`, which does what is due and waits for nothing."""
+    """Empties terminating namespaces and CRDs, and then removes their cleanup finalizers.
+
+    Only one thread at a time may call `step`.
+    """
 
     def __init__(self, store: Store, registry: Registry, served: ServedResources) -> None:
         self._store = store
@@ -57,7 +66,11 @@ class Lifecycle:
         self._served = served
 
     def step(self) -> None:
-        """Do one round. What fails, as when a client deleted an object first, is tried again."""
+        """Try once to finish deleting each terminating namespace and CRD.
+
+        If an attempt fails, for example because a client deleted an object first, the next call
+        retries it.
+        """
         for namespace in self._deleting(NAMESPACES):
             with suppress(errors.StatusError):
                 self._end_namespace(namespace)
@@ -89,7 +102,10 @@ class Lifecycle:
             self._registry.update(call, _without_cleanup)
 
     def _delete_all(self, resource: Resource, namespace: str) -> int:
-        """Delete all objects of a resource in a namespace ("": in all); returns how many stay."""
+        """Delete a resource's objects in `namespace`, or in all namespaces if it is empty.
+
+        Return the number of objects that remain because they have finalizers.
+        """
         left = 0
         for obj in self._store.snapshot(resource.storage)[0]:
             if namespace in {"", meta(obj).get("namespace")}:
@@ -104,19 +120,22 @@ def _without_cleanup(crd: Object) -> Object:
 
 
 def call_of(resource: Resource, obj: Object) -> Call:
-    """The server's own write of an object."""
+    """Return a Call with which the server itself writes `obj`, as the administrator."""
     namespace = meta(obj).get("namespace", "")
     return Call(resource=resource, namespace=namespace, name=meta(obj)["name"])
 
 
 class Deletion:
-    """Any thread."""
+    """Deletes single objects, honouring preconditions and finalizers. Thread-safe."""
 
     def __init__(self, registry: Registry) -> None:
         self._registry = registry
 
     def delete(self, call: Call, options: DeleteOptions) -> tuple[Object, bool]:
-        """Return the object, and whether it is gone; else finalizers hold it."""
+        """Delete an object, and return it together with whether it was removed.
+
+        An object that has finalizers is only marked for deletion.
+        """
         while True:
             stored = self._registry.stored(call)
             live = call.strategy.load(call.resource, stored)
@@ -133,7 +152,7 @@ class Deletion:
                 return (done if held else live), not held
 
     def _doom(self, call: Call, live: Object) -> Object:
-        """Return the object as it is while finalizers hold it."""
+        """Return the object marked as terminating, with its deletionTimestamp set."""
         if is_deleting(live):
             return live
         fields: dict[str, Value] = {"deletionTimestamp": self._registry.timestamp()}
@@ -147,7 +166,7 @@ class Deletion:
 
 
 def _with_propagation(obj: Object, policy: str) -> Object:
-    """A policy replaces that of an earlier deletion."""
+    """Return `obj` with the finalizer for a propagation policy, replacing any earlier policy's."""
     if not policy:
         return obj
     held = meta(obj).get("finalizers") or []

@@ -1,4 +1,4 @@
-"""What the server says about itself: discovery, OpenAPI, version and health."""
+"""Serves the discovery, OpenAPI, version and health endpoints."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from sandbox.apiserver.resources import Resource
 
 METADATA = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
 HEALTH = {"healthz", "livez", "readyz"}
-# The release whose answers are emulated.
+# This is the Kubernetes release that the server imitates.
 VERSION = {"major": "1", "minor": "37", "gitVersion": "v1.37.2"}
 
 
 def answer_of(request: Request, resources: Iterable[Resource]) -> Response | None:
-    """Return the answer to a GET, None for a path that is not known."""
+    """Return the response for a non-resource path, or None if the path is unknown."""
     path = request.path.strip("/")
     if path in HEALTH:
         return Response(200, b"ok", TEXT)
@@ -47,7 +47,7 @@ def _document(path: str, by_path: dict[str, list[Resource]]) -> Object | None:
 
 
 def _groups_document(name: str, groups: list[Object]) -> Object | None:
-    """The group of that name; without a name, the list of all."""
+    """Return the APIGroup called `name`, or the APIGroupList if `name` is empty."""
     if not name:
         return {"kind": "APIGroupList", "apiVersion": "v1", "groups": groups}
     head = {"kind": "APIGroup", "apiVersion": "v1"}
@@ -55,7 +55,7 @@ def _groups_document(name: str, groups: list[Object]) -> Object | None:
 
 
 def _group(resource: Resource) -> Object:
-    """A group; each has one version here."""
+    """Return the discovery entry of the resource's API group, assuming a single version."""
     version = {"groupVersion": resource.api_version, "version": resource.version}
     return {"name": resource.group, "versions": [version], "preferredVersion": version}
 
@@ -98,7 +98,10 @@ def _gvk(resource: Resource) -> Object:
 
 
 def _operations(resource: Resource) -> tuple[str, Object]:
-    """One path with its patch: where kubectl looks whether fields can be validated."""
+    """Return the resource's OpenAPI path and its PATCH operation.
+
+    kubectl reads this operation to find out whether the server supports `fieldValidation`.
+    """
     scope = "/namespaces/{namespace}" if resource.namespaced else ""
     parameters = [{"name": "fieldValidation", "in": "query", "schema": {"type": "string"}}]
     patch = {"parameters": parameters, "x-kubernetes-group-version-kind": _gvk(resource)}

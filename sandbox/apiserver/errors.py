@@ -1,4 +1,4 @@
-"""The errors of the API: every `Status` that is not a success, with the server's own texts."""
+"""Builds the API's failure `Status` responses, worded like those of kube-apiserver."""
 
 from __future__ import annotations
 
@@ -29,20 +29,20 @@ BLOCKED_RULES = (
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """One thing that is wrong, and where."""
+    """One entry of a Status's `details.causes`: a problem and the field that has it."""
 
     reason: str
     message: str
     field: str
 
     def as_dict(self) -> dict[str, str]:
-        """The cause as `details.causes` holds it."""
+        """Return the cause as an entry of `details.causes`."""
         parts = {"reason": self.reason, "message": self.message, "field": self.field}
         return {key: value for key, value in parts.items() if value}
 
 
 class StatusError(Exception):
-    """An answer that is a `Status` of failure."""
+    """An API error, which is sent to the client as a failure `Status`."""
 
     def __init__(
         self,
@@ -61,7 +61,7 @@ class StatusError(Exception):
         self.metadata: dict[str, Value] = {}
 
     def status(self) -> dict[str, Value]:
-        """The body of the answer."""
+        """Return the `Status` object for the response body."""
         body: dict[str, Value] = {
             "kind": "Status",
             "apiVersion": "v1",
@@ -77,38 +77,41 @@ class StatusError(Exception):
 
 
 class DecodeError(ValueError):
-    """A body that is no object of its kind: 400 for a whole object, 422 for a patched one."""
+    """An object cannot be decoded as its kind.
+
+    The client gets a 400 if it sent the whole object, or a 422 if a patch produced the object.
+    """
 
 
 def quote(value: object) -> str:
-    """A value as the server shows it in a message."""
+    """Format a value as compact JSON for an error message."""
     return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
 def invalid_value(field: str, value: object, message: str) -> Cause:
-    """A value that is shown and refused."""
+    """Return the cause for an invalid value, quoting the value."""
     return Cause("FieldValueInvalid", f"Invalid value: {quote(value)}: {message}", field)
 
 
 def required(field: str, message: str = "") -> Cause:
-    """A value that is missing."""
+    """Return the cause for a missing required field."""
     return Cause("FieldValueRequired", "Required value" + (message and f": {message}"), field)
 
 
 def forbidden_value(field: str, message: str) -> Cause:
-    """A value that must not be there or change."""
+    """Return the cause for a field that must not be set or changed."""
     return Cause("FieldValueForbidden", f"Forbidden: {message}", field)
 
 
 def unsupported(field: str, value: object, supported: Sequence[object]) -> Cause:
-    """A value that is none of a few."""
+    """Return the cause for a value that is not among the supported values."""
     listed = ", ".join(quote(each) for each in supported)
     message = f"Unsupported value: {quote(value)}: supported values: {listed}"
     return Cause("FieldValueNotSupported", message, field)
 
 
 def too_long(field: str, limit: int) -> Cause:
-    """A text over its limit."""
+    """Return the cause for a value that exceeds its length limit."""
     return Cause("FieldValueTooLong", f"Too long: may not be more than {limit} bytes", field)
 
 
@@ -124,17 +127,17 @@ def _about(resource: Resource, name: str) -> str:
 
 
 def bad_request(message: str) -> StatusError:
-    """A 400."""
+    """Return a 400 BadRequest error."""
     return StatusError(400, "BadRequest", message)
 
 
 def unauthorized() -> StatusError:
-    """A 401: a token that nobody knows."""
+    """Return the 401 error for an unknown token."""
     return StatusError(401, "Unauthorized", "Unauthorized")
 
 
 def forbidden(resource: Resource, name: str, message: str) -> StatusError:
-    """A 403."""
+    """Return a 403 Forbidden error."""
     details = _details(name, resource.group, resource.plural)
     return StatusError(
         403, "Forbidden", f"{_about(resource, name)} is forbidden: {message}", details
@@ -142,7 +145,7 @@ def forbidden(resource: Resource, name: str, message: str) -> StatusError:
 
 
 def terminating(resource: Resource, name: str, namespace: str) -> StatusError:
-    """A 403: nothing new in a namespace that is being deleted."""
+    """Return the 403 error for creating an object in a terminating namespace."""
     why = f"unable to create new content in namespace {namespace} because it is being terminated"
     error = forbidden(resource, name, why)
     assert error.details is not None
@@ -154,25 +157,25 @@ def terminating(resource: Resource, name: str, namespace: str) -> StatusError:
 
 
 def not_found(resource: Resource, name: str) -> StatusError:
-    """A 404 of an object."""
+    """Return the 404 error for a missing object."""
     details = _details(name, resource.group, resource.plural)
     return StatusError(404, "NotFound", f"{_about(resource, name)} not found", details)
 
 
 def method_not_allowed(resource: Resource, verb: str) -> StatusError:
-    """A 405."""
+    """Return the 405 error for a verb that the resource does not support."""
     message = f'{verb} is not supported on resources of kind "{resource.qualified}"'
     details = _details("", resource.group, resource.plural)
     return StatusError(405, "MethodNotAllowed", message, details)
 
 
 def not_acceptable(message: str) -> StatusError:
-    """A 406."""
+    """Return the 406 error for an Accept header that cannot be satisfied."""
     return StatusError(406, "NotAcceptable", message)
 
 
 def already_exists(resource: Resource, name: str, *, deleting: bool) -> StatusError:
-    """A 409 of a create."""
+    """Return the 409 error for creating an object whose name is taken."""
     prefix = "object is being deleted: " if deleting else ""
     details = _details(name, resource.group, resource.plural)
     message = f"{prefix}{_about(resource, name)} already exists"
@@ -180,7 +183,10 @@ def already_exists(resource: Resource, name: str, *, deleting: bool) -> StatusEr
 
 
 def conflict(resource: Resource, name: str, message: str, *, kind: bool = False) -> StatusError:
-    """A 409; `kind` says that the server names the kind, not the resource."""
+    """Return a 409 Conflict error.
+
+    If `kind` is true, the message names the kind (`Secret`) instead of the resource (`secrets`).
+    """
     word = resource.kind if kind else resource.plural
     about = f"{word}.{resource.group}" if resource.group else word
     text = f"Operation cannot be fulfilled on {about} {quote(name)}: {message}"
@@ -188,7 +194,7 @@ def conflict(resource: Resource, name: str, message: str, *, kind: bool = False)
 
 
 def modified(resource: Resource, name: str) -> StatusError:
-    """A 409: the resourceVersion is not the live one."""
+    """Return the 409 error for a write with a stale resourceVersion."""
     message = (
         "the object has been modified; please apply your changes to the latest version and "
         "try again"
@@ -197,18 +203,18 @@ def modified(resource: Resource, name: str) -> StatusError:
 
 
 def apply_conflict(message: str, causes: Sequence[Cause]) -> StatusError:
-    """A 409: others own fields that an apply would change."""
+    """Return the 409 error for an apply that would change fields of other field managers."""
     details = {"causes": [cause.as_dict() for cause in causes]}
     return StatusError(409, "Conflict", message, details)
 
 
 def expired(message: str) -> StatusError:
-    """A 410."""
+    """Return the 410 error for a resourceVersion or continue token that is too old."""
     return StatusError(410, "Expired", message)
 
 
 def unsupported_media_type(accepted: Sequence[str]) -> StatusError:
-    """A 415."""
+    """Return the 415 error for an unsupported Content-Type."""
     listed = ", ".join(accepted)
     message = (
         f"the body of the request was in an unknown format - accepted media types include: {listed}"
@@ -217,7 +223,10 @@ def unsupported_media_type(accepted: Sequence[str]) -> StatusError:
 
 
 def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> StatusError:
-    """A 422 with every cause: in the message once, in the details as often as it was found."""
+    """Return the 422 error for an object that failed validation.
+
+    Duplicate causes appear once in the message, but are all kept in `details.causes`.
+    """
     told = list(dict.fromkeys(f"{cause.field}: {cause.message}" for cause in causes))
     listed = told[0] if len(told) == 1 else f"[{', '.join(told)}]"
     about = f"{kind}.{group}" if group else kind
@@ -226,13 +235,13 @@ def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> Status
 
 
 def unprocessable_patch() -> StatusError:
-    """A 422: a JSON patch that does not fit."""
+    """Return the 422 error for a JSON patch that cannot be applied."""
     message = "the server rejected our request due to an error in our request"
     return StatusError(422, "Invalid", message, {})
 
 
 def version_too_large(asked: int, current: int) -> StatusError:
-    """A 504: a resourceVersion from the future."""
+    """Return the 504 error for a resourceVersion that the server has not reached yet."""
     cause = Cause("ResourceVersionTooLarge", "Too large resource version", "")
     details = {"causes": [cause.as_dict()], "retryAfterSeconds": 1}
     message = f"Timeout: Too large resource version: {asked}, current: {current}"

@@ -1,7 +1,8 @@
-"""Field sets: which fields an object has, what two objects differ in, merged and cut by them.
+"""Lists, compares, merges and removes the fields of objects for server-side apply.
 
-The rules are those of structured-merge-diff: maps and list-maps are walked, sets are walked by
-value, scalars and atomic lists and maps are leaves. A path is a tuple of the keys of FieldsV1.
+The rules follow Kubernetes' structured-merge-diff library. Maps, list-maps and sets are traversed
+item by item. Scalars, atomic lists and atomic maps are leaves. A path is a tuple of elements, each
+of which is a FieldsV1 key, such as `("f:spec", "f:email")`.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ EMPTY: FieldSet = frozenset()
 
 
 def from_fields_v1(tree: dict[str, Value], path: Path = ()) -> Iterator[Path]:
-    """The paths of a FieldsV1."""
+    """Yield the field paths in a FieldsV1 tree."""
     for key, below in tree.items():
         if key == ".":
             yield path
@@ -34,7 +35,10 @@ def from_fields_v1(tree: dict[str, Value], path: Path = ()) -> Iterator[Path]:
 
 
 def to_fields_v1(paths: Iterable[Path]) -> dict[str, Value]:
-    """The FieldsV1 of paths: `.` marks a member that has members below it."""
+    """Build a FieldsV1 tree from field paths.
+
+    The key `.` marks a path that is in the set itself and also has children in the set.
+    """
     tree: dict[str, Value] = {}
     ordered = sorted(paths)
     for path, following in pairwise([*ordered, ()]):
@@ -47,7 +51,7 @@ def to_fields_v1(paths: Iterable[Path]) -> dict[str, Value]:
 
 
 def render(path: Path) -> str:
-    """A path as conflicts show it."""
+    """Format a field path for a conflict message, such as `.spec.email`."""
     return "".join(_render(element) for element in path)
 
 
@@ -62,23 +66,23 @@ def _render(element: str) -> str:
 
 
 def display_order(paths: Iterable[Path]) -> list[Path]:
-    """At each level first the leaves, then what has something below."""
+    """Sort field paths so that, at each level, leaves come before nested fields."""
     return sorted(paths, key=lambda path: [*((1, part) for part in path[:-1]), (0, path[-1])])
 
 
 def is_map(node: Node | None, value: Value) -> bool:
-    """Whether a value is walked as a map."""
+    """Return whether `value` is a map whose keys are tracked as separate fields."""
     walked = node is not None and node.type == "object" and not node.atomic and not node.open
     return walked and isinstance(value, dict)
 
 
 def is_list(node: Node | None, value: Value) -> bool:
-    """Whether a value is walked as a list."""
+    """Return whether `value` is a list whose items are tracked as separate fields."""
     return node is not None and node.list_type != "atomic" and isinstance(value, list)
 
 
 def list_items(node: Node, value: list[Value]) -> Iterator[tuple[str, Value]]:
-    """The items of a walked list by their element; what has no key is left out."""
+    """Yield each item of a set or list-map with its FieldsV1 key. Skip items without a key."""
     for item in value:
         if node.list_type == "set":
             yield f"v:{quote(item)}", item
@@ -90,7 +94,7 @@ def list_items(node: Node, value: list[Value]) -> Iterator[tuple[str, Value]]:
 
 
 def _parts(node: Node | None, value: Value) -> list[tuple[str, Value]] | None:
-    """What is below a value, each with its element, or None if it is a leaf."""
+    """Return the children of `value` as (FieldsV1 key, child) pairs, or None for a leaf."""
     if node is not None and is_map(node, value):
         return [(f"f:{key}", each) for key, each in value.items()]
     if node is not None and is_list(node, value):
@@ -99,7 +103,7 @@ def _parts(node: Node | None, value: Value) -> list[tuple[str, Value]] | None:
 
 
 def _children(node: Node | None, value: Value) -> dict[str, Value] | None:
-    """What is below a value by element, or None if it is a leaf."""
+    """Return the children of `value` by FieldsV1 key, or None for a leaf."""
     parts = _parts(node, value)
     return None if parts is None else dict(parts)
 
@@ -109,7 +113,7 @@ def _below(node: Node, element: str) -> Node | None:
 
 
 def field_set(node: Node | None, value: Value, path: Path = ()) -> Iterator[Path]:
-    """The fields of an applied object: its leaves, its list items and the keys of its maps."""
+    """Yield the paths of an applied object's leaves, list items and free-form map keys."""
     children = _children(node, value)
     if children is None or node is None:
         yield path
@@ -132,7 +136,7 @@ class Comparison:
     removed: set[Path] = field(default_factory=set)
 
     def walk(self, node: Node | None, old: Value, new: Value, path: Path = ()) -> None:
-        """Compare what two objects hold at `path`."""
+        """Record the differences between `old` and `new` at and below `path`."""
         if old is new:
             return
         before, after = _compared(node, old), _compared(node, new)
@@ -164,7 +168,10 @@ class Comparison:
 
 
 def _compared(node: Node | None, value: Value) -> dict[str, Value] | None:
-    """What is below a value; an item of a set counts as often as it is there."""
+    """Return the children of `value` for comparison, or None for a leaf.
+
+    Each item of a set maps to its count, so that adding a duplicate counts as a change.
+    """
     if node is not None and node.list_type == "set" and is_list(node, value):
         return dict(Counter(element for element, _ in list_items(node, value)))
     return _children(node, value)
@@ -182,7 +189,7 @@ def compare(node: Node, old: Value, new: Value) -> Comparison:
 
 
 def merge(node: Node | None, live: Value, applied: Value) -> Value:
-    """Lay an applied object over the live one."""
+    """Merge the applied configuration into the live value, and return the result."""
     if node is None or not (is_map(node, live) or is_list(node, live)):
         return applied
     if applied is None:
@@ -196,7 +203,11 @@ def merge(node: Node | None, live: Value, applied: Value) -> Value:
 
 
 def _merge_items(node: Node, live: list[Value], applied: list[Value]) -> list[Value]:
-    """Applied items keep their order; the others stay before what they stood before."""
+    """Merge the items of a set or list-map.
+
+    Applied items keep their applied order. Items that exist only in the live list are interleaved
+    with them according to their position in the live list.
+    """
     known, laid = dict(list_items(node, live)), dict(list_items(node, applied))
     merged: list[Value] = []
     waiting = list(laid)
@@ -210,7 +221,7 @@ def _merge_items(node: Node, live: list[Value], applied: list[Value]) -> list[Va
 
 
 def cut(node: Node | None, value: Value, paths: FieldSet) -> Value:
-    """Return `value` without the fields of `paths`; a map or list that got empty is null."""
+    """Return `value` without the fields in `paths`. An emptied map or list becomes None."""
     parts = _parts(node, value)
     if not paths or not parts or node is None:
         return value if not paths or parts is None else None
@@ -227,7 +238,7 @@ def cut(node: Node | None, value: Value, paths: FieldSet) -> Value:
 
 
 def with_named_fields(root: Node, paths: Iterable[Path]) -> FieldSet:
-    """`paths` and every field named by the schema that stands above one of them."""
+    """Return `paths` plus those of their ancestors that the schema declares as properties."""
     found = set(paths)
     for path in tuple(found):
         node: Node | None = root

@@ -1,4 +1,4 @@
-"""As what objects are shown: themselves, their metadata alone, or a table for kubectl."""
+"""Renders objects in the form that a client requests: whole, metadata only, or as a Table."""
 
 from __future__ import annotations
 
@@ -14,24 +14,28 @@ from sandbox.apiserver.resources import Resource
 
 TABLE, PARTIAL, PARTIAL_LIST = "Table", "PartialObjectMetadata", "PartialObjectMetadataList"
 META_VERSION = "meta.k8s.io/v1"
-# A step of a column's path: a field, and of a list the item that has a value.
+# This matches one step of a printer column's JSONPath: `.field`, optionally followed by a list
+# filter such as `[?(@.type=="Ready")]`.
 STEP = re.compile(r"""\.(\w+)(?:\[\?\(@\.(\w+)\s*==\s*['"](.*)['"]\)\])?""")
 AGES = ((86_400, "d"), (3_600, "h"), (60, "m"), (1, "s"))
 NAME = {"name": "Name", "type": "string", "format": "name", "jsonPath": ".metadata.name"}
 
 
 class View:
-    """How a client sees the objects of a resource, which come as this version has them."""
+    """Renders a resource's objects in the form that one request's Accept header selects.
+
+    The objects must already be converted to the requested API version.
+    """
 
     def __init__(self, resource: Resource, request: Request, clock: Clock) -> None:
-        """Raises StatusError 406."""
+        """Choose the form, or raise StatusError 406 if no accepted form is supported."""
         self._form = _wanted_form(request.headers.get("accept", ""))
         self._resource = resource
         self._clock = clock
         self._include = request.query.get("includeObject", "")
 
     def one(self, obj: Object) -> Object:
-        """Return one object. Raises StatusError 406 when a list was asked for."""
+        """Render one object. Raise StatusError 406 if the client requested a list form."""
         if self._form == TABLE:
             return self._table([obj], {"resourceVersion": meta(obj).get("resourceVersion", "")})
         if self._form == PARTIAL:
@@ -41,7 +45,7 @@ class View:
         return obj
 
     def many(self, objects: Sequence[Object], metadata: Object) -> Object:
-        """Return a list. Raises StatusError 406 when one object was asked for."""
+        """Render a list. Raise StatusError 406 if the client requested a single-object form."""
         resource = self._resource
         if self._form == TABLE:
             return self._table(objects, metadata)
@@ -75,7 +79,7 @@ class View:
 
 
 def _wanted_form(accept: str) -> str:
-    """The first form that the client takes and the server has; "" is the object itself."""
+    """Return the first supported form in an Accept header. "" means the whole object."""
     for clause in accept.split(",") if accept else ["*/*"]:
         kind, *parameters = (part.strip() for part in clause.split(";"))
         asked = dict(part.partition("=")[::2] for part in parameters)
@@ -114,7 +118,7 @@ def _cell(column: Mapping[str, Value], obj: Object, now: datetime) -> Value:
 
 
 def _age(text: str | None, now: datetime) -> str:
-    """How long ago a time was."""
+    """Format the time since a timestamp for an Age column, such as `5m`."""
     if not text:
         return "<unknown>"
     seconds = max(0, int((now - datetime.fromisoformat(text)).total_seconds()))

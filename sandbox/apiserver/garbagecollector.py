@@ -16,9 +16,12 @@ from sandbox.apiserver.store import Change, Store, TooOldError
 
 
 class GarbageCollector:
-    """One thread at a time calls `step`. Objects have their turns in a random order.
+    """Processes owner references and the orphan and foregroundDeletion finalizers.
 
-    `writes_per_step` slows it down, so that others act in between: 0 stops it, None is no limit.
+    Objects are processed in random order. Only one thread at a time may call `step`.
+
+    `writes_per_step` limits the writes of each step, so that a test can act in between. 0 stops the
+    collector, and None means no limit.
     """
 
     def __init__(
@@ -30,10 +33,11 @@ class GarbageCollector:
         self._deletion = Deletion(registry)
         self._served = served
         self._random = source
-        self._idle_at = 0  # the last revision at which there was nothing to do
+        # This is the last store revision at which the collector had nothing to do.
+        self._idle_at = 0
 
     def step(self) -> None:
-        """Give each object one turn."""
+        """Process each dependent or terminating object once, up to `writes_per_step` writes."""
         revision = self._store.revision
         if revision == self._idle_at:
             return
@@ -44,7 +48,8 @@ class GarbageCollector:
                 limit = self.writes_per_step
                 if limit is not None and self._store.revision - revision >= limit:
                     return
-                with suppress(StatusError):  # it went meanwhile, or a policy keeps it
+                # Skip an object that was deleted meanwhile, or that an admission policy protects.
+                with suppress(StatusError):
                     obj = self._registry.stored(call)
                     self._process(call, obj, dependents[meta(obj)["uid"]])
         if self._store.revision == revision:
@@ -61,7 +66,7 @@ class GarbageCollector:
             return True
 
     def _graph(self) -> tuple[list[Call], dict[str, list[Call]]]:
-        """The objects that may need a turn, and the dependents by the uid of their owner."""
+        """Return Calls for all dependent or terminating objects, and dependents by owner UID."""
         calls: list[Call] = []
         dependents = defaultdict(list)
         for resource in {each.storage: each for each in self._served.all()}.values():
@@ -92,11 +97,15 @@ class GarbageCollector:
             self._collect(call, obj, has_dependents=bool(references))
 
     def _collect(self, call: Call, obj: Object, *, has_dependents: bool) -> None:
-        """Delete an object of which no owner stays; else drop the owners that go."""
+        """Delete `obj` if all of its owners are missing or in foreground deletion.
+
+        If only some owners are, remove the references to those owners instead.
+        """
         dangling, waiting = set(), set()
         for reference in owners(obj):
             resource = self._served.of_kind(reference["apiVersion"], reference["kind"])
-            if resource is None:  # whether such an owner exists cannot be known
+            # The owner's kind is not served, so the owner cannot be looked up. Keep the object.
+            if resource is None:
                 return
             key = key_of(call.namespace if resource.namespaced else "", reference["name"])
             owner = self._store.get(resource.storage, key)

@@ -1,4 +1,4 @@
-"""The API server on a socket, as kubectl takes it."""
+"""Serves the API server over HTTP on loopback, for clients such as kubectl."""
 
 from __future__ import annotations
 
@@ -13,13 +13,14 @@ from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.messages import Request, Stream, response_headers
 from sandbox.loopback import LoopbackServer
 
-STEP_SECONDS = 0.1  # how often the server looks what is due, and watches look at the time
+# This is the interval at which background work runs and idle watches check their timers.
+STEP_SECONDS = 0.1
 
 _TOKEN_PATH = "/token/"  # noqa: S105 - a path
 
 
 def url_with_token(url: str, token: str) -> str:
-    """Return the URL below which the server at `url` takes every request to have `token`."""
+    """Return a base URL whose requests the server authenticates with `token`."""
     return f"{url}{_TOKEN_PATH}{token}" if token else url
 
 
@@ -29,7 +30,8 @@ class ApiServerHttp(LoopbackServer):
     def __init__(self, server: ApiServer, port: int = 0) -> None:
         super().__init__("sandbox-apiserver", port)
         self._server = server
-        self._written = asyncio.Event()  # set and replaced at every write
+        # Watches wait on this event. Each write to the store sets it and replaces it.
+        self._written = asyncio.Event()
 
     def kubeconfig(self, path: Path, *, token: str = "", namespace: str = "default") -> None:
         """Write a kubeconfig for this server; the file can be read by its owner only.
@@ -60,7 +62,7 @@ class ApiServerHttp(LoopbackServer):
         self._notify()
 
     def _notify(self) -> None:
-        """Somebody wrote: let the watches look."""
+        """Wake the open watches so that they check for new events."""
         self._written.set()
         self._written = asyncio.Event()
 
@@ -81,7 +83,8 @@ class ApiServerHttp(LoopbackServer):
         answer = web.StreamResponse(status=response.status, headers=response_headers(response))
         answer.enable_chunked_encoding()
         await answer.prepare(request)
-        with contextlib.suppress(ConnectionError):  # who watches may go at any time
+        # The client may disconnect from a watch at any time.
+        with contextlib.suppress(ConnectionError):
             await self._pass_on(answer, response.stream)
         response.stream.close()
         return answer
@@ -99,6 +102,6 @@ class ApiServerHttp(LoopbackServer):
 
 
 async def _wait(event: asyncio.Event) -> None:
-    """Wait for an event, but no longer than one step."""
+    """Wait until `event` is set, for at most STEP_SECONDS."""
     with contextlib.suppress(TimeoutError):
         await asyncio.wait_for(event.wait(), STEP_SECONDS)

@@ -1,4 +1,4 @@
-"""managedFields: who owns which field, and server-side apply that goes by it."""
+"""Tracks field ownership in `metadata.managedFields`, and implements server-side apply."""
 
 from __future__ import annotations
 
@@ -47,7 +47,10 @@ NEVER_OWNED: FieldSet = frozenset(
 
 
 class Manager(NamedTuple):
-    """Who owns fields: the same name has an entry for each operation and subresource."""
+    """The identity of a managedFields entry.
+
+    One manager name has a separate entry for each operation, API version and subresource.
+    """
 
     operation: str
     name: str
@@ -55,7 +58,7 @@ class Manager(NamedTuple):
     subresource: str
 
     def shown(self) -> str:
-        """The manager as a conflict shows it."""
+        """Format the field manager for a conflict message."""
         text = f'"{self.name}"'
         if self.subresource:
             text += f' with subresource "{self.subresource}"'
@@ -64,7 +67,7 @@ class Manager(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Owned:
-    """What a manager owns, and when it last changed that."""
+    """The fields that a field manager owns, and the time of its last change."""
 
     fields: FieldSet
     time: str | None
@@ -74,7 +77,7 @@ Managed = dict[Manager, Owned]
 
 
 def decode(entries: Value) -> Managed:
-    """Read `metadata.managedFields`; what cannot be read counts as nothing."""
+    """Parse `metadata.managedFields`. Return no entries if any entry is malformed."""
     managed: Managed = {}
     for entry in entries if isinstance(entries, list) else ():
         try:
@@ -92,7 +95,7 @@ def decode(entries: Value) -> Managed:
 
 
 def encode(managed: Managed) -> list[Object]:
-    """Write `metadata.managedFields`: applies first, then by time, then by name."""
+    """Build `metadata.managedFields`, sorted by operation (Apply first), time and name."""
     ordered = sorted(
         managed.items(), key=lambda item: (item[0].operation, item[1].time or "", item[0])
     )
@@ -127,7 +130,10 @@ def _bare(obj: Mapping[str, Value]) -> Object:
 
 
 def _without(managed: Managed, taken: FieldSet, spared: Manager | None) -> Managed:
-    """Take fields from all managers but one; who has none left goes."""
+    """Remove the fields in `taken` from every field manager except `spared`.
+
+    Drop the other managers if they have no fields left.
+    """
     left = {}
     for manager, owned in managed.items():
         fields = owned.fields if manager == spared else owned.fields - taken
@@ -138,9 +144,10 @@ def _without(managed: Managed, taken: FieldSet, spared: Manager | None) -> Manag
 
 @dataclass(frozen=True, slots=True)
 class FieldManager:
-    """Does what a write means for the ownership of fields. Any thread.
+    """Updates an object's managedFields for one write. Thread-safe.
 
-    `split_status`: the kind has a status subresource, so the main resource owns no status.
+    `split_status` is true if the kind has a status subresource. A write to the main resource then
+    cannot own status fields.
     """
 
     schema: Node
@@ -149,7 +156,11 @@ class FieldManager:
     split_status: bool
 
     def _mine(self, paths: FieldSet) -> FieldSet:
-        """The fields that this write can own: by /status those of status, else all others."""
+        """Return the subset of `paths` that this write can own.
+
+        If the kind has a status subresource, a write to `/status` owns only status fields, and
+        other writes own only the remaining fields.
+        """
         owned = paths - NEVER_OWNED
         if not self.split_status:
             return owned
@@ -157,9 +168,13 @@ class FieldManager:
         return frozenset(path for path in owned if (path[0] == "f:status") == in_status)
 
     def update(self, live: Object, new: Object, managed: Managed) -> Object:
-        """A create, PUT or plain patch: what it changed is the manager's, and nobody else's."""
+        """Return `new` with its managedFields updated for a create, PUT or non-apply patch.
+
+        The writer becomes the sole owner of the fields that it added or changed.
+        """
         if not managed and "uid" in live["metadata"]:
-            return with_managed(new, managed)  # nobody keeps track of this object
+            # An existing object that has no managedFields stays untracked.
+            return with_managed(new, managed)
         difference = compare(self.schema, _bare(live), _bare(new))
         taken = self._mine(frozenset(difference.added | difference.modified))
         managed = _without(managed, taken | self._mine(frozenset(difference.removed)), None)
@@ -169,7 +184,7 @@ class FieldManager:
         return with_managed(new, managed)
 
     def apply(self, live: Object, applied: Object, managed: Managed, *, force: bool) -> Object:
-        """A server-side apply. Raises StatusError for a conflict."""
+        """Return the result of a server-side apply. Raise StatusError 409 for a conflict."""
         bare = _bare(live)
         fields = self._mine(frozenset(field_set(self.schema, applied)))
         last = managed.get(self.manager, Owned(EMPTY, None))
@@ -190,7 +205,7 @@ class FieldManager:
         return with_managed(self._with_last_applied(new, applied), managed)
 
     def _prune(self, merged: Object, managed: Managed, last: FieldSet) -> Object:
-        """Take out what the manager no longer sends, unless somebody else owns it."""
+        """Remove fields that this manager no longer applies, unless another manager owns them."""
         root = self.schema
 
         def fields(obj: Object | None) -> FieldSet:
@@ -199,7 +214,7 @@ class FieldManager:
         if not last:
             return merged
         sent_before = with_named_fields(root, last)
-        # Whoever applies sends at least a name, though nobody owns it: so metadata stays.
+        # Treat NEVER_OWNED fields such as the name as owned, so that `metadata` is not pruned.
         everybody = NEVER_OWNED.union(*(owned.fields for owned in managed.values()))
         gone = fields(merged) - fields(cut(root, merged, sent_before))
         gone -= with_named_fields(root, everybody)
@@ -216,7 +231,10 @@ class FieldManager:
         ]
 
     def _with_last_applied(self, new: Object, applied: Object) -> Object:
-        """Keep kubectl's own annotation true, if there is one, for who goes back from here."""
+        """Refresh an existing last-applied-configuration annotation when kubectl applies.
+
+        A later client-side apply needs this annotation to be current.
+        """
         annotations = new["metadata"].get("annotations") or {}
         if self.manager.name != "kubectl" or not annotations.get(LAST_APPLIED):
             return new
@@ -224,7 +242,10 @@ class FieldManager:
         return with_metadata(new, annotations={**annotations, LAST_APPLIED: text.decode()})
 
     def _upgrades(self, live: Object, conflicts: list[tuple[Manager, Path]]) -> bool:
-        """Whether kubectl takes over from its own client-side apply: it may, without force."""
+        """Return whether the conflicts only come from kubectl's earlier client-side apply.
+
+        kubectl may take over such fields without `--force-conflicts`.
+        """
         text = live["metadata"].get("annotations", {}).get(LAST_APPLIED)
         if self.manager.name != "kubectl" or not text:
             return False

@@ -1,4 +1,4 @@
-"""Requests and answers without HTTP."""
+"""Request and response types that the HTTP server and the in-process transport share."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ TEXT = "text/plain; charset=utf-8"
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """One call. Names of headers are lower-case."""
+    """An API request. Header names are lower-case."""
 
     method: str
     path: str
@@ -27,25 +27,28 @@ class Request:
     body: bytes = b""
 
     def flag(self, name: str) -> bool:
-        """A boolean parameter, as the server reads one."""
+        """Return whether the boolean query parameter `name` is true."""
         return self.query.get(name, "").lower() in {"1", "true", "t"}
 
 
 class Stream(Protocol):
-    """A body that comes bit by bit."""
+    """A streamed response body, such as the events of a watch."""
 
     def read(self) -> bytes | None:
-        """Return what there is now: None is nothing yet, b"" the end."""
+        """Return the available bytes, None if there are none yet, or b"" at the end."""
         ...
 
     def close(self) -> None:
-        """Nobody reads on."""
+        """End the stream because the client has stopped reading."""
         ...
 
 
 @dataclass(slots=True)
 class Response:
-    """One answer: a whole body, or a stream; `warnings` are texts."""
+    """An API response, with either a complete `body` or a `stream`.
+
+    `warnings` are sent in the Warning header.
+    """
 
     status: int
     body: bytes = b""
@@ -56,12 +59,12 @@ class Response:
 
 
 def answer(status: int, body: Object, warnings: Sequence[str] = ()) -> Response:
-    """Write an object down."""
+    """Return a response with `body` encoded as JSON."""
     return Response(status, orjson.dumps(body), warnings=warnings)
 
 
 def failure(error: StatusError, warnings: Sequence[str] = ()) -> Response:
-    """Write a failure down; what the client was warned of goes with it."""
+    """Return the Status response for an error, including any warnings."""
     response = answer(error.code, error.status(), warnings)
     if error.retry_after:
         response.headers["Retry-After"] = str(error.retry_after)
@@ -69,7 +72,7 @@ def failure(error: StatusError, warnings: Sequence[str] = ()) -> Response:
 
 
 def response_headers(response: Response) -> dict[str, str]:
-    """The headers that go out with an answer: each warning once, joined as HTTP allows."""
+    """Return the response's HTTP headers, with distinct warnings joined in one Warning header."""
     headers = {"Content-Type": response.content_type, **response.headers}
     if response.warnings:
         told = dict.fromkeys(response.warnings)

@@ -1,4 +1,4 @@
-"""ObjectMeta: what the server fills in, what it refuses, what cannot change."""
+"""Validates ObjectMeta: names, labels, annotations, owners, finalizers and immutable fields."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ LABEL = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?", re.ASCII)
 SUBDOMAIN = re.compile(rf"{LABEL.pattern}(\.{LABEL.pattern})*", re.ASCII)
 NAME_PART = re.compile(r"([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]", re.ASCII)
 LABEL_VALUE = re.compile(rf"({NAME_PART.pattern})?", re.ASCII)
-ORPHAN, FOREGROUND = "orphan", "foregroundDeletion"  # the finalizers of the garbage collector
+# The garbage collector handles these two finalizers.
+ORPHAN, FOREGROUND = "orphan", "foregroundDeletion"
 MAX_ANNOTATIONS = 262_144
 SYSTEM_FIELDS = ("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
 BAD_SUBDOMAIN = (
@@ -56,7 +57,7 @@ def _check_text(
 
 
 def _check_qualified_name(field: str, name: str) -> Iterator[Cause]:
-    """A name with an optional DNS prefix."""
+    """Yield the errors in a qualified name, such as `example.org/name` or `name`."""
     prefix, slash, rest = name.rpartition("/")
     if slash and not SUBDOMAIN.fullmatch(prefix):
         yield invalid_value(field, name, f"prefix part {BAD_SUBDOMAIN}")
@@ -67,9 +68,11 @@ def _check_qualified_name(field: str, name: str) -> Iterator[Cause]:
 
 
 def validate(new: Object, old: Object | None, *, custom: bool, label: bool) -> list[Cause]:
-    """All that is wrong with the metadata of an object; `label`: of a namespace.
+    """Return the errors in an object's metadata.
 
-    The server tells what it sees as often as it looks: at a change of a custom object twice.
+    If `label` is true, the name must be a DNS label, as for a namespace. On an update, some errors
+    are repeated on purpose, because kube-apiserver runs those checks more than once, with an extra
+    run for a custom resource.
     """
     if old is None:
         return _validate_alone(meta(new), label=label)
@@ -90,7 +93,7 @@ def _validate_alone(metadata: Object, *, label: bool) -> list[Cause]:
 
 
 def _validate_maps(metadata: Object) -> Iterator[Cause]:
-    """Labels, annotations and owners, which the server looks at more than once."""
+    """Yield the errors in labels, annotations and owner references."""
     for key, value in (metadata.get("labels") or {}).items():
         yield from _check_qualified_name("metadata.labels", key)
         yield from _check_text("metadata.labels", value, LABEL_VALUE, 63, BAD_LABEL_VALUE)
@@ -121,7 +124,7 @@ def _validate_change(new: Object, old: Object) -> Iterator[Cause]:
 
 
 def finalizer_warnings(obj: Object, old: Object | None) -> Iterator[str]:
-    """A finalizer without a domain earns a warning when it comes."""
+    """Yield a warning for each newly added finalizer that has no domain prefix."""
     known = (meta(old).get("finalizers") or ()) if old else ()
     for name in meta(obj).get("finalizers") or ():
         if "/" not in name and name not in {*known, ORPHAN, FOREGROUND}:

@@ -1,4 +1,4 @@
-"""The admission plugin OwnerReferencesPermissionEnforcement, which OpenShift has on."""
+"""The admission plugin OwnerReferencesPermissionEnforcement, which OpenShift enables."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from sandbox.apiserver.authorization import MASTERS, Attributes, Authorizer
 from sandbox.apiserver.objects import Object, owners
 from sandbox.apiserver.resources import ServedResources
 
-# The server appends the authorizer's reason and error, and RBAC gives neither.
+# These messages end in ": , <nil>" because kube-apiserver appends the authorizer's reason and
+# error, which are both empty with RBAC.
 CANNOT_DELETE = "cannot set an ownerRef on a resource you can't delete: , <nil>"
 CANNOT_FINALIZE = (
     "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set "
@@ -17,14 +18,18 @@ CANNOT_FINALIZE = (
 
 
 class OwnerReferencesPermissionEnforcement:
-    """Changing an object's owners can delete it, so it takes the right to. Any thread."""
+    """Requires permission to delete an object in order to change its owners. Thread-safe.
+
+    Changing the owners can make the garbage collector delete the object. Setting
+    `blockOwnerDeletion` also requires permission to update the owner's finalizers.
+    """
 
     def __init__(self, authorizer: Authorizer, served: ServedResources) -> None:
         self._authorizer = authorizer
         self._served = served
 
     def admit(self, admission: Admission) -> None:
-        """Raises StatusError 403."""
+        """Raise StatusError 403 if the user may not make this change to the owner references."""
         before = owners(admission.old) if admission.old else []
         after = owners(admission.new) if admission.new else before
         if after == before or MASTERS in admission.user.groups:

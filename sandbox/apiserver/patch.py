@@ -13,11 +13,14 @@ APPLY_PATCH = "application/apply-patch+yaml"
 
 
 class PatchError(ValueError):
-    """A JSON patch that does not fit: a failed test, a missing path, an unknown operation."""
+    """A JSON patch cannot be applied, for example because a test fails or a path is missing."""
 
 
 def merge_patch(target: Value, patch: Value) -> Value:
-    """RFC 7386. Strategic merge patch is the same for kinds without lists to merge."""
+    """Apply a JSON merge patch (RFC 7386).
+
+    This also serves as strategic merge patch, which is the same for kinds without mergeable lists.
+    """
     if not isinstance(patch, dict):
         return patch
     merged = dict(target) if isinstance(target, dict) else {}
@@ -30,7 +33,7 @@ def merge_patch(target: Value, patch: Value) -> Value:
 
 
 def json_patch(target: Value, operations: list[Value]) -> Value:
-    """RFC 6902. Raises PatchError."""
+    """Apply a JSON patch (RFC 6902) to a copy of `target`. Raise PatchError if that fails."""
     document = copy.deepcopy(target)
     for operation in operations:
         try:
@@ -75,7 +78,7 @@ def _index(key: str, limit: int) -> int:
 
 
 def _get(place: Value, path: list[str]) -> Value:
-    """What is at a path. A field that is missing at its end is null, as the server has it."""
+    """Return the value at `path`, or None if only the last map key is missing."""
     for depth, key in enumerate(path, 1):
         if isinstance(place, list):
             place = place[_index(key, len(place))]

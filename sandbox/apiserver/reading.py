@@ -1,4 +1,4 @@
-"""Which objects of a resource somebody asks for: selectors, versions and pages."""
+"""Implements label selectors, field selectors, resourceVersions and pagination for reads."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ from sandbox.apiserver.store import Store, TooOldError
 from sandbox.apiserver.strategy import strategy_of
 
 Labels = Mapping[str, str]
-# `key`, `!key`, `key=value`, `key in (one, two)` and the like, up to the next comma.
+# This matches one term of a label selector, such as `key`, `!key`, `key=value` or `key in (one,
+# two)`.
 LABEL_TERM = re.compile(
     r"\s*(?P<absent>!?)(?P<key>[\w./-]+)"
     r"(?:\s*(?P<sign>==?|!=)\s*(?P<value>[\w.-]*)|\s+(?P<set>in|notin)\s*\((?P<values>[^()]*)\))?"
@@ -62,16 +63,17 @@ def _requirement(term: re.Match[str]) -> Callable[[Labels], bool]:
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """Which objects of a resource somebody asked for."""
+    """The namespace, label selector and field selector of a list or watch request."""
 
     resource: Resource
     namespace: str
     labels: list[Callable[[Labels], bool]]
-    fields: list[tuple[str, str, str]]  # path, operator, value
+    # Each term of the field selector is a tuple of path, operator and value.
+    fields: list[tuple[str, str, str]]
 
     @classmethod
     def parse(cls, resource: Resource, namespace: str, request: Request) -> Selection:
-        """Raises StatusError 400."""
+        """Parse the request's selectors. Raise StatusError 400 if a selector is invalid."""
         fields = []
         for term in filter(None, request.query.get("fieldSelector", "").split(",")):
             found = FIELD_TERM.fullmatch(term)
@@ -82,11 +84,11 @@ class Selection:
         return cls(resource, namespace, labels, fields)
 
     def load(self, stored: Object) -> Object:
-        """Return a stored object as the asked version has it."""
+        """Convert a stored object to the requested API version."""
         return strategy_of(self.resource).load(self.resource, stored)
 
     def contains(self, stored: Object) -> bool:
-        """Whether an object was asked for."""
+        """Return whether the object matches the namespace and both selectors."""
         labels = meta(stored).get("labels") or {}
         return (
             self.namespace in {"", meta(stored).get("namespace")}
@@ -101,7 +103,7 @@ class Selection:
         )
 
     def key_of(self, obj: Object) -> str:
-        """What an object is paged by, seen from the asked namespace."""
+        """Return the object's pagination key, omitting the namespace if the request names it."""
         return key_of("" if self.namespace else meta(obj).get("namespace", ""), meta(obj)["name"])
 
 
@@ -113,7 +115,7 @@ def _field(obj: Object, path: str) -> object:
 
 
 def _encode_token(revision: int, start: str) -> str:
-    """The continue token of a page that ended with the key before `start`."""
+    """Return a continue token for the page that begins after the key `start`."""
     text = orjson.dumps({"v": "meta.k8s.io/v1", "rv": revision, "start": f"/{start}\0"})
     return base64.urlsafe_b64encode(text).decode()
 
@@ -121,7 +123,8 @@ def _encode_token(revision: int, start: str) -> str:
 def _decode_token(token: str) -> tuple[int, str]:
     """Return the revision and the key after which the page begins. Raises StatusError 400."""
     try:
-        found = orjson.loads(base64.urlsafe_b64decode(f"{token}=="))  # padded or not
+        # Append base64 padding, because the token may lack it.
+        found = orjson.loads(base64.urlsafe_b64decode(f"{token}=="))
         return int(found["rv"]), str(found["start"]).strip("/\0")
     except (binascii.Error, ValueError, KeyError, TypeError):
         raise bad_request("invalid continue token: continue key is not valid") from None
@@ -137,7 +140,8 @@ def read_page(store: Store, selection: Selection, request: Request) -> tuple[lis
             raise bad_request("specifying resource version is not allowed when using continue")
         revision, start = _decode_token(query["continue"])
     elif query.get("resourceVersionMatch") == "Exact" or (limit and version):
-        revision = version  # beside a limit, a version means exactly that one
+        # A resourceVersion with a limit requests exactly that version, as `Exact` does.
+        revision = version
     check_version(store, version)
     try:
         stored, revision = store.snapshot(selection.resource.storage, revision)
@@ -156,6 +160,6 @@ def read_page(store: Store, selection: Selection, request: Request) -> tuple[lis
 
 
 def check_version(store: Store, version: int) -> None:
-    """Raises StatusError 504 for a resourceVersion from the future."""
+    """Raise StatusError 504 if the store has not reached this resourceVersion yet."""
     if version > store.revision:
         raise errors.version_too_large(version, store.revision)

@@ -1,4 +1,4 @@
-"""Creates and changes objects: the way of every write into the store."""
+"""Creates and updates objects, running validation and admission before they are stored."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ class WriteOptions:
 
     @classmethod
     def parse(cls, request: Request, *, apply: bool) -> WriteOptions:
-        """Raises StatusError 422. Who names no manager is known by the User-Agent."""
+        """Read the options from the query. The field manager defaults to the User-Agent's name.
+
+        Raise StatusError 422 if a server-side apply names no field manager.
+        """
         manager = request.query.get("fieldManager", "")
         if apply and not manager:
             cause = errors.required("fieldManager", "is required for apply patch")
@@ -49,7 +52,7 @@ class WriteOptions:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Call:
-    """One write: what, by whom, and what it is warned of."""
+    """The context of one API operation: its target, user, options and collected warnings."""
 
     resource: Resource
     namespace: str
@@ -61,7 +64,7 @@ class Call:
 
     @property
     def strategy(self) -> Strategy:
-        """What the kind does by itself."""
+        """The defaulting and validation logic for the target's kind."""
         return strategy_of(self.resource)
 
     def named(self, name: str) -> Call:
@@ -69,11 +72,16 @@ class Call:
         return replace(self, name=name)
 
 
-Change = Callable[[Object], Object]  # what a write makes of the live object
+# A Change computes the new object from the live object.
+Change = Callable[[Object], Object]
 
 
 class Registry:
-    """Any thread. A write that another one overtook is computed anew, as on the real server."""
+    """Validates, admits and stores writes. Thread-safe.
+
+    If a concurrent write changes the object first, an update is recomputed from the new state, as
+    in kube-apiserver.
+    """
 
     def __init__(
         self,
@@ -83,7 +91,7 @@ class Registry:
         source: random.Random,
         crd_written: Callable[[Object | None, Object | None], None],
     ) -> None:
-        """`crd_written` is told the old and the new state of a CRD after each write."""
+        """Set up the registry. `crd_written(old, new)` is called after each write of a CRD."""
         self._store = store
         self._plugins = plugins
         self._clock = clock
@@ -91,7 +99,7 @@ class Registry:
         self._crd_written = crd_written
 
     def timestamp(self) -> str:
-        """Return the time in whole seconds."""
+        """Return the current time as an RFC 3339 timestamp with whole seconds."""
         return self._clock.now().strftime("%Y-%m-%dT%H:%M:%SZ")
 
     def stored(self, call: Call) -> Object:
@@ -102,12 +110,12 @@ class Registry:
         return found
 
     def exists(self, call: Call) -> bool:
-        """Whether the object of a call is there."""
+        """Return whether the object that `call` targets exists."""
         key = key_of(call.namespace, call.name)
         return self._store.get(call.resource.storage, key) is not None
 
     def field_manager(self, call: Call, operation: str) -> FieldManager:
-        """Return who writes, for the ownership of fields."""
+        """Return the FieldManager that updates managedFields for this write."""
         return FieldManager(
             call.resource.schema,
             Manager(operation, call.options.manager, call.resource.api_version, call.subresource),
@@ -116,7 +124,10 @@ class Registry:
         )
 
     def create(self, call: Call, obj: Object, *, applied: bool = False) -> Object:
-        """Store a new object; `applied`: its managedFields were written by an apply."""
+        """Validate and store a new object.
+
+        `applied` means that a server-side apply has already set the object's managedFields.
+        """
         self._check_parents(call)
         obj = self._fill_in(call, obj)
         obj = call.strategy.prepare(obj, None)
@@ -129,7 +140,7 @@ class Registry:
         return self._insert(call, obj)
 
     def _check_parents(self, call: Call) -> None:
-        """Nothing comes into what is not there or is being deleted."""
+        """Refuse a create if the namespace is missing, or the namespace or CRD is terminating."""
         crd = self._store.get(CRDS, call.resource.qualified) if call.resource.custom else None
         if crd is not None and is_deleting(crd):
             message = "create not allowed while custom resource definition is terminating"
@@ -192,15 +203,17 @@ class Registry:
     def update(
         self, call: Call, change: Change, *, put: bool = False, applied: bool = False
     ) -> Object:
-        """Replace the live object by what `change` makes of it; nothing is written if it is equal.
+        """Replace the live object with `change(live)`. Skip the write if nothing changed.
 
-        `put`: a whole object was sent; `applied`: `change` wrote managedFields by itself.
+        `put` means that the client sent a whole object. `applied` means that `change` is a
+        server-side apply, which sets managedFields itself.
         """
         while True:
             stored = self.stored(call)
             live = call.strategy.load(call.resource, stored)
             new = self._settle(call, live, change(live), put=put, applied=applied)
-            # With a new default in the schema, a change of nothing writes the default too.
+            # Compare with the stored object, not the defaulted one. If the schema has gained a
+            # default, even a no-op update must store that default.
             if new == stored or call.options.dry_run:
                 return call.strategy.load(call.resource, new)
             written = self.replace(call, stored, new)
@@ -215,7 +228,9 @@ class Registry:
         elif call.resource.has_status:
             new = _with_status_of(live, new)
         new = _keep_system_fields(live, new)
-        if call.subresource != "finalize":  # the one write that changes a namespace's finalizers
+        # Skip `prepare` for `/finalize`, because it would restore the namespace's
+        # `spec.finalizers`.
+        if call.subresource != "finalize":
             new = call.strategy.prepare(new, live)
         if not applied:
             managed = _managed(call, live, new)
@@ -261,7 +276,7 @@ class Registry:
         call.warnings.extend(metadata.finalizer_warnings(new, old))
 
     def admit(self, call: Call, operation: str, new: Object | None, old: Object | None) -> None:
-        """Raises StatusError for what an admission plugin denies."""
+        """Run the admission plugins. Raise StatusError if a plugin denies the write."""
         admission = Admission(
             operation=operation,
             resource=call.resource,
@@ -278,9 +293,9 @@ class Registry:
             admit(admission)
 
     def replace(self, call: Call, stored: Object, new: Object) -> Object | None:
-        """Write `new` in the place of `stored`; None if another write came in between.
+        """Replace `stored` with `new`, or return None if a concurrent write came first.
 
-        An object that is being deleted goes when nothing holds it any more.
+        If `new` is terminating and has no finalizers left, remove the object instead.
         """
         storage, key = call.resource.storage, key_of(call.namespace, call.name)
         if is_deleting(new) and not finalizers(new):
@@ -291,7 +306,7 @@ class Registry:
 
 
 def finalizers(obj: Object) -> list[str]:
-    """What holds an object that is being deleted; a namespace has one in its spec too."""
+    """Return the object's finalizers, including a Namespace's `spec.finalizers`."""
     held = list(meta(obj).get("finalizers") or ())
     if obj.get("kind") == "Namespace":
         held += obj["spec"].get("finalizers", ())
@@ -299,7 +314,10 @@ def finalizers(obj: Object) -> list[str]:
 
 
 def blank(resource: Resource) -> Object:
-    """What a new object is compared with: the fields that a built-in kind always sends."""
+    """Return the empty object against which a new object's managedFields are computed.
+
+    For a built-in kind, it includes the zero-valued fields that are always serialized.
+    """
     if resource.custom:
         return {"metadata": {}}
     always: Object = {
@@ -311,7 +329,10 @@ def blank(resource: Resource) -> Object:
 
 
 def _managed(call: Call, live: Object, new: Object) -> Managed:
-    """The ownership that a change starts from: what was sent, if it says anything."""
+    """Return the managedFields from which an update starts.
+
+    Valid entries sent to the main resource replace the live entries, and `[{}]` clears them.
+    """
     sent = meta(new).get("managedFields")
     if not call.subresource and sent:
         return {} if sent == [{}] else decode(sent) or decode(meta(live).get("managedFields"))
@@ -319,7 +340,7 @@ def _managed(call: Call, live: Object, new: Object) -> Managed:
 
 
 def _only_status(live: Object, new: Object) -> Object:
-    """What /status can change: status, and who owns it."""
+    """Return `live` with the status and managedFields of `new`, for a write to `/status`."""
     changed = with_metadata(live, managedFields=meta(new).get("managedFields"))
     changed.pop("status", None)
     if "status" in new:
@@ -333,7 +354,10 @@ def _with_status_of(live: Object, new: Object) -> Object:
 
 
 def _keep_system_fields(live: Object, new: Object) -> Object:
-    """What a body cannot change, whatever it says or leaves out."""
+    """Return `new` with the server-managed metadata of `live` restored.
+
+    A uid or deletion field that the client sent is kept, so that validation can reject a change.
+    """
     kept = {name: meta(live).get(name) for name in metadata.SYSTEM_FIELDS}
     sent = {name: meta(new)[name] for name in metadata.SYSTEM_FIELDS if meta(new).get(name)}
     fixed = (
@@ -354,6 +378,6 @@ def _with_generation(resource: Resource, live: Object, new: Object) -> Object:
 
 
 def _differs(live: Object, new: Object) -> bool:
-    """Whether more than metadata and status changed."""
+    """Return whether the objects differ in anything besides metadata and status."""
     keys = (live.keys() | new.keys()) - {"metadata", "status"}
     return any(live.get(key) != new.get(key) for key in keys)

@@ -1,4 +1,4 @@
-"""Resources: what is served under which path, and how its objects look."""
+"""Describes the built-in and custom resources that the server serves."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ TYPE_META = {"apiVersion": {"type": "string"}, "kind": {"type": "string"}}
 
 @dataclass(frozen=True, kw_only=True)
 class Resource:
-    """One resource in one version. Never changed; any thread."""
+    """One API resource in one version. Immutable and thread-safe."""
 
     group: str
     version: str
@@ -41,17 +41,17 @@ class Resource:
 
     @cached_property
     def api_version(self) -> str:
-        """Group and version, as objects have them."""
+        """The `apiVersion` of this resource's objects."""
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @cached_property
     def qualified(self) -> str:
-        """The resource as messages call it."""
+        """The name used in error messages: `plural.group`, or `plural` in the core group."""
         return f"{self.plural}.{self.group}" if self.group else self.plural
 
     @cached_property
     def storage(self) -> str:
-        """What the store knows its objects by: both kinds of events are one there."""
+        """The name of this resource's table in the store. Both Event APIs share one table."""
         return "events" if self.plural == "events" and not self.custom else self.qualified
 
     @cached_property
@@ -60,19 +60,19 @@ class Resource:
         return "status" in self.subresources
 
 
-# Schemas take their time and are never changed: servers with the same kinds share them.
+# Compiling a schema is slow and the result is immutable, so all servers share cached schemas.
 
 
 @cache
 def _builtin() -> dict[str, Value]:
-    """What the package says of the built-in kinds. Shared: nobody changes it."""
+    """Load `builtin.yaml`. The result is cached, so callers must not modify it."""
     text = files(__package__).joinpath("builtin.yaml").read_text()
     found: dict[str, Value] = yaml.load(text, Loader=yaml.CSafeLoader)
     return found
 
 
 def _complete_schema(source: Mapping[str, Value]) -> Node:
-    """Compile the schema of a kind, with what every object has."""
+    """Compile a kind's schema, adding `apiVersion`, `kind` and `metadata`."""
     always = {**TYPE_META, "metadata": _builtin()["metadata"]}
     properties = {**source.get("properties", {}), **always}
     return compile_schema({**source, "type": "object", "properties": properties})
@@ -80,7 +80,7 @@ def _complete_schema(source: Mapping[str, Value]) -> Node:
 
 @cache
 def builtin_resources() -> tuple[Resource, ...]:
-    """The kinds that are served without a CRD."""
+    """Return the resources that are served without a CRD."""
     return tuple(_builtin_resource(each) for each in _builtin()["kinds"])
 
 
@@ -104,7 +104,10 @@ def _builtin_resource(source: Mapping[str, Value]) -> Resource:
 
 
 def custom_resources(crd: Object) -> tuple[Resource, ...]:
-    """What a CRD serves. Raises ValueError when a pattern or a rule does not compile."""
+    """Return a Resource for each served version of a CRD.
+
+    Raise ValueError if a CEL rule does not compile.
+    """
     return _resources_of(orjson.dumps(crd["spec"]))
 
 
@@ -137,7 +140,10 @@ def _custom_resource(spec: Mapping[str, Value], version: Mapping[str, Value]) ->
 
 
 class ServedResources:
-    """All resources by group, version and plural. One thread at a time changes them, any reads."""
+    """The currently served resources, keyed by group, version and plural.
+
+    Any thread may read them, but only one thread at a time may call `serve`.
+    """
 
     def __init__(self) -> None:
         self._served = {
@@ -145,7 +151,7 @@ class ServedResources:
         }
 
     def of_kind(self, api_version: str, kind: str) -> Resource | None:
-        """Return the resource that an owner reference means, or None."""
+        """Return the resource with this apiVersion and kind, or None if it is not served."""
         wanted = (api_version, kind)
         return next((each for each in self.all() if (each.api_version, each.kind) == wanted), None)
 
@@ -158,7 +164,7 @@ class ServedResources:
         return list(self._served.values())
 
     def serve(self, name: str, crd: Object | None) -> None:
-        """Take up the CRD of that name or what changed in it; None: it is gone."""
+        """Start or update serving the CRD called `name`. Stop serving it if `crd` is None."""
         others = {key: each for key, each in self._served.items() if each.qualified != name}
         resources = custom_resources(crd) if crd else ()
         new = {(each.group, each.version, each.plural): each for each in resources}

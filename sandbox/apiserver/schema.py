@@ -1,4 +1,4 @@
-"""Structural schemas: what a kind's objects look like, compiled once from OpenAPI v3."""
+"""Compiles OpenAPI v3 structural schemas, and uses them to prune and default objects."""
 
 from __future__ import annotations
 
@@ -9,12 +9,13 @@ from dataclasses import dataclass, field
 from sandbox.apiserver import cel
 from sandbox.apiserver.objects import Value
 
-Unknown = Callable[[str], None]  # is told the path of every field that was pruned
+# This callback receives the path of each pruned field.
+Unknown = Callable[[str], None]
 
 
 @dataclass(slots=True, kw_only=True)
 class Node:
-    """One place of a schema. Never changed after `compile_schema` returned it; any thread."""
+    """The compiled schema of one value. It is never modified, so threads may share it."""
 
     type: str
     format: str
@@ -23,7 +24,8 @@ class Node:
     items: Node | None
     required: tuple[str, ...]
     nullable: bool
-    open: bool  # x-kubernetes-preserve-unknown-fields, or nothing said about the fields
+    # `open` is true if the schema sets `x-kubernetes-preserve-unknown-fields`.
+    open: bool
     atomic: bool
     list_type: str
     list_keys: tuple[str, ...]
@@ -35,15 +37,19 @@ class Node:
     limits: dict[str, Value]
     rules: tuple[cel.Rule, ...]
     source: dict[str, Value] = field(repr=False)
-    has_rules: bool  # here or below
-    has_defaults: bool  # here or below
+    # These flags are true if this node or any descendant has CEL rules or defaults, respectively.
+    has_rules: bool
+    has_defaults: bool
 
     def child(self, key: str) -> Node | None:
-        """The place of a map's key, or None if the schema does not know it."""
+        """Return the schema of the field `key`, or None if the field is unknown."""
         return self.properties.get(key, self.additional)
 
     def key_of(self, item: Value) -> tuple[Value, ...] | None:
-        """What identifies an item of a list-map, defaults filled in; None if all keys miss."""
+        """Return the values of a list-map item's key fields, using defaults for missing fields.
+
+        Return None if no key field has a value.
+        """
         if not isinstance(item, dict):
             return None
         found = tuple(item.get(key, self._default_of(key)) for key in self.list_keys)
@@ -65,7 +71,7 @@ LIMITS = ("minLength", "maxLength", "maxItems", "maxProperties", "minimum")
 
 
 def compile_schema(source: dict[str, Value]) -> Node:
-    """Raises ValueError for a pattern or a rule that cannot be compiled."""
+    """Compile an OpenAPI v3 schema. Raise ValueError for an invalid CEL rule."""
     properties = {key: compile_schema(each) for key, each in source.get("properties", {}).items()}
     extra = source.get("additionalProperties")
     additional = compile_schema(extra) if isinstance(extra, dict) else None
@@ -99,12 +105,12 @@ def compile_schema(source: dict[str, Value]) -> Node:
 
 
 def join(path: str, name: str) -> str:
-    """The path of a field below another; an index joins without a dot."""
+    """Append a field name or an `[index]` to a field path."""
     return f"{path}.{name}" if path and not name.startswith("[") else path + name
 
 
 def prune(node: Node, value: Value, path: str, unknown: Unknown) -> Value:
-    """Return `value` without the fields that the schema does not know; a new tree."""
+    """Return `value` without unknown fields, and call `unknown` with the path of each."""
     if isinstance(value, dict) and node.type == "object" and not node.open:
         return _prune_fields(node, value, path, unknown)
     if isinstance(value, list) and node.items is not None:
@@ -129,7 +135,10 @@ def _prune_fields(
 
 
 def drop_nulls(node: Node, value: Value) -> Value:
-    """Return `value` without the nulls that count as left out; server-side apply keeps them."""
+    """Return `value` without null fields that the schema does not declare nullable.
+
+    Server-side apply skips this step and keeps such nulls.
+    """
     if isinstance(value, list) and node.items is not None:
         return [drop_nulls(node.items, each) for each in value]
     if not isinstance(value, dict):
@@ -143,7 +152,7 @@ def drop_nulls(node: Node, value: Value) -> Value:
 
 
 def fill_defaults(node: Node, value: Value) -> Value:
-    """Return `value` with the defaults of the schema; what needs none is shared, not copied."""
+    """Return `value` with schema defaults filled in. Subtrees without defaults are not copied."""
     if not node.has_defaults:
         return value
     if isinstance(value, list) and node.items is not None:

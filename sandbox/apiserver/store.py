@@ -1,4 +1,4 @@
-"""The state: objects by resource and name, one revision counter, a history to watch from."""
+"""Stores objects, a global revision counter and a change history for watches, like etcd."""
 
 from __future__ import annotations
 
@@ -12,12 +12,13 @@ import orjson
 
 from sandbox.apiserver.objects import Object
 
-HISTORY = 10_000  # changes kept of each resource
+# Compaction for size keeps at least this many changes of each resource.
+HISTORY = 10_000
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One write. `new` is None when the object went; `old` is None when it came."""
+    """One write. `old` is None for a creation, and `new` is None for a deletion."""
 
     revision: int
     key: str
@@ -29,11 +30,12 @@ class Change:
 class _Table:
     objects: dict[str, Object] = field(default_factory=dict)
     changes: list[Change] = field(default_factory=list)
-    compacted: int = 0  # changes up to this revision are no longer known
+    # Changes up to and including this revision have been discarded.
+    compacted: int = 0
 
 
 class TooOldError(Exception):
-    """The asked revision lies before the kept history, which begins after `oldest`."""
+    """The requested revision was compacted. The remaining history begins after `oldest`."""
 
     def __init__(self, oldest: int) -> None:
         super().__init__(oldest)
@@ -41,13 +43,15 @@ class TooOldError(Exception):
 
 
 class Store:
-    """Any thread may call it. Objects that went in or come out are shared: nobody changes them.
+    """A thread-safe object store. Callers must not modify objects that they pass in or get back.
 
-    With a folder, every write is appended to a log there, and a new store on it starts from it.
+    If `folder` is given, every write is appended to a log file there. A new Store with the same
+    folder restores its objects from that log.
     """
 
     def __init__(self, folder: Path | None = None) -> None:
-        self._lock = threading.Lock()  # guards everything below
+        # This lock guards the tables, the revision, the listeners and the log file.
+        self._lock = threading.Lock()
         self._tables: dict[str, _Table] = {}
         self._revision = 0
         self._listeners: list[Callable[[], object]] = []
@@ -56,7 +60,7 @@ class Store:
             self._load(self._log)
 
     def _load(self, log: Path) -> None:
-        """Read the log and write it anew without what was overwritten."""
+        """Replay the log file, then rewrite it with only the current objects."""
         for line in log.read_bytes().splitlines():
             resource, key, obj, self._revision = orjson.loads(line)
             objects = self._tables.setdefault(resource, _Table(compacted=self._revision)).objects
@@ -80,14 +84,14 @@ class Store:
             return self._revision
 
     def advance(self, revision: int) -> None:
-        """Let the counter go on to `revision`, as if others had written."""
+        """Raise the revision counter to `revision`, to simulate writes by other clients."""
         with self._lock:
             self._revision = max(self._revision, revision)
 
     def on_change(self, listener: Callable[[], object]) -> Callable[[], None]:
         """Call `listener` after every write, in the writer's thread, without the lock.
 
-        Returns what to call when it shall not be called any more.
+        Return a function that unregisters the listener.
         """
         with self._lock:
             self._listeners.append(listener)
@@ -113,10 +117,11 @@ class Store:
     def write(
         self, resource: str, key: str, old: Object | None, new: Object | None
     ) -> Object | None:
-        """Put `new` in the place of `old` (None: there is none) and give it its resourceVersion.
+        """Replace `old` with `new` atomically, and assign a new resourceVersion.
 
-        Returns what is stored now, for a deletion the last state with the deletion's
-        resourceVersion; None if another write came in between.
+        `old` is None for a creation, and `new` is None for a deletion. Return the stored object, or
+        for a deletion its last state with the new resourceVersion. Return None without writing if
+        `old` is no longer the stored object.
         """
         with self._lock:
             table = self._tables.setdefault(resource, _Table())
@@ -149,9 +154,9 @@ class Store:
                 log.write(line)
 
     def compact(self, resource: str, revision: int | None = None) -> None:
-        """Forget the history of a resource up to a revision (None: all of it).
+        """Discard a resource's history up to `revision`, or all of it if `revision` is None.
 
-        Watches and pages from before are too old then.
+        Watches and continue tokens with an earlier revision then fail as expired.
         """
         with self._lock:
             table = self._tables.setdefault(resource, _Table())
@@ -159,9 +164,10 @@ class Store:
             table.changes = _after(table, table.compacted)
 
     def snapshot(self, resource: str, revision: int | None = None) -> tuple[list[Object], int]:
-        """All objects in order of their keys, now or at an earlier revision, and that revision.
+        """Return a resource's objects, sorted by key, and the revision of this snapshot.
 
-        Raises TooOldError.
+        If `revision` is given, return the state at that revision, or raise TooOldError if it was
+        compacted.
         """
         with self._lock:
             table = self._tables.get(resource) or _Table()
@@ -177,9 +183,9 @@ class Store:
         return ordered, now if revision is None else revision
 
     def changes(self, resource: str, revision: int) -> tuple[list[Change], int]:
-        """What happened to a resource after `revision`, and up to which revision that is told.
+        """Return a resource's changes after `revision`, and the revision to resume from.
 
-        Raises TooOldError.
+        Raise TooOldError if `revision` was compacted.
         """
         with self._lock:
             table = self._tables.get(resource)

@@ -1,4 +1,4 @@
-"""What a kind does by itself on a write: defaults, validation, how it is shown."""
+"""Kind-specific behaviour: decoding, defaults, validation and conversion on read."""
 
 from __future__ import annotations
 
@@ -26,43 +26,45 @@ CLEANUP = "customresourcecleanup.apiextensions.k8s.io"
 
 
 class Strategy:
-    """A built-in kind of which nothing is special. Has no state; any thread."""
+    """The default behaviour of a built-in kind, which subclasses refine. Stateless."""
 
-    allows_blind_update = False  # a PUT without resourceVersion
+    # If true, a PUT may omit the resourceVersion.
+    allows_blind_update = False
     creates_on_update = False
     label_name = False
-    deletion_finalizers: tuple[str, ...] = ()  # what holds each object when it is deleted
+    # The server adds these finalizers to an object when its deletion begins.
+    deletion_finalizers: tuple[str, ...] = ()
 
     def decode(self, obj: Object) -> Object:
-        """Return the object that a body means. Raises DecodeError."""
+        """Check and normalize kind-specific encodings. Raise DecodeError for a bad value."""
         return obj
 
     def prepare(self, new: Object, old: Object | None) -> Object:  # noqa: ARG002
-        """Return the object with what the kind fills in."""
+        """Return `new` with the fields that the server sets for this kind."""
         return new
 
     def validate(self, resource: Resource, new: Object, old: Object | None) -> list[Cause]:
-        """All that is wrong with a new object, or with one that was `old` before."""
+        """Return the validation errors of `new`. `old` is None for a create."""
         causes = metadata.validate(new, old, custom=resource.custom, label=self.label_name)
         return [*causes, *self.check(new, old)]
 
     def check(self, new: Object, old: Object | None) -> Iterator[Cause]:
-        """What is wrong besides the metadata."""
+        """Yield the kind-specific validation errors."""
         del new, old
         yield from ()
 
     def load(self, resource: Resource, stored: Object) -> Object:  # noqa: ARG002
-        """Return a stored object as this version shows it."""
+        """Convert a stored object to the API version of `resource`."""
         return stored
 
 
 class CustomStrategy(Strategy):
-    """The kinds of CRDs: what the schema says."""
+    """The behaviour of custom resources, which their CRD's schema defines."""
 
     def load(self, resource: Resource, stored: Object) -> Object:
-        """Return a stored object by the present schema, which may be newer or older than it.
+        """Adapt a stored object to the current schema, which may have changed since the write.
 
-        Defaults are filled in. Fields of the status that the schema no longer has are left out.
+        Fill in defaults, and omit status fields that the schema no longer has.
         """
         status, node = stored.get("status"), resource.schema.properties.get("status")
         if status and node and not status.keys() <= node.properties.keys():
@@ -71,17 +73,17 @@ class CustomStrategy(Strategy):
         return shown
 
     def validate(self, resource: Resource, new: Object, old: Object | None) -> list[Cause]:
-        """See Strategy."""
+        """Return the errors in the metadata and the violations of the CRD's schema."""
         return validation.validate(resource.schema, new, old, super().validate(resource, new, old))
 
 
 class CrdStrategy(Strategy):
-    """CRDs: names filled in, accepted at once, refused when something does not compile."""
+    """The behaviour of CRDs, which become Established as soon as they are created."""
 
     deletion_finalizers = (CLEANUP,)
 
     def prepare(self, new: Object, old: Object | None) -> Object:
-        """See Strategy."""
+        """Fill in default names, and mark a new CRD as Established."""
         spec = new.get("spec", {})
         names = spec.get("names", {})
         kind = names.get("kind", "")
@@ -98,7 +100,7 @@ class CrdStrategy(Strategy):
         return {**new, "status": status}
 
     def check(self, new: Object, old: Object | None) -> Iterator[Cause]:
-        """See Strategy."""
+        """Yield an error if the CRD's name is wrong or its schema does not compile."""
         del old
         spec = new["spec"]
         if meta(new).get("name") != f"{spec['names'].get('plural')}.{spec.get('group')}":
@@ -112,12 +114,12 @@ class CrdStrategy(Strategy):
 
 
 class SecretStrategy(Strategy):
-    """Secrets: stringData, base64, immutability."""
+    """The behaviour of Secrets: `stringData`, base64 checks and immutability."""
 
     allows_blind_update = True
 
     def decode(self, obj: Object) -> Object:
-        """See Strategy."""
+        """Check that `data` is base64, and merge `stringData` into it."""
         data = {key: value or "" for key, value in (obj.get("data") or {}).items()}
         try:
             for value in data.values():
@@ -130,7 +132,7 @@ class SecretStrategy(Strategy):
         return {**decoded, "data": data} if data else decoded
 
     def check(self, new: Object, old: Object | None) -> Iterator[Cause]:
-        """See Strategy."""
+        """Yield errors for invalid data keys and for changes to immutable fields."""
         for key in new.get("data", {}):
             if not DATA_KEY.fullmatch(key):
                 yield invalid_value(f"data[{key}]", key, "a valid config key must be a file's name")
@@ -145,13 +147,13 @@ class SecretStrategy(Strategy):
 
 
 class NamespaceStrategy(Strategy):
-    """Namespaces: their own label, the finalizer of the server, the phase."""
+    """The behaviour of Namespaces, whose name label, finalizer and phase the server sets."""
 
     allows_blind_update = True
     label_name = True
 
     def prepare(self, new: Object, old: Object | None) -> Object:
-        """See Strategy."""
+        """Set the name label, and give a new Namespace its finalizer and the Active phase."""
         name = new["metadata"].get("name", "")
         labels = {**new["metadata"].get("labels", {}), "kubernetes.io/metadata.name": name}
         spec = {"finalizers": ["kubernetes"]} if old is None else old["spec"]
@@ -160,17 +162,17 @@ class NamespaceStrategy(Strategy):
 
 
 class LeaseStrategy(Strategy):
-    """Leases: the lock of leader election."""
+    """The behaviour of Leases, which leader election uses as its lock."""
 
     creates_on_update = True
 
     def decode(self, obj: Object) -> Object:
-        """See Strategy."""
+        """Check that the Lease's timestamps have microsecond precision."""
         check_micro_times(obj["spec"].get("acquireTime"), obj["spec"].get("renewTime"))
         return obj
 
     def check(self, new: Object, old: Object | None) -> Iterator[Cause]:
-        """See Strategy."""
+        """Yield an error if the lease duration is not positive."""
         del old
         seconds = new["spec"].get("leaseDurationSeconds", 1)
         if seconds < 1:
@@ -178,45 +180,46 @@ class LeaseStrategy(Strategy):
 
 
 def check_micro_times(*values: Value) -> None:
-    """Raises DecodeError for what is no time with six decimals, as the parser of Go does."""
+    """Raise DecodeError unless each value is None or a timestamp with six decimal places."""
     for value in values:
         if value is not None and not MICRO_TIME.fullmatch(str(value)):
             layout = "2006-01-02T15:04:05.000000Z07:00"
             raise DecodeError(f'parsing time {quote(value)} as "{layout}": cannot parse it')
 
 
-# events.k8s.io/v1, as events are stored → core/v1
+# Events are stored as events.k8s.io/v1. This maps their field names to those of core/v1.
 CORE_NAMES = {
     "regarding": "involvedObject",
     "note": "message",
     "reportingController": "reportingComponent",
 }
-# What a new event must have, and how long it can be.
+# A new Event must have these fields. The values are their maximum lengths.
 LIMITS = {"reportingController": 128, "reportingInstance": 128, "action": 128, "reason": 128}
 MAX_NOTE = 1024
 
 
 class EventStrategy(Strategy):
-    """Events, one object under two groups."""
+    """The behaviour of Events, which are served under both core/v1 and events.k8s.io/v1."""
 
     allows_blind_update = True
 
     def decode(self, obj: Object) -> Object:
-        """See Strategy."""
+        """Check that the Event's timestamps have microsecond precision."""
         check_micro_times(obj.get("eventTime"), obj.get("series", {}).get("lastObservedTime"))
         return obj
 
     def load(self, resource: Resource, stored: Object) -> Object:
-        """See Strategy."""
+        """Return the stored Event, with its fields renamed if core/v1 was requested."""
         if resource.group:
             return stored
         renamed = {CORE_NAMES.get(key, key): value for key, value in stored.items()}
         return {**renamed, "apiVersion": "v1"}
 
     def check(self, new: Object, old: Object | None) -> Iterator[Cause]:
-        """See Strategy."""
+        """Yield errors for an invalid Event, or for an update of its immutable fields."""
         regarded = new.get("regarding", {}).get("namespace")
-        if not regarded and meta(new)["namespace"] != "default":  # what has no namespace
+        # An Event about a cluster-scoped object must be in the `default` namespace.
+        if not regarded and meta(new)["namespace"] != "default":
             yield invalid_value("involvedObject.namespace", "", "does not match event.namespace")
         if old is None:
             yield from _new_event(new)
@@ -254,5 +257,5 @@ CUSTOM, PLAIN = CustomStrategy(), Strategy()
 
 
 def strategy_of(resource: Resource) -> Strategy:
-    """What stands behind a resource."""
+    """Return the Strategy for a resource."""
     return CUSTOM if resource.custom else STRATEGIES.get(resource.qualified, PLAIN)

@@ -1,4 +1,4 @@
-"""The informers' Transport on a server in the same process: no socket, no waiting."""
+"""An `informers` Transport that calls an ApiServer in the same process, without a socket."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sandbox.apiserver.messages import Request, Response, Stream, response_heade
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One call that went to the server, or that a hook kept from it."""
+    """One attempted request, including a request that the `before` hook intercepted."""
 
     method: str
     path: str
@@ -28,7 +28,7 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Answered:
-    """A call and the status of its answer; 0 if a hook raised instead."""
+    """A logged request and its HTTP status. The status is 0 if an exception was raised."""
 
     call: Call
     status: int
@@ -48,11 +48,11 @@ def _nothing_after(call: Call, status: int) -> None:
 
 
 class InProcessTransport:
-    """See informers.transport.Transport. Any thread, as far as the hooks allow.
+    """A Transport that calls an ApiServer directly. Thread-safe if its hooks are.
 
-    `before` is asked first: what it returns is the answer and the server is not called; what it
-    raises is the failure. `after` runs when the server has done its work and may still raise, as
-    when an answer is lost. Both stay replaceable. `calls` logs everything that was tried.
+    The `before` hook runs first. If it returns a response or raises, the server is not called. The
+    `after` hook runs once there is a response, and may raise to simulate a lost response. Both
+    hooks can be replaced at any time. `calls` logs every attempted request.
     """
 
     def __init__(
@@ -63,7 +63,7 @@ class InProcessTransport:
         user: str = "",
         user_agent: str = "lldap-operator",
     ) -> None:
-        """`token` says who calls; `user` is the name under which the log has it."""
+        """Create a transport that authenticates with `token` and labels its log with `user`."""
         self.calls: list[Answered] = []
         self.before: Before = _nothing_before
         self.after: After = _nothing_after
@@ -84,7 +84,7 @@ class InProcessTransport:
         timeout: float,
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
-        """Answer at once, whatever `timeout` says."""
+        """Send a request and return its response immediately, without enforcing `timeout`."""
         if before_send is not None:
             before_send(timeout)
         call = self._call(method, path, query, headers, body or b"")
@@ -131,7 +131,7 @@ class InProcessTransport:
 
 
 class _Whole:
-    """A body that is there at once."""
+    """A Stream that returns a complete body in its first read."""
 
     def __init__(self, body: bytes) -> None:
         self._body = body
@@ -145,7 +145,7 @@ class _Whole:
 
 
 class InProcessStream:
-    """See informers.transport.RawStream. `close`: any thread; the rest: one thread."""
+    """An in-process RawStream. Any thread may close it, but only one thread may read it."""
 
     def __init__(self, status: int, headers: Mapping[str, str], source: Stream) -> None:
         self.status = status
@@ -154,12 +154,15 @@ class InProcessStream:
         self._closed = False
 
     def read(self) -> bytes | None:
-        """Raises StreamClosed after `close`."""
+        """Return the available bytes, or None if there are none yet.
+
+        Return b"" at the end of the stream. Raise StreamClosed after `close`.
+        """
         if self._closed:
             raise StreamClosed("the watch was closed")
         return self._source.read()
 
     def close(self) -> None:
-        """End it on the server's side too."""
+        """Close the stream and the server's watch behind it."""
         self._closed = True
         self._source.close()

@@ -1,4 +1,4 @@
-"""Holds objects against their schema: what is wrong, in the server's words."""
+"""Validates objects against their schema, with kube-apiserver's error messages."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ from sandbox.apiserver.errors import (
 from sandbox.apiserver.objects import Value
 from sandbox.apiserver.schema import Node, join
 
-MISSING: Value = object()  # no former value to compare with
+# This sentinel means that there is no old value to compare with.
+MISSING: Value = object()
 BLOCKING = {
     "FieldValueNotSupported",
     "FieldValueRequired",
@@ -40,7 +41,7 @@ DATE_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)
 
 
 def type_name(value: Value) -> str:
-    """The JSON type of a value, as the server calls it."""
+    """Return the name that error messages use for the value's JSON type."""
     if value is None:
         return "null"
     if isinstance(value, float):
@@ -52,11 +53,11 @@ def type_name(value: Value) -> str:
 
 
 class Validator:
-    """Collects what is wrong with one value.
+    """Collects the schema violations of one value in `causes`.
 
-    `prefix` stands before every field but not in the texts: the server validates `status` by
-    itself and its texts then begin below it. What did not change is not held against a schema
-    that was tightened since (ratcheting).
+    `prefix` is prepended to each cause's field, but not to the path in its message. This matches
+    kube-apiserver, which validates `status` separately. Unchanged values are exempt from most
+    checks, so a tightened schema does not block updates (validation ratcheting).
     """
 
     def __init__(self, prefix: str, causes: Sequence[Cause]) -> None:
@@ -64,7 +65,10 @@ class Validator:
         self._prefix = prefix
 
     def run(self, root: Node, node: Node, value: Value, old: Value, path: str) -> None:
-        """Hold `value` against `node`, a place in `root`: structure, lists, then rules."""
+        """Validate `value` against `node`, a part of the schema `root`.
+
+        Check the structure first, then duplicates in lists, then the CEL rules.
+        """
         self.check(node, value, old, path)
         for key in value.keys() - {"metadata"} if isinstance(value, dict) else ():
             if (below := node.child(key)) is not None:
@@ -76,7 +80,7 @@ class Validator:
         return join(self._prefix, path) if path else self._prefix
 
     def check(self, node: Node, value: Value, old: Value, path: str) -> None:
-        """Structure: types, required fields, enums, patterns, limits."""
+        """Check types, required fields, enums, patterns and limits."""
         if old is not MISSING and value == old:
             return
         if value is None and node.nullable:
@@ -168,7 +172,7 @@ class Validator:
             self.causes.append(invalid_value(self._field(path), value, message))
 
     def check_lists(self, node: Node, value: Value, path: str) -> None:
-        """No key of a list-map and no item of a set comes twice."""
+        """Check for duplicate keys in list-maps and duplicate items in sets."""
         if isinstance(value, dict):
             for key, each in value.items():
                 below = node.child(key)
@@ -188,7 +192,7 @@ class Validator:
             seen.add(shown)
 
     def check_rules(self, node: Node, value: Value, old: Value, path: str) -> None:
-        """CEL, after the structure: errors that block say that the rules were not run."""
+        """Run the CEL rules, or report that an earlier blocking error prevents them."""
         if any(cause.reason in BLOCKING for cause in self.causes):
             self.causes.append(Cause("FieldValueInvalid", BLOCKED_RULES, "<nil>"))
             return
@@ -210,7 +214,11 @@ class Validator:
                 self._run_rules(node.items, each, was, f"{path}[{i}]")
 
     def _run_rules_here(self, node: Node, value: Value, old: Value, path: str) -> None:
-        """What did not change is not held against a rule; transitions need a former value."""
+        """Run this node's CEL rules.
+
+        A transition rule (which uses `oldSelf`) runs only if there is an old value. Other rules run
+        only if the value is new or changed.
+        """
         changed = old is MISSING or old != value
         variables = {"self": value} if old is MISSING else {"self": value, "oldSelf": old}
         scope = cel.Scope(variables)
@@ -240,7 +248,7 @@ def _rule_cause(reason: str, field: str, value: Value, message: str) -> Cause:
 
 
 def _identities(node: Node, value: list[Value]) -> Iterator[str]:
-    """What tells the items of a set or list-map apart, as a message shows it."""
+    """Yield the identity of each item of a set or list-map, formatted for error messages."""
     if node.list_type == "set":
         yield from (quote(each) for each in value)
     elif node.list_type == "map":
@@ -250,14 +258,14 @@ def _identities(node: Node, value: list[Value]) -> Iterator[str]:
 
 
 def correlate(node: Node, old: Value) -> dict[Value, Value]:
-    """The former items of a list-map by key; other lists have no former items."""
+    """Return the old items of a list-map by key, or an empty dict for other list types."""
     if node.list_type != "map" or not isinstance(old, list):
         return {}
     return {node.key_of(each): each for each in old}
 
 
 def is_date_time(text: str) -> bool:
-    """RFC 3339: a T, a zone, fractions as you like."""
+    """Return whether `text` is an RFC 3339 timestamp with a `T` and a time zone."""
     if DATE_TIME.fullmatch(text) is None:
         return False
     try:
@@ -270,9 +278,9 @@ def is_date_time(text: str) -> bool:
 def validate(
     root: Node, obj: Mapping[str, Value], old: Mapping[str, Value] | None, causes: Sequence[Cause]
 ) -> list[Cause]:
-    """All that is wrong with an object, which was `old` before (None: it is created).
+    """Return `causes` plus the object's schema violations. `old` is None for a create.
 
-    `causes` is what was found already; it too can block the rules.
+    `causes` holds errors found earlier, which can also prevent the CEL rules from running.
     """
     validator = Validator("", causes)
     validator.run(root, root, obj, MISSING if old is None else old, "")
@@ -280,7 +288,7 @@ def validate(
 
 
 def validate_status(root: Node, obj: Mapping[str, Value], old: Mapping[str, Value]) -> list[Cause]:
-    """What is wrong with the status of an object."""
+    """Return the schema violations in the object's status."""
     validator = Validator("status", ())
     if "status" in obj and "status" in root.properties:
         former = old.get("status", MISSING)

@@ -1,4 +1,4 @@
-"""Watches: what happens to the objects of a resource, from a revision on."""
+"""Streams the changes to a resource's objects as watch events."""
 
 from __future__ import annotations
 
@@ -15,14 +15,16 @@ from sandbox.apiserver.reading import Selection, parse_number
 from sandbox.apiserver.store import Change, Store, TooOldError
 
 BOOKMARK_SECONDS = 60.0
-BEFORE_END_SECONDS = 2.0  # the last bookmark comes this long before the watch times out
+# The last bookmark is sent this many seconds before the watch times out.
+BEFORE_END_SECONDS = 2.0
 INITIAL_EVENTS_END = "k8s.io/initial-events-end"
 
 
 class Watch:
-    """One watch. One thread reads; any may close.
+    """The event stream of one watch request. One thread may read it, and any may close it.
 
-    `is_current` says whether the resource is still served as it was: else the watch ends.
+    The watch ends when `is_current` returns False, which means that the resource's CRD was changed
+    or removed.
     """
 
     def __init__(
@@ -35,7 +37,7 @@ class Watch:
         clock: Clock,
         is_current: Callable[[], bool],
     ) -> None:
-        """Raises StatusError for a number that is none, or options that do not fit together."""
+        """Start the watch. Raise StatusError for a malformed number or incompatible options."""
         self._store = store
         self._selection = selection
         self._view = view
@@ -58,7 +60,10 @@ class Watch:
         self._told = self._revision
 
     def _stream_list(self) -> None:
-        """From 1.35 on, kubectl asks for this instead of a list, and waits for the bookmark."""
+        """Queue an ADDED event for each existing object, then a bookmark if those are allowed.
+
+        kubectl 1.35 and later requests this instead of a list, and waits for the bookmark.
+        """
         if self._revision > self._store.revision:
             self._fail(errors.version_too_large(self._revision, self._store.revision))
             return
@@ -76,7 +81,7 @@ class Watch:
         self._ended = True
 
     def read(self) -> bytes | None:
-        """See Stream."""
+        """Return pending events as JSON lines, None if there are none yet, or b"" at the end."""
         self._ended = self._ended or not self._is_current()
         if not self._ended:
             self._collect()
@@ -85,7 +90,7 @@ class Watch:
         return told or (b"" if self._ended else None)
 
     def close(self) -> None:
-        """See Stream."""
+        """End the watch."""
         self._ended = True
 
     def _collect(self) -> None:
@@ -107,16 +112,16 @@ class Watch:
         ]
 
     def _events(self, change: Change) -> Iterator[tuple[str, Object]]:
-        """What a change is for who watches a selection: leaving it is a deletion."""
+        """Yield the watch event for a change. An object that stops matching is sent as DELETED."""
         was = change.old is not None and self._selection.contains(change.old)
         if change.new is not None and self._selection.contains(change.new):
             yield ("MODIFIED" if was else "ADDED"), change.new
         elif was and change.old is not None:
-            # The last state before, with the deletion's own resourceVersion.
+            # Send the object's previous state, with the resourceVersion of this change.
             yield "DELETED", with_metadata(change.old, resourceVersion=str(change.revision))
 
     def _tick(self) -> None:
-        """Bookmarks and the end of the time."""
+        """Queue a bookmark if it is due, and end the watch if it has timed out."""
         now = self._clock.monotonic()
         if now >= self._next_bookmark:
             if self._bookmarks and self._revision > self._told:

@@ -48,14 +48,14 @@ Patcher = Callable[[Object], Value]
 
 
 class Writes:
-    """Any thread."""
+    """Handles create, update, patch and apply requests. Thread-safe."""
 
     def __init__(self, registry: Registry, authorizer: Authorizer) -> None:
         self._registry = registry
         self._authorizer = authorizer
 
     def carry_out(self, call: Call, request: Request, verb: str) -> tuple[int, Object]:
-        """Return the HTTP status and the object. Raises StatusError."""
+        """Perform the write, and return the HTTP status and the object, or raise StatusError."""
         content_type = media_type(request.headers.get("content-type", ""))
         if verb == "patch":
             return self._patch(call, request.body, content_type)
@@ -134,7 +134,10 @@ class Writes:
             raise undecodable(call.resource, error) from None
 
     def _check_creation(self, call: Call, applied: Object) -> None:
-        """Whether an apply may create: it needs the right to, and cannot mean another object."""
+        """Raise StatusError unless this server-side apply may create the missing object.
+
+        The user needs the `create` permission, and the applied object must not specify a UID.
+        """
         wanted = Attributes(
             verb="create",
             group=call.resource.group,
@@ -153,7 +156,7 @@ class Writes:
 
 
 def _tell(call: Call, unknown: list[str]) -> None:
-    """Refuse unknown fields, warn of them, or say nothing, as was asked."""
+    """Reject, warn about or ignore unknown fields, as the request's `fieldValidation` says."""
     problems = [f"unknown field {quote(path)}" for path in unknown]
     if problems and call.options.validation == "Strict":
         raise DecodeError(f"strict decoding error: {', '.join(problems)}")
@@ -190,9 +193,10 @@ def _checked_apply(resource: Resource, applied: Object) -> Object:
 
 
 def _typed(resource: Resource, applied: Object) -> Object:
-    """Return the object with values of the schema's types.
+    """Check an applied object against the schema's types, and return it normalized.
 
-    Raises StatusError 500 without a reason: it does not count as the client's fault.
+    A mismatch raises StatusError 500 without a reason, because kube-apiserver does not report it as
+    a client error.
     """
     problems = list(_problems(resource.schema, applied, ""))
     if not problems:
@@ -205,7 +209,7 @@ def _typed(resource: Resource, applied: Object) -> Object:
 
 
 def _problems(node: Node, value: Value, path: str) -> Iterator[str]:
-    """What the typed object cannot hold."""
+    """Yield a message for each unknown field, wrong type and missing or duplicate list key."""
     if isinstance(value, dict) and node.type == "object" and not node.open:
         for key, each in value.items():
             below = node.child(key)
@@ -224,7 +228,7 @@ def _problems(node: Node, value: Value, path: str) -> Iterator[str]:
 
 
 def _fits(kind: str, value: Value) -> bool:
-    """Whether a value can be of a type; here any number can be any other."""
+    """Return whether `value` has the schema type `kind`. Any number counts as an integer."""
     if isinstance(value, bool) or kind == "boolean":
         return isinstance(value, bool) and kind == "boolean"
     return isinstance(value, TYPES["number" if kind == "integer" else kind])
