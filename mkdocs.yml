@@ -43,6 +43,7 @@ not_in_nav: |
 nav:
   - Home: index.md
   - Concepts: concepts.md
+  - What the reconcilers do: reconcilers.md
   - Start with your lldap: start.md
   - Quick start without an lldap: quickstart.md
   - Everyday tasks:

@@ -13,6 +13,7 @@ from mkdocs.structure.pages import Page
 
 RUNBOOKS = "run/runbooks"
 ALERT_LINK = re.compile(r"\]\((LldapOperator\w+)\.md\)")
+SOURCE_LINK = re.compile(r"\[(`[\w.]+`)\]\(\.\./([\w/]+\.py)\)")
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
@@ -24,6 +25,9 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, **_: Files) -> str:
     """Put all runbooks below their table, and send the page of each to its anchor there."""
+    if page.file.src_uri == "reconcilers.md":
+        # The site has no source files, so it shows the path in place of each link to one.
+        return SOURCE_LINK.sub(r"\1 in `\2`", markdown)
     folder, _slash, name = page.file.src_uri.rpartition("/")
     if folder != RUNBOOKS:
         return markdown

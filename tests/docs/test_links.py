@@ -85,7 +85,8 @@ def leads_somewhere(page, link):
     if not target.exists():
         return False
     if page.is_relative_to(DOCS) and not target.is_relative_to(DOCS):
-        return False  # it is not on the site
+        # The file is not on the site. docs/hooks.py replaces this one page's links to the code.
+        return page.name == "reconcilers.md" and target.suffix == ".py"
     return not anchor or (target.suffix == ".md" and anchor in anchors(target))
 
 
