@@ -64,9 +64,10 @@ def _unreachable(error: BaseException) -> str:
 def _login_refused(error: BaseException) -> str:
     assert isinstance(error, LoginRefused)
     return (
-        f"lldap refuses the operator's login as {error.username or 'its account'} "
-        "(LLDAP_ADMIN_USERNAME). In lldap's web UI, create that account if it is missing, add it "
-        f"to lldap_admin, and give it the password in the operator's Secret. {_WAY_BACK_IN}"
+        f"lldap refuses the operator's login as {error.username or 'its account'}. First check "
+        "that LLDAP_ADMIN_USERNAME names the account that you made for the operator. If it does, "
+        "check in lldap's web UI that the account exists and is in lldap_admin, and that its "
+        f"password is the one in the operator's Secret. {_WAY_BACK_IN}"
     )
 
 

@@ -38,9 +38,13 @@ OUTAGE = f"LldapUnavailable|Forbidden: (?!.*{SECRET_REFUSED})"
 
 # When lldap cannot be read, the first row that fits the error gives the subject and the remedy.
 _AGREE = "make the Secret and lldap agree; no restart is needed"
+_CORRECT_LOGIN = (
+    "if the username is wrong, correct LLDAP_ADMIN_USERNAME, which needs a restart. If the "
+    "password is wrong, make the Secret and lldap agree, which needs no restart"
+)
 _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
     CredentialsError: ("login", _AGREE),
-    LoginRefused: ("login", _AGREE),
+    LoginRefused: ("login", _CORRECT_LOGIN),
     Forbidden: ("rights", f"put the account into {LLDAP_ADMIN}"),
     AnswerTooLarge: ("lldap", "remove large values, such as pictures, from accounts in lldap"),
     BadAnswer: (
@@ -76,7 +80,7 @@ def check_lldap(
         directory = whole_directory(client, name)
     except (LldapError, CredentialsError) as error:
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
-        if fix is _AGREE and operator and operator.secrets:
+        if subject == "login" and operator and operator.secrets:
             names = " or ".join(f"{operator.namespace}/{each}" for each in operator.secrets)
             fix = fix.replace("the Secret", f"the Secret {names}")
         findings.wrong(subject, _describe(error), fix, explains=OUTAGE)

@@ -44,7 +44,8 @@ def test_a_deleted_account_is_named_and_works_within_two_minutes_of_its_return(i
     bed.run(1000, step=20)
     bed.user("alice")
     bed.run(3)
-    for words in ("login as kubernetes", "if it is missing", "docs/run/locked-out.md"):
+    first = "login as kubernetes. First check that LLDAP_ADMIN_USERNAME"
+    for words in (first, "that the account exists", "docs/run/locked-out.md"):
         assert words in bed.message("LldapUser", "alice")
     Directory(bed).make_user("kubernetes", "lldap_admin")
     bed.run(125, step=5)

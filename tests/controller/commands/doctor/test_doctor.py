@@ -90,6 +90,8 @@ def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(w
     assert "WRONG   LLDAP_URL: " in wrong(LLDAP_URL="http://127.0.0.1:1")
     assert "WRONG   LLDAP_URL: " in wrong(LLDAP_URL=f"{ward.environ['LLDAP_URL']}/elsewhere")
     assert "WRONG   login: lldap refuses" in wrong(LLDAP_ADMIN_PASSWORD="not-this")
+    advice = "-> if the username is wrong, correct LLDAP_ADMIN_USERNAME, which needs a restart"
+    assert advice in wrong(LLDAP_ADMIN_USERNAME="nobody")
     with ward.lldap.lldap.database() as store:
         store.remove_member("admin", 1)
     assert "WRONG   rights: " in wrong()
