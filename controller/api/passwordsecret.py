@@ -7,6 +7,11 @@ from typing import Any, Final
 from controller.api.names import PasswordPolicy
 
 # Commands tell this cause of the reason Forbidden from the others by these words.
+APPLY_SECRETS_PERMISSION: Final = (
+    "run `kubectl apply --server-side -f deploy/generated-passwords.yaml`"
+)
+"""The advice that lets an operator from a raw manifest write the Secrets of generated passwords."""
+
 SECRET_REFUSED: Final = "the operator may not write Secret"  # noqa: S105 - a message
 DEFAULT_KEY: Final = "password"
 MAX_NAME_LENGTH: Final = 253

@@ -10,14 +10,17 @@ from contextlib import contextmanager
 
 from controller.commands.servers import Servers
 from sandbox.lldap.http import LldapServer
+from tests.advice.steps import allow_secrets
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.commandline import settings_of
 from tests.support.docnodes import DEPLOYMENT, HOME, POD, PODS
 from tests.support.docshell import POD_SETTINGS
+from tests.support.envtest import wait_until
 from tests.support.kubectl import MERGE
 from tests.support.kustomize import DEPLOY
 
 LOG = "the last words of the Pod"
+CLUSTER_ROLE = f"/apis/rbac.authorization.k8s.io/v1/clusterroles/{HOME}"
 
 
 def install(plane):
@@ -70,6 +73,34 @@ def paste_setting(admin):
     name, value = re.search(r'`(LLDAP_CLUSTER_ID): "(.*?)"`', admin.said).groups()
     path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
     assert admin.api.call("PATCH", path, {"data": {name: value}}, content_type=MERGE).ok
+
+
+def may_create_secrets(admin):
+    """Return whether the real API server lets the operator's service account create Secrets."""
+    spec = {
+        "user": f"system:serviceaccount:{HOME}:{HOME}",
+        "resourceAttributes": {"verb": "create", "resource": "secrets", "namespace": "people"},
+    }
+    path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
+    return admin.api.call("POST", path, {"spec": spec}).body["status"]["allowed"]
+
+
+def remove_secrets_permission(admin):
+    """Remove the rule for writing Secrets from the ClusterRole. install.yaml has no such rule."""
+    role = admin.api.call("GET", CLUSTER_ROLE).body
+    role["rules"] = [
+        rule
+        for rule in role["rules"]
+        if rule["resources"] != ["secrets"] or "create" not in rule["verbs"]
+    ]
+    assert admin.api.call("PUT", CLUSTER_ROLE, role).ok
+    wait_until(lambda: not may_create_secrets(admin), "the permission is gone")
+
+
+def copy_secrets_permission(admin):
+    """Let the bed's operator write Secrets once the real API server allows that."""
+    wait_until(lambda: may_create_secrets(admin), "the permission is granted")
+    allow_secrets(admin)
 
 
 def is_restarted(admin, _):

@@ -421,6 +421,9 @@ REPAIRS_OF_THE_DEPLOYMENT = [
     Row("cluster/installers _place rollout", [*IN_BIN, deployment.replicas(1, 1)],
         output("purge --user bob --dry-run"), "is another cluster", deployment.is_restarted,
         first=[deployment.paste_setting]),
+    Row("api/passwordsecret module apply",
+        [deployment.remove_secrets_permission, forbid_secrets, FAY], status("fay"),
+        "needs permission", is_ready("fay"), ["fay"], then=[deployment.copy_secrets_permission]),
 ]
 
 READS_OF_THE_DEPLOYMENT = [

@@ -1,11 +1,14 @@
 """deploy/install.yaml. test_life.py installs it on a real API server, and runs the operator."""
 
 import json
+import re
 import shutil
 
 import pytest
+import yaml
 
 from controller.commands.generate.rawmanifest import FOLDERS, raw_manifest
+from controller.version import VERSION
 from tests.support.cluster import documents
 from tests.support.kustomize import DEPLOY, build, identity, one
 
@@ -24,3 +27,27 @@ def test_a_kustomization_with_more_than_the_generator_knows_is_refused(tmp_path)
         file.write("namePrefix: x\n")
     with pytest.raises(ValueError, match="deploy/operator uses namePrefix"):
         raw_manifest(tmp_path, {})
+
+
+def test_install_yaml_marks_the_url_the_username_and_the_image_for_editing():
+    marked = re.findall(r"# EDIT.*\n *(.*)", (DEPLOY / "install.yaml").read_text())
+    assert marked == [
+        "LLDAP_URL: http://lldap.lldap.svc:17170",
+        "LLDAP_ADMIN_USERNAME: admin",
+        f"image: lldap-operator:{VERSION}",
+    ]
+
+
+def test_generated_passwords_yaml_adds_only_the_components_rule_and_policy():
+    installed = documents(DEPLOY / "install.yaml")
+    added = documents(DEPLOY / "generated-passwords.yaml")
+    assert not {*map(identity, installed)} & {*map(identity, added)}
+    component = DEPLOY / "components/generated-passwords"
+    *policy, role, binding = added
+    assert policy == documents(component / "policy.yaml")
+    assert role["rules"] == [yaml.safe_load((component / "right.yaml").read_text())[0]["value"]]
+    assert binding["roleRef"]["name"] == role["metadata"]["name"]
+    assert binding["subjects"] == one(installed, "ClusterRoleBinding", "lldap-operator")["subjects"]
+    # The uninstall page deletes by this label.
+    labels = {each["metadata"]["labels"]["app.kubernetes.io/part-of"] for each in added}
+    assert labels == {"lldap-operator"}

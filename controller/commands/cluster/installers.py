@@ -3,6 +3,7 @@
 import re
 from typing import Final
 
+from controller.api.passwordsecret import APPLY_SECRETS_PERMISSION
 from controller.commands.cluster.connections import Installer, OperatorDeployment
 from controller.configuration.config import VARIABLES
 from informers import Object
@@ -65,22 +66,30 @@ def locate_settings(operator: OperatorDeployment | None, message: str) -> str:
 
 
 def how_to_allow_secrets(operator: OperatorDeployment | None) -> str:
-    """Say how the operator gets the permission to write Secrets."""
-    component = "deploy/components/generated-passwords"
-    return _choose(operator, "`generatedPasswords.enabled` to true", f"the component {component}")
+    """Say how to add the permission to write Secrets, and nothing else, to the installation."""
+    return _choose(
+        operator,
+        helm="set `generatedPasswords.enabled` to true in values.yaml",
+        kustomize="use the component deploy/components/generated-passwords in kustomization.yaml",
+        manifest=APPLY_SECRETS_PERMISSION,
+    )
 
 
 def how_to_get_guards(operator: OperatorDeployment | None) -> str:
     """Say how to get the setup for one admin."""
-    return _choose(operator, "`setup: one-admin`", "the base deploy/setups/one-admin")
+    return _choose(
+        operator,
+        helm="set `setup: one-admin` in values.yaml",
+        kustomize="use the base deploy/setups/one-admin in kustomization.yaml",
+        manifest=f"use {_RAW_SETUP} as the operator's manifest, with your cluster id",
+    )
 
 
-def _choose(operator: OperatorDeployment | None, value: str, folder: str) -> str:
-    ways = {
-        Installer.HELM: f"set {value} in values.yaml",
-        Installer.KUSTOMIZE: f"use {folder} in kustomization.yaml",
-        Installer.MANIFEST: f"use {_RAW_SETUP} as the operator's manifest, with your cluster id",
-    }
+def _choose(
+    operator: OperatorDeployment | None, *, helm: str, kustomize: str, manifest: str
+) -> str:
+    """Return the advice for the operator's installer, or all three if no operator was found."""
+    ways = {Installer.HELM: helm, Installer.KUSTOMIZE: kustomize, Installer.MANIFEST: manifest}
     return f"{ways[operator.installer] if operator else ', or '.join(ways.values())}: see {_PAGE}"
 
 

@@ -12,7 +12,11 @@ from controller.api.names import (
     SECRET_NAME_ANNOTATION,
     TEMPLATE_KEYS_ANNOTATION,
 )
-from controller.api.passwordsecret import SECRET_REFUSED, password_secret_ref
+from controller.api.passwordsecret import (
+    APPLY_SECRETS_PERMISSION,
+    SECRET_REFUSED,
+    password_secret_ref,
+)
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Object, ReasonedError, Resource, fail
@@ -35,8 +39,8 @@ TYPE = "servicebinding.io/ldap"
 COMPONENT = "deploy/components/generated-passwords"
 
 _ADD_RIGHT = (
-    f"add the Kustomize component {COMPONENT}, set generatedPasswords.enabled in Helm, or use the "
-    "raw manifest install-one-admin.yaml"
+    f"{APPLY_SECRETS_PERMISSION} (raw manifest), add the component {COMPONENT} (Kustomize), or "
+    "set generatedPasswords.enabled (Helm)"
 )
 _RELEASED = {ACCOUNT_ANNOTATION: None, SECRET_NAME_ANNOTATION: None}
 _VOID = {**_RELEASED, PASSWORD_REVOKED_ANNOTATION: "true"}
@@ -409,7 +413,7 @@ def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedErr
     return fail(
         Reason.FORBIDDEN,
         f"{SECRET_REFUSED} {where}: passwordPolicy {policy_of(user)} needs permission "
-        f"to write Secrets, so {_ADD_RIGHT}. If it has that permission, an admission policy or a "
-        f"quota refuses the Secret; to see which, run `kubectl -n {user.namespace} create secret "
-        "generic probe --dry-run=server`",
+        f"to write Secrets. To add it, {_ADD_RIGHT}. If the operator has it, look for an admission "
+        f"policy or quota with `kubectl -n {user.namespace} create secret generic probe "
+        "--dry-run=server`",
     )

@@ -5,7 +5,12 @@ import re
 import pytest
 import yaml
 
-from controller.commands.cluster.installers import CHART_VALUES, how_to_set, locate_settings
+from controller.commands.cluster.installers import (
+    CHART_VALUES,
+    how_to_allow_secrets,
+    how_to_set,
+    locate_settings,
+)
 from controller.commands.plugin.discovery import find_operator
 from tests.controller.commands.plugin.installs import Cluster
 from tests.support.helm import render
@@ -46,3 +51,10 @@ def test_kustomize_is_told_from_a_raw_manifest(path):
     found = operator_in(yaml.safe_load_all((DEPLOY / path).read_text()) if is_raw else build(path))
     line = '`LLDAP_CLUSTER_ID: "a"` into the' if is_raw else "`- LLDAP_CLUSTER_ID=a` under"
     assert line in how_to_set(found.deployment, LLDAP_CLUSTER_ID="a")
+
+
+def test_advice_for_writing_secrets_keeps_the_setup_of_install_yaml():
+    found = operator_in(yaml.safe_load_all((DEPLOY / "install.yaml").read_text()))
+    advice = how_to_allow_secrets(found.deployment)
+    assert "`kubectl apply --server-side -f deploy/generated-passwords.yaml`" in advice
+    assert "one-admin" not in advice
