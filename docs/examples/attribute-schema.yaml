@@ -1,5 +1,9 @@
-# A custom attribute for users or groups. lldap cannot change an existing attribute, so only
-# deletionPolicy can be changed later.
+# A custom attribute for users. This file needs no other. Run this in the checkout:
+#
+#   kubectl apply --server-side -f docs/examples/attribute-schema.yaml
+#   kubectl -n default wait --for=condition=Ready lldapattributeschema/user-cost-center
+#
+# lldap cannot change an existing attribute, so only deletionPolicy can be changed later.
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapAttributeSchema
 metadata:

@@ -1,9 +1,14 @@
+# A member of one of lldap's built-in groups. This file needs no other. Run this in the checkout:
+#
+#   kubectl apply --server-side -f docs/examples/built-in-group.yaml
+#   kubectl -n default wait --for=condition=GroupsReady lldapuser/helpdesk
+#
 # Permissions in lldap come from its built-in groups: lldap_admin, lldap_password_manager and
 # lldap_strict_readonly. The operator keeps an LldapGroup for each, by default in its own namespace.
 # With the setup for one admin, write people in place of the namespace lldap-operator below.
 #
 # A user can join a built-in group once that LldapGroup allows the user's namespace: see
-# docs/guides/admins.md. Apply this file with `kubectl apply --server-side`.
+# docs/guides/admins.md.
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapGroup
 metadata:
@@ -27,7 +32,5 @@ spec:
   email: helpdesk@example.org
   displayName: Help desk
   groups: [lldap_password_manager]
-  passwordPolicy: GenerateOnce
-  passwordSecretRef:
-    name: helpdesk-password
-    key: password
+  # The operator sets no password, so the account cannot log in until you set one in lldap's web UI.
+  passwordPolicy: Ignore

@@ -1,5 +1,10 @@
-# Three groups in lldap. Users name their groups (user.yaml), or LldapMembership objects add them
-# (membership.yaml).
+# Three groups in lldap. This file needs no other. Run this in the checkout:
+#
+#   kubectl apply --server-side -f docs/examples/group.yaml
+#   kubectl -n default wait --for=condition=Ready lldapgroup/developers lldapgroup/media
+#
+# A user joins a group through an LldapMembership (membership.yaml), or by listing the group in
+# spec.groups (first-password.yaml).
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapGroup
 metadata:

@@ -1,12 +1,21 @@
-# A service account for an application. The operator makes the password, and writes the Secret
-# jellyfin-ldap with all that the application needs to log in. In its Deployment:
+# Needs generated passwords, which are off by default. The first command switches them on for an
+# operator from install.yaml. With Helm or Kustomize, follow docs/run/settings.md instead.
+# Run this in the checkout:
+#
+#   kubectl apply --server-side -f deploy/generated-passwords.yaml
+#   kubectl apply --server-side -f docs/examples/program.yaml
+#   kubectl -n default wait --for=condition=Ready lldapuser/jellyfin
+#
+# A service account for an application. The operator generates the password, and writes it into the
+# Secret jellyfin-ldap. If the operator has the settings LLDAP_LDAP_URL and LLDAP_BASE_DN, the
+# Secret also gets the keys uri, bind-dn and base-dn. Use the Secret in the application's Deployment:
 #
 #   env:
 #     - name: LDAP_PASSWORD
 #       valueFrom:
 #         secretKeyRef:
 #           name: jellyfin-ldap
-#           key: password # or uri, bind-dn, base-dn, username
+#           key: password # or username
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:

@@ -1,37 +1,37 @@
-# An account in lldap.
+# An account in lldap, and the Secret with its password. This file needs no other.
+# Replace the password, because the account can really log in. Then run this in the checkout:
 #
-#   kubectl apply -f user.yaml
-#   kubectl wait --for=condition=Ready lldapuser/alice
+#   kubectl apply --server-side -f docs/examples/user.yaml
+#   kubectl -n default wait --for=condition=Ready lldapuser/alice
 #
-# The operator makes her first password, if generated passwords are switched on
-# (docs/run/settings.md). To read it:
-#
-#   kubectl lldap password alice
+# If lldap has an account alice already, the operator adopts it and replaces its password.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: alice-password
+  namespace: default
+stringData:
+  password: replace-this-password
+---
 apiVersion: lldap-operator.lukidoescode.com/v1alpha1
 kind: LldapUser
 metadata:
   name: alice
   namespace: default
 spec:
-  username: alice # how she logs in; cannot be changed later
-  email: alice@example.org # no other account may have it
+  username: alice # the login name, which cannot be changed later
+  email: alice@example.org # no other account may have this address
   displayName: Alice Example
   firstName: Alice
   lastName: Example
-  # Her names are only first values, and her own edits stay. Manage, the default, undoes them.
-  profilePolicy: InitialOnly
-  # Custom attributes. Each needs an LldapAttributeSchema (attribute-schema.yaml).
-  attributes:
-    - name: cost-center
-      value: ["4711"]
-  # Her groups, by their names in lldap (group.yaml). Each becomes an LldapMembership.
-  groups: [family]
-  # GenerateOnce: the operator writes a first password into the Secret, and alice changes it herself.
-  # The other policies are InitialOnly, Manage, Generate and Ignore: see docs/guides/passwords.md.
-  passwordPolicy: GenerateOnce
+  # With Manage, the operator keeps the password in lldap equal to the one in the Secret. With
+  # InitialOnly, it sets the password once, and alice may then change it in lldap's web UI.
+  # docs/guides/passwords.md describes the other policies.
+  passwordPolicy: Manage
   passwordSecretRef:
     name: alice-password
     key: password
   # When this object is deleted, the account is deleted too (Delete) or stays (Retain). Without this
-  # line it is deleted only if the operator created it.
+  # line, the account is deleted only if the operator created it.
   deletionPolicy: Delete
+  # first-password.yaml shows the fields groups, attributes and profilePolicy.

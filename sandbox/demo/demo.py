@@ -46,6 +46,7 @@ READY_SECONDS = 60.0
 POLL_SECONDS = 0.1
 INTERRUPTED = 130
 PERSON, PERSON_SECRET = "alice", "alice-password"  # of docs/examples/user.yaml
+NEWCOMER, NEWCOMER_SECRET = "bob", "bob-password"  # of docs/examples/first-password.yaml
 GROUPS = ["developers", "family", "media"]
 
 
@@ -148,8 +149,14 @@ class Demo:
     def _prove_login(self) -> None:
         self._person = Person(self._lldap.url, PERSON)
         self._wait_for_access()
-        self._progress.say(f"{PERSON} logs in with the first password that the operator made")
-        self._progress.say(f"  it is in the Secret {PERSON_SECRET}, and in no manifest")
+        self._progress.say(f"{PERSON} logs in with the password from the Secret {PERSON_SECRET}")
+        newcomer = Person(self._lldap.url, NEWCOMER)
+        self._wait(
+            f"{NEWCOMER} logs in",
+            lambda: newcomer.log_in(self._cluster.read_password("default", NEWCOMER_SECRET)),
+        )
+        self._progress.say(f"{NEWCOMER} logs in with the first password that the operator made")
+        self._progress.say(f"  it is in the Secret {NEWCOMER_SECRET}, and in no manifest")
 
     def _show_access(self) -> None:
         arguments = ["access", "--user", PERSON]
@@ -182,7 +189,7 @@ class Demo:
         self._progress.say(f"{PERSON} comes back: the line is removed")
         self._cluster.apply(user)
         self._wait_for_access()
-        self._progress.say("  she logs in again with a new first password, and has the same groups")
+        self._progress.say("  she logs in again, and has the same groups")
 
     def _wait_for_access(self) -> None:
         self._wait(
@@ -250,8 +257,8 @@ Try, in another terminal:
   {exports}
   kubectl get lldap --all-namespaces
   kubectl describe lldapuser {PERSON}
-  kubectl get secret {PERSON_SECRET} -o jsonpath='{{.data.password}}' | base64 -d
-  kubectl annotate lldapuser {PERSON} {RESET_PASSWORD_ANNOTATION}=now
+  kubectl get secret {NEWCOMER_SECRET} -o jsonpath='{{.data.password}}' | base64 -d
+  kubectl annotate lldapuser {NEWCOMER} {RESET_PASSWORD_ANNOTATION}=now
   ({program} access)
   kubectl delete lldapgroup developers && kubectl get lldapmembership
 

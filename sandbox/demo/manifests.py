@@ -27,6 +27,7 @@ TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 _ADMISSION = "/apis/admissionregistration.k8s.io/v1"
 _COLLECTIONS = {
     "Namespace": "/api/v1/namespaces",
+    "Secret": "/api/v1/namespaces/{namespace}/secrets",
     "CustomResourceDefinition": "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
     "ValidatingAdmissionPolicy": f"{_ADMISSION}/validatingadmissionpolicies",
     "ValidatingAdmissionPolicyBinding": f"{_ADMISSION}/validatingadmissionpolicybindings",
@@ -104,7 +105,7 @@ class Cluster:
         return found
 
     def read_password(self, namespace: str, secret: str) -> str:
-        """Return the password in a generated Secret. Raises ApiFailure."""
+        """Return the password in a Secret. Raises ApiFailure."""
         found = self._rest.get(f"/api/v1/namespaces/{namespace}/secrets/{secret}")
         return base64.b64decode(found["data"]["password"]).decode()
 

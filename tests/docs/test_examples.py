@@ -1,13 +1,19 @@
-"""The folders of examples: attributes of every type, and passwords that another tool makes."""
+"""The examples work: each file with the Roles of install.yaml, and the folders beside them."""
+
+import random
 
 import pytest
 import yaml
 
 from controller.api import API_VERSION
 from controller.api.names import OPERATOR_ATTRIBUTES
+from sandbox.apiserver.app import ApiServer
 from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS
+from tests.support.examples import OPERATOR_NAMESPACE, applied_files
+from tests.support.installed import InstalledBed, sandbox_access
+from tests.support.kustomize import DEPLOY
 from tests.support.migration import apply_object
 
 FOLDER = DOCS / "examples"
@@ -30,6 +36,46 @@ def applied(bed, path):
         apply_object(bed, each)
     bed.run(40)
     return ours
+
+
+def bed_with_roles_of(*manifests):
+    """Return a bed whose operator has only the Roles that these manifests bind to it."""
+    objects = [each for path in manifests for each in documents(path)]
+    bound = {(e["roleRef"]["kind"], e["roleRef"]["name"]) for e in objects if "roleRef" in e}
+    roles = [each for each in objects if (each["kind"], each["metadata"]["name"]) in bound]
+
+    class BedWithRoles(InstalledBed):
+        def new_api(self, seed):
+            return ApiServer(self.clock, random.Random(seed), **sandbox_access(roles))
+
+    bed = BedWithRoles(virtual_group_namespace=OPERATOR_NAMESPACE)
+    bed.admin.post("/api/v1/namespaces", {"metadata": {"name": OPERATOR_NAMESPACE}})
+    bed.start(own_namespace=OPERATOR_NAMESPACE)
+    bed.settle()
+    return bed
+
+
+@pytest.mark.parametrize("example", sorted(FOLDER.glob("*.yaml")), ids=lambda path: path.name)
+def test_example_becomes_ready_with_install_yaml_and_the_files_in_its_header(example):
+    files = applied_files(example)
+    assert example in files
+    bed = bed_with_roles_of(DEPLOY / "install.yaml", *(f for f in files if f.parent == DEPLOY))
+    objects = [each for file in files if file.parent == FOLDER for each in documents(file)]
+    for each in objects:
+        apply_object(bed, each)
+    bed.run(10)
+    for each in (each for each in objects if each["apiVersion"] == API_VERSION):
+        key = each["kind"], each["metadata"]["name"], each["metadata"]["namespace"]
+        assert bed.ready(*key)[0] == "True", bed.message(*key)
+
+
+def test_generated_password_is_forbidden_with_install_yaml_alone_and_the_message_is_whole():
+    bed = bed_with_roles_of(DEPLOY / "install.yaml")
+    applied(bed, FOLDER / "program.yaml")
+    assert bed.ready("LldapUser", "jellyfin", "default") == ("False", "Forbidden")
+    message = bed.message("LldapUser", "jellyfin", "default")
+    for advice in ("-f deploy/generated-passwords.yaml`", "(Kustomize)", "(Helm)", "=server`"):
+        assert advice in message
 
 
 def test_there_is_no_other_folder():

@@ -86,13 +86,14 @@ def demo(folder, **environ):
 
 
 def assert_shown(text):
-    assert "alice logs in with the first password that the operator made" in text
+    assert "alice logs in with the password from the Secret alice-password" in text
+    assert "bob logs in with the first password that the operator made" in text
     assert re.search(r"\ndevelopers +LldapMembership default/alice-developers", text)
-    assert re.search(r"\nfamily +spec.groups of default/alice", text)
+    assert re.search(r"\nfamily +LldapMembership default/alice-family", text)
     assert re.search(r"\nmedia +includes family", text)
     assert re.search(r"refuses her password and her open session\n.*\n.*logs in again", text)
     assert re.search(r"\ndefault +alice +alice +alice@example.org +True +Verified", text)
-    assert re.search(r"\ndefault +alice-\w+ +alice +family +True +Verified", text)
+    assert re.search(r"\ndefault +bob-\w+ +bob +family +True +Verified", text)
     assert re.search(r"\ndefault +developers +developers +\d +True +Verified", text)
     assert re.search(r"\ndefault +helpdesk-\w+ +helpdesk +lldap_password_manager +True", text)
     assert re.search(r"\ndefault +user-cost-center +cost-center +Integer +User +True", text)
@@ -126,7 +127,7 @@ def test_keep_leaves_all_running_until_ctrl_c_and_says_what_to_try(tmp_path):
         assert re.search(r"lldapuser\S*/alice +alice +alice@example.org +True +Verified", table)
         assert re.search(r"Normal +UserCreated|Normal +Created", description)
         assert re.search(r"helpdesk +lldap_password_manager +spec.groups", access)
-        person = Person(running.found(r"  lldap +(http\S+)"), "alice")
+        person = Person(running.found(r"  lldap +(http\S+)"), "bob")
         wait_until(lambda: not person.log_in(password), "the reset", SECONDS)
         wait_until(lambda: person.log_in(said_by(commands[2], environ)), "a new password", SECONDS)
         assert "deleted" in memberships
@@ -187,7 +188,7 @@ sys.exit(demo.main())
 def test_a_failure_says_what_is_not_ready_and_the_operators_last_words(tmp_path):
     examples = tmp_path / "examples"
     examples.mkdir()
-    user = (ROOT / "docs/examples/user.yaml").read_text()
+    user = (ROOT / "docs/examples/first-password.yaml").read_text()
     (examples / "user.yaml").write_text(user)  # and no schema of its attribute
     temporary = tmp_path / "tmp"
     temporary.mkdir()
@@ -205,7 +206,7 @@ def test_a_failure_says_what_is_not_ready_and_the_operators_last_words(tmp_path)
     )
     assert done.returncode == 1
     assert "FAILED: not after 20 s: all examples are Ready" in done.stdout
-    assert re.search(r"LldapUser default/alice: DependencyNotReady: .*cost-center", done.stdout)
+    assert re.search(r"LldapUser default/bob: DependencyNotReady: .*cost-center", done.stdout)
     assert "the operator's last words:" in done.stdout
     assert "INFO    working" in done.stdout
     assert "Traceback" not in done.stdout + done.stderr

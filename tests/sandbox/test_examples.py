@@ -41,7 +41,7 @@ def apply(bed, document):
 
 def not_ready(bed, wanted):
     found = []
-    for document in wanted:
+    for document in (each for each in wanted if each["kind"] != "Secret"):
         metadata = document["metadata"]
         status, reason = bed.ready(document["kind"], metadata["name"], metadata["namespace"])
         if status != "True":
@@ -78,10 +78,11 @@ def everything(bed):
 
 
 def test_there_is_an_example_of_each_kind():
-    assert {d["kind"] for d in documents()} == {kind.kind for kind in KINDS}
+    assert {d["kind"] for d in documents()} == {"Secret", *(kind.kind for kind in KINDS)}
     assert {path.name for path in FOLDER.glob("*.yaml")} == {
         "attribute-schema.yaml",
         "built-in-group.yaml",
+        "first-password.yaml",
         "group.yaml",
         "membership.yaml",
         "program.yaml",
@@ -101,7 +102,7 @@ def test_the_examples_work_in_any_order_and_leave_nothing_behind(seed):
         bed.run(chance.choice([0, 0, 1, 30]))
     bed.run(60)
     assert not_ready(bed, wanted) == []
-    for name in ("alice", "helpdesk"):
+    for name in ("alice", "bob"):
         secret = bed.get("Secret", f"{name}-password", "default")
         assert bed.login(name, base64.b64decode(secret["data"]["password"]).decode()) == 200
     chance.shuffle(wanted)
@@ -123,7 +124,8 @@ def test_the_examples_are_ready_at_once_and_nothing_is_written_a_second_time():
     bed.run(40)
     assert not_ready(bed, documents()) == []
     bed.clear_logs()
-    for document in documents():
+    # Applying stringData again gives the Secret a new resourceVersion, which the status records.
+    for document in (each for each in documents() if each["kind"] != "Secret"):
         apply(bed, document)
     bed.run(SECONDS, step=100)
     assert bed.mutations() == []

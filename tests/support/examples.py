@@ -1,5 +1,6 @@
 """The example manifests, as documents."""
 
+import re
 from pathlib import Path
 
 import yaml
@@ -27,3 +28,14 @@ def path_of(document):
     if document["kind"] == "Secret":
         return f"/api/v1/{place}/secrets/{metadata['name']}"
     return f"/apis/{API_VERSION}/{place}/{PLURALS[document['kind']]}/{metadata['name']}"
+
+
+def header_commands(path):
+    """Return the kubectl commands in the comments of an example."""
+    return re.findall(r"^#   (kubectl .*)", path.read_text(), re.MULTILINE)
+
+
+def applied_files(path):
+    """Return the files that an example's commands apply, which include the example itself."""
+    names = re.findall(r" -f (\S+)", "\n".join(header_commands(path)))
+    return [FOLDER.parents[1] / name for name in names]
