@@ -7,6 +7,7 @@ ADOPT, ADD, BACK_OUT = "## 2. Adopt", "## 5. Add a person", "## Back out"
 WITH_HELM, REMOVE = "### With Helm", "### Remove the operator"
 QUICK_START, ADD_PEOPLE = DOCS / "quickstart.md", "## 3. Add your people"
 README = DOCS.parent / "README.md"
+CREATE_USER, ONE_ADMIN_ROUTE = "## Create a user", "## The setup for one admin"
 INSTALLERS = {
     "Helm": (START, {"start": WITH_HELM, "stop": ADOPT}),
     "Kustomize": (DOCS / "run/install.md", {"stop": "## Raw manifest"}),

@@ -9,6 +9,7 @@ import pytest
 from lldap.opaque import Argon2
 from tests.docs.household import START
 from tests.docs.inline import kubectl_commands
+from tests.docs.readme import PASSWORD, follow_default_route
 from tests.docs.sections import (
     ADD_PEOPLE,
     ADOPT,
@@ -16,6 +17,7 @@ from tests.docs.sections import (
     BACK_OUT,
     INSTALLERS,
     ON_A_CLUSTER,
+    ONE_ADMIN_ROUTE,
     QUICK_START,
     README,
     WITH_HELM,
@@ -24,6 +26,8 @@ from tests.support.cluster import new_cluster
 from tests.support.docnodes import cluster_walk
 from tests.support.docpages import DOCS, blocks
 from tests.support.docsetups import make_family, own_password
+from tests.support.envtest import wait_until
+from tests.support.examples import FOLDER, applied_files, header_commands
 from tests.support.helm import CHART, HELM, NO_HELM, is_helm_3
 from tests.support.lldap_session import log_in
 
@@ -59,10 +63,44 @@ def install(reader, installer):
 
 
 def follow_readme(reader):
-    reader.go(README)
-    for name in ("dana", "erik"):
-        password = run(reader, FIRST_PASSWORD.replace("alice", name))
-        assert reader.nodes.lldap.login(name, password) == 200
+    reader.go(README, start=ONE_ADMIN_ROUTE)
+    password = run(reader, FIRST_PASSWORD.replace("alice", "erik"))
+    assert reader.nodes.lldap.login("erik", password) == 200
+
+
+def test_readme_leads_from_install_yaml_to_a_login_and_the_examples_work(reader):
+    """The operator runs with the token of its service account, so only its Roles apply."""
+    follow_default_route(reader, reader.shell.folder)
+    lldap = reader.nodes.lldap
+    groups = log_in(lldap.lldap, "dana", PASSWORD).data('{user(userId: "dana") {groups {id}}}')
+    assert len(groups["user"]["groups"]) == 1
+    shown = "kubectl -n lldap-operator get deployments,configmaps -o jsonpath="
+    assert run(reader, f"{shown}{{..spec.replicas}}/{{..LLDAP_ADMIN_USERNAME}}") == "2/kubernetes"
+
+    examples = sorted(FOLDER.glob("*.yaml"))
+    generating = [each for each in examples if applied_files(each)[0].parent != FOLDER]
+    for example in (each for each in examples if each not in generating):
+        run(reader, "\n".join(header_commands(example)))
+
+    run(reader, "kubectl apply --server-side -f docs/examples/program.yaml")
+    ready = '{.status.conditions[?(@.type=="Ready")]'
+    run(reader, f"kubectl wait lldapuser/jellyfin --for=jsonpath='{ready}.reason}}'=Forbidden")
+    message = run(reader, f"kubectl get lldapuser/jellyfin -o jsonpath='{ready}.message}}'")
+    run(reader, re.search("`(kubectl apply .*?)`", message)[1])
+    run(reader, "kubectl wait lldapuser/jellyfin --for=condition=Ready --timeout=60s")
+    # An upgrade applies install.yaml again, which must not take the new permission away.
+    run(reader, "kubectl apply --server-side --force-conflicts -f install.yaml")
+    account = "system:serviceaccount:lldap-operator:lldap-operator"
+    run(reader, f"kubectl auth can-i create secrets --as={account}")
+    for example in generating:
+        run(reader, "\n".join(header_commands(example)))
+
+    manifest = reader.shell.folder / "dana.yaml"
+    manifest.write_text(manifest.read_text().replace(PASSWORD, own_password("dana")))
+    run(reader, "kubectl apply --server-side -f dana.yaml")
+    wait_until(lambda: lldap.login("dana", own_password("dana")) == 200, "the new password works")
+    run(reader, "kubectl delete -f dana.yaml")
+    assert lldap.login("dana", own_password("dana")) == 401
 
 
 def test_from_nothing_to_a_login_and_back_to_nothing_and_installed_again(reader):

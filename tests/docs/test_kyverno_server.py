@@ -247,7 +247,7 @@ def test_who_may_write_what(case, guarded, session):
 def test_the_policies_let_the_manifests_of_the_guides_pass(guarded, session, admin):
     admin.call("POST", "/api/v1/namespaces", {"metadata": {"name": "auth"}})
     kinds = {kind.kind: kind for kind in KINDS}
-    texts = [block.text for block in blocks(DOCS.parent / "README.md") if block.file]
+    texts = [block.text for block in blocks(DOCS / "start.md") if "username: bob" in block.text]
     texts.append(manifests_of_authelia())
     documents = [each for text in texts for each in yaml.safe_load_all(text)]
     assert "auth" in {each["metadata"]["namespace"] for each in documents}

@@ -5,7 +5,7 @@ from base64 import b64decode
 import pytest
 
 from tests.docs.reader import Reader, our_objects
-from tests.docs.sections import ON_A_CLUSTER
+from tests.docs.sections import CREATE_USER, ON_A_CLUSTER, README
 from tests.support.docpages import DOCS, ROOT, blocks, pages, setup_of
 from tests.support.docwalk import walk
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
@@ -34,7 +34,8 @@ def all_blocks():
 def test_a_reader_gets_through_the_page(page, tmp_path):
     with walk(tmp_path, setup=setup_of(page)) as started:
         reader = Reader(started.bed, started.shell)
-        reader.go(page)
+        # The README's installation needs a Deployment, so test_cluster_walks.py runs that part.
+        reader.go(page, start=CREATE_USER if page == README else "")
         assert reader.ran
 
 
