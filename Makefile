@@ -91,7 +91,7 @@ linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in n
 applications-test: $(STAMP) ## the recipes with Gitea, Postfix and Dovecot (needs what linux-test needs, and micromamba)
 	$(BIN)/python -m tests.linux applications
 
-cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS= (needs pipx)
+cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, ONLY=readme (needs pipx)
 	$(BIN)/python -m tests.cluster
 
 gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, and Flux if KUSTOMIZE_CONTROLLER= is its path, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=

@@ -4,6 +4,9 @@ CLUSTER names a folder with the programs that make a cluster on this machine; el
 to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
 six releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
 also docker-registry and skopeo.
+
+ONLY=readme runs only the README's route, from install.yaml to a login and a failover. That route
+needs only the image tag VERSION, and no pipx, docker-registry or skopeo.
 """
 
 import os
@@ -412,12 +415,16 @@ def row(name, step):
 
 
 def main():
+    only = os.environ.get("ONLY", "")
+    if only not in {"", "readme"}:
+        sys.exit(f"ONLY={only} is not supported: use ONLY=readme, or leave it out to run all steps")
     folder = os.environ.get("CLUSTER")
     place = OwnCluster(Path(folder).resolve()) if folder else Place(os.environ["KUBECONFIG"])
     test = Walk(place, int(os.environ.get("USERS") or 600))
     rows = []
-    for name, step in [
-        ("make release", test.start),
+    readme_route = [("make release", test.start), ("the README", test.first_steps.readme)]
+    all_steps = [
+        *readme_route,
         ("quick start", test.first_steps.quick_start),
         ("three installers", test.first_steps.installers),
         ("start page and rebuild", test.first_steps.start_page),
@@ -451,7 +458,8 @@ def main():
         ("helm upgrade", test.helm_upgrade),
         ("helm, second instance", test.helm_second_instance),
         ("helm uninstall", test.helm_uninstall),
-    ]:
+    ]
+    for name, step in readme_route if only else all_steps:
         rows.append(row(name, step))
         if rows[-1][1].startswith("FAILED"):
             break

@@ -9,17 +9,20 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import requests
+from prometheus_client.parser import text_string_to_metric_families
 
-from tests.cluster.installation import BASE_DN, NAME, Installation
+from tests.cluster.installation import BASE_DN, IMAGE, NAME, Installation
 from tests.cluster.place import Lldap, OwnCluster, wait
 from tests.cluster.publishing import publish
 from tests.cluster.reader import Reader
 from tests.docs.household import START
+from tests.docs.readme import PASSWORD, follow_default_route
 from tests.docs.sections import (
     ADD_PEOPLE,
     ADOPT,
     BACK_OUT,
     INSTALLERS,
+    ONE_ADMIN_ROUTE,
     QUICK_START,
     README,
     WITH_HELM,
@@ -43,6 +46,12 @@ DELAY_SECONDS = 30
 
 def password_of(name):
     return f"password of {name}"
+
+
+def sum_of(metric, scraped):
+    """Return the sum of all series of a metric in a scrape, or 0 if there are none."""
+    families = text_string_to_metric_families(scraped)
+    return sum(each.value for family in families for each in family.samples if each.name == metric)
 
 
 class FirstSteps:
@@ -91,12 +100,62 @@ class FirstSteps:
         return password
 
     def _follow_readme(self, reader, lldap):
-        reader.go(README)
-        for name in ("dana", "erik"):
-            assert lldap.login(name, self._stored(name)), f"{name} cannot log in"
+        reader.go(README, start=ONE_ADMIN_ROUTE)
+        assert lldap.login("erik", self._stored("erik")), "erik cannot log in"
         wait(lambda: lldap.content()["erik"].groups == ["family"], "erik is back in his group")
         said = reader.type("kubectl lldap doctor")
         assert "nothing is wrong" in said, said
+
+    def readme(self):
+        """Install install.yaml as the README says, log in, scrape both replicas, and fail over."""
+        with self._lldap_with_people():
+            reader, before = self._reader(), self._lldap.content()
+            follow_default_route(reader, reader.folder, image=IMAGE)
+            assert self._lldap.login("dana", PASSWORD), "dana cannot log in"
+            assert self._lldap.binds(f"uid=dana,ou=people,{BASE_DN}", PASSWORD), "dana cannot bind"
+            assert self._lldap.content()["dana"].groups == ["engineering"]
+            self._check_metrics()
+            seen = self._fail_over(reader)
+            self._operator.wait_rolled_out()
+            self._check_metrics()
+            assert self._lldap.content()["dana"].groups == ["engineering"]
+            self._check_access(before, {name: password_of(name) for name in HAND_MADE}, "the end")
+        return f"dana logs in and binds; both replicas serve metrics; {seen}"
+
+    def _check_metrics(self):
+        """Scrape both replicas. Only the holder of the Lease may report that it is the leader."""
+        leader, pods = self._operator.leader(), [pod["name"] for pod in self._operator.pods()]
+        assert len(pods) == 2, pods
+        assert leader in pods, f"{leader} is not among {pods}"
+        for pod in pods:
+            with self._place.forwarded(NAME, f"pod/{pod}", 8080) as url:
+                text = requests.get(f"{url}/metrics", timeout=30).text
+            assert sum_of("lldap_operator_build_info", text) == 1, f"{pod}: {text[:500]}"
+            assert sum_of("leader_election_master_status", text) == int(pod == leader), pod
+            if pod == leader:
+                assert sum_of("controller_runtime_reconcile_total", text) > 0
+
+    def _fail_over(self, reader):
+        """End the leader, change dana's Secret, and wait until the next leader has applied it."""
+        leader = self._operator.leader()
+        (standby,) = {pod["name"] for pod in self._operator.pods()} - {leader}
+        can_kill = isinstance(self._place, OwnCluster)
+        if can_kill:
+            self._place.kill(leader)
+        ended = time.monotonic()
+        # Otherwise a killed container would start again in its Pod, and compete for the Lease.
+        self._operator.kubectl("delete", "pod", leader, "--timeout=120s")
+        manifest, changed = reader.folder / "dana.yaml", password_of("dana")
+        manifest.write_text(manifest.read_text().replace(PASSWORD, changed))
+        reader.type("kubectl apply --server-side -f dana.yaml")
+        wait(lambda: self._lldap.login("dana", changed), "dana's new password works", pause=2.0)
+        taken = time.monotonic() - ended
+        assert not self._lldap.login("dana", PASSWORD), "dana's old password still works"
+        successor = self._operator.leader()
+        assert successor != leader
+        who = "the standby" if successor == standby else "the replacement Pod"
+        how = "killed" if can_kill else "deleted"
+        return f"{who} set a new password {taken:.0f} s after the leader was {how}"
 
     def quick_start(self):
         reader = self._reader()
@@ -133,7 +192,7 @@ class FirstSteps:
         self._empty_cluster()
         reader.type(f"PASSWORD=\nkubectl create namespace auth\n{NEW_CLUSTER}{RESTORE}")
         reader.go(START, stop=ADOPT)
-        reader.type(f"{APPLY} -f dana.yaml\nkubectl lldap password svc-authelia")
+        reader.type(f"{APPLY}\nkubectl lldap password svc-authelia")
         self._bind_as_authelia()
         assert lldap.content() == before
 
