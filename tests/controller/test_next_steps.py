@@ -22,13 +22,13 @@ def test_who_waits_for_a_schema_that_is_there_is_told_which_and_why(bed):
     message = bed.message("LldapUser", "alice")
     assert "Ready for: badge, phone. There is" in message
     assert "LldapAttributeSchema team-a/user-badge (SchemaMismatch)" in message
-    assert message.endswith("create those of the others for the same instance")
+    assert message.endswith("each missing schema with target User, for the same instance")
 
 
 def test_who_waits_for_no_schema_at_all_is_told_to_create_it(bed):
     bed.user("alice", attributes=attributes(phone=["1"]))
     bed.settle()
-    assert bed.message("LldapUser", "alice").endswith("Create it for the same instance")
+    assert bed.message("LldapUser", "alice").endswith("with target User, for the same instance")
 
 
 def test_a_deletion_that_a_pause_or_a_dry_run_holds_says_so(bed):

@@ -9,9 +9,11 @@ from controller.api import (
     AttributeType,
     Target,
 )
+from controller.api.names import ProfilePolicy
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, fail, ready_of
 from controller.kubernetes.cache import Cache
+from controller.ownership.entries import Entry, claim_of
 from lldap import Attributes as LiveAttributes
 from lldap import AttributeSchema, InvalidValue, Mirror, Schema
 from lldap import AttributeType as LldapAttributeType
@@ -60,7 +62,7 @@ class Wanted:
     """The attributes of a spec: those to have, those declared empty, those that must wait.
 
     `schemas`: what the values were read by, since the mirror's may change during a pass.
-    `missing`: with those that must wait, in words, the LldapAttributeSchema that is not Ready.
+    `missing`: for each attribute that must wait, a sentence on what to do about its schema.
     `invalid`: why the first value that lldap would refuse cannot be set.
     """
 
@@ -103,23 +105,17 @@ class Wanted:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
                 f"{words} waits for an LldapAttributeSchema that is Ready for: "
-                f"{', '.join(self.missing)}. {self._next_step()}",
+                f"{', '.join(self.missing)}. {'. '.join(dict.fromkeys(self.missing.values()))}",
             )
-
-    def _next_step(self) -> str:
-        there = [words for words in self.missing.values() if words]
-        if not there:
-            return "Create it for the same instance"
-        more = len(there) < len(self.missing)
-        others = "; create those of the others for the same instance" if more else ""
-        return f"There is {', '.join(there)}: see its Ready message{others}"
 
 
 class AttributeDependencies:
     """Says which custom attributes may be set. It is thread-safe, and makes no call.
 
     With `required`, lldap must have the attribute as an LldapAttributeSchema of this instance
-    declares it. Without, it is enough that lldap has it.
+    declares it. While that object is being deleted or has Ready=False, no new value is written,
+    but a user or group whose value is already in lldap does not wait. Without `required`, it is
+    enough that lldap has the attribute.
     """
 
     def __init__(self, cache: Cache, mirror: Mirror, *, required: bool) -> None:
@@ -127,33 +123,85 @@ class AttributeDependencies:
         self._mirror = mirror
         self._required = required
 
-    def wanted(self, target: Target, attributes: Attributes) -> Wanted:
-        """Sort a spec's attributes."""
+    def wanted(self, target: Target, attributes: Attributes, resource: Resource) -> Wanted:
+        """Sort the attributes of `resource` into those to set, to clear and to wait for."""
         try:
-            return self._sorted(target, attributes)
+            return self._sorted(target, attributes, resource)
         except ReasonedError as error:
             return Wanted(invalid=error)
 
-    def _sorted(self, target: Target, attributes: Attributes) -> Wanted:
+    def _sorted(self, target: Target, attributes: Attributes, resource: Resource) -> Wanted:
         values: dict[str, tuple[str, ...]] = {}
         schemas: dict[str, AttributeSchema] = {}
         cleared: set[str] = set()
         missing: dict[str, str] = {}
         for name, texts in attributes.items():
             schema = self._usable(target, name)
-            if schema is None:
-                missing[name] = self._not_ready(target, name)
-            elif _is_empty(schema, texts):
+            if schema is not None and _is_empty(schema, texts):
                 cleared.add(name)
-            else:
+            elif schema is not None and (
+                self._accepts_new_values(target, schema)
+                or self._needs_no_write(target, resource, schema, texts)
+            ):
                 values[name], schemas[name] = texts, schema
+            else:
+                missing[name] = self._advice(target, name)
         return Wanted(values, frozenset(cleared), missing, schemas)
 
-    def _not_ready(self, target: Target, name: str) -> str:
-        """The first object that declares the attribute, and its reason; empty if there is none."""
-        found = self._cache.schemas(target, name)
-        first = min(found, key=lambda each: each.key, default=None)
-        return "" if first is None else f"LldapAttributeSchema {first.key} ({_reason(first)})"
+    def _accepts_new_values(self, target: Target, live: AttributeSchema) -> bool:
+        """Return whether a schema declares the attribute, and is neither deleted nor failing.
+
+        A new schema counts as soon as lldap has its attribute. Its Ready=True reaches the informer
+        a moment later, and users that were applied with the schema need not wait for that.
+        """
+        if live.is_hardcoded or not self._required:
+            return True
+        return any(
+            declares(each, live)
+            and not each.deleting
+            and ready_of(each.status).get("status") != "False"
+            for each in self._cache.schemas(target, live.name)
+        )
+
+    def _needs_no_write(
+        self, target: Target, resource: Resource, schema: AttributeSchema, texts: tuple[str, ...]
+    ) -> bool:
+        """Return whether lldap has the value already, or profilePolicy leaves it to the person."""
+        entry = self._entry(target, resource)
+        if entry is None:
+            return False
+        if schema.is_editable and resource.spec.get("profilePolicy") == ProfilePolicy.INITIAL_ONLY:
+            return True
+        stored = entry.attributes.get(schema.name)
+        return stored is not None and equal(schema, texts, stored)
+
+    def _entry(self, target: Target, resource: Resource) -> Entry | None:
+        """Return the cached user or group. A group may still have its name from before a rename."""
+        if target is Target.USER:
+            return self._mirror.user(claim_of(resource))
+        group_id = resource.recorded.get("groupId")
+        group = self._mirror.group(group_id) if isinstance(group_id, int) else None
+        if group is not None and group.uuid == resource.recorded.get("uuid"):
+            return group
+        return self._mirror.group_by_name(claim_of(resource))
+
+    def _advice(self, target: Target, name: str) -> str:
+        """Return a sentence that names the attribute's schema, or says which one to create."""
+        if found := self._cache.schemas(target, name):
+            first = min(found, key=lambda each: each.key)
+            if first.deleting:
+                return (
+                    f"LldapAttributeSchema {first.key} is being deleted: remove {name} from "
+                    "spec.attributes, or create another schema for it"
+                )
+            reason = _reason(first)
+            return f"There is LldapAttributeSchema {first.key} ({reason}): see its Ready message"
+        create = f"with target {target}, for the same instance"
+        other = Target.GROUP if target is Target.USER else Target.USER
+        if found := self._cache.schemas(other, name):
+            key = min(each.key for each in found)
+            return f"LldapAttributeSchema {key} has target {other}: create another one {create}"
+        return f"Create each missing schema {create}"
 
     def _usable(self, target: Target, name: str) -> AttributeSchema | None:
         live = self._mirror.attribute(lldap_target(target), name)

@@ -218,7 +218,7 @@ class Entries:
     def _read_schema(self, task: Task) -> None:
         target = Target.USER if kind_of(task.resource) is LLDAP_USER else Target.GROUP
         self.dependencies.learn(target, self.directory.client.schema())
-        task.wanted = self.dependencies.wanted(target, task.spec.attributes)
+        task.wanted = self.dependencies.wanted(target, task.spec.attributes, task.resource)
 
     # --- creating and adopting -------------------------------------------------------------
 

@@ -115,7 +115,7 @@ class GroupReconciler:
             spec=spec,
             claim=claim_of(resource),
             words=f"group {spec.display_name}",
-            wanted=self.dependencies.wanted(Target.GROUP, spec.attributes),
+            wanted=self.dependencies.wanted(Target.GROUP, spec.attributes, resource),
             drift=self.publisher.drift(resource),
             declarations=declared,
         )

@@ -86,7 +86,7 @@ def begin_user_pass(
         spec=spec,
         claim=claim,
         words=f"user {claim}",
-        wanted=dependencies.wanted(Target.USER, spec.attributes),
+        wanted=dependencies.wanted(Target.USER, spec.attributes, resource),
         drift=publisher.drift(resource),
         declarations=declared,
         is_edited=is_new_spec(resource),
