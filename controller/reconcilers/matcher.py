@@ -1,6 +1,7 @@
-"""Whom a membership means: a stateless match of names, without client and without I/O.
+"""Matches the names in a membership to user and group objects, without a client and without I/O.
 
-A match needs the same namespace, the same instance, and the name as lldap compares it.
+A match needs the same namespace, the same instance, and the name as lldap compares it. The caller,
+`membership/resolver.py`, builds the candidates and handles sharing across namespaces.
 """
 
 from collections.abc import Callable, Iterable

@@ -10,7 +10,8 @@ from controller.api import DEFAULT_INSTANCE, LLDAP_GROUP, LLDAP_USER, Kind
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, fail
 from controller.kubernetes.cache import names_in
-from controller.ownership.entries import is_built_in, name_of
+from controller.kubernetes.resource import instance_of
+from controller.ownership.entries import claim_of, is_built_in, name_of
 from controller.ownership.returning import restore_advice
 from controller.reconcilers.matcher import (
     GroupCandidate,
@@ -49,12 +50,8 @@ def resolve(
     namespace, instance = asker.namespace, declared.rules.instance
     refuse_own_account(declared, user_key(user_name))
     user, group = declared.mirror.user(user_name), declared.mirror.group_by_name(group_name)
-    users, groups = {}, {}
-    if user is not None and declared.may_name(namespace, declared.account(user)):
-        users[UserCandidate(namespace, instance, user.id)] = user
-    if group is not None and declared.may_join(namespace, group):
-        groups[GroupCandidate(namespace, instance, group.display_name)] = group
-    elif is_built_in(group_name) and not declared.rules.hands_out_rights(namespace):
+    may_join = group is not None and declared.may_join(namespace, group)
+    if is_built_in(group_name) and not (may_join or declared.rules.hands_out_rights(namespace)):
         advice = _closed_group_advice(declared, namespace, group) or "create the membership there"
         raise fail(
             Reason.PROTECTED_ACCOUNT,
@@ -62,6 +59,8 @@ def resolve(
             f"{declared.rules.virtual_group_namespace}: {advice}",
         )
     reference = MembershipReference(namespace, instance, user_name, group_name)
+    users = _owned_user(declared, user) | _shared_user(declared, reference, user)
+    groups = _owned_group(declared, group) | _shared_group(declared, reference, group)
     try:
         matched_user, matched_group = validate_membership_references(reference, users, groups)
     except UserNotFound as error:
@@ -72,6 +71,54 @@ def resolve(
             raise fail(Reason.DEPENDENCY_NOT_READY, words) from error
         raise _missing_dependency_error(declared, asker, LLDAP_GROUP, group_name) from error
     return users[matched_user], groups[matched_group]
+
+
+def _owned_user(declared: Declarations, user: User | None) -> dict[UserCandidate, User]:
+    """Return the account as a candidate in the namespace and instance of its LldapUser."""
+    if user is None or (owner := declared.owner(user)) is None:
+        return {}
+    return {UserCandidate(owner.namespace, instance_of(owner.raw), user.id): user}
+
+
+def _owned_group(declared: Declarations, group: Group | None) -> dict[GroupCandidate, Group]:
+    """Return the group as a candidate in the namespace and instance of its LldapGroup.
+
+    A group that is about to be renamed is no candidate, because its old name may be meant for
+    another group.
+    """
+    if group is None or (owner := declared.owner(group)) is None:
+        return {}
+    if declared.is_active(owner) and claim_of(owner) != name_of(group):
+        return {}
+    # The object of a built-in group belongs to an instance by its name. Edits of its label are
+    # undone.
+    instance = declared.rules.instance if is_built_in(name_of(group)) else instance_of(owner.raw)
+    return {GroupCandidate(owner.namespace, instance, group.display_name): group}
+
+
+def _shared_user(
+    declared: Declarations, reference: MembershipReference, user: User | None
+) -> dict[UserCandidate, User]:
+    """Offer an unmanaged account to the membership, if LLDAP_ALLOW_UNMANAGED_REFERENCES is set."""
+    if user is None or declared.owner(user) is not None or not declared.is_open_to_all(user):
+        return {}
+    return {UserCandidate(reference.namespace, reference.instance, user.id): user}
+
+
+def _shared_group(
+    declared: Declarations, reference: MembershipReference, group: Group | None
+) -> dict[GroupCandidate, Group]:
+    """Offer a group from outside the membership's namespace, if the group is shared with it.
+
+    A group is shared by spec.allowedNamespaces of its LldapGroup, or by
+    LLDAP_ALLOW_UNMANAGED_REFERENCES if no object manages it.
+    """
+    if group is None or not declared.may_join(reference.namespace, group):
+        return {}
+    owner = declared.owner(group)
+    if owner is not None and owner.namespace == reference.namespace:
+        return {}
+    return {GroupCandidate(reference.namespace, reference.instance, group.display_name): group}
 
 
 def allow_namespace_advice(group: Resource, namespace: str) -> str:
@@ -99,13 +146,18 @@ def _missing_dependency_error(
     beside = [r for r in declared.cache.rivals(kind, claim) if r.namespace == asker.namespace]
     namesake = declared.cache.get(kind, asker.namespace, name)
     called = name if namesake is None else str(namesake.spec.get(field, name))
+    group = declared.mirror.group_by_name(name) if kind is LLDAP_GROUP else None
+    owner = declared.owner(group) if group else None
+    how = " in a new LldapMembership and delete this one"
+    if asker.kind == LLDAP_USER.kind or is_generated(asker):
+        how = " in spec.groups of the LldapUser"
     if beside:
         advice = f"wait, or see what {kind.kind} {min(each.name for each in beside)} says"
     elif called.casefold() != name.casefold():  # it was named as Kubernetes does
-        how = " in a new LldapMembership and delete this one"
-        if asker.kind == LLDAP_USER.kind or is_generated(asker):
-            how = " in spec.groups of the LldapUser"
         advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}, or wait'
+    elif owner is not None and owner.namespace == asker.namespace:
+        new_name = owner.spec.get(field)
+        advice = f'{kind.kind} {owner.name} is renaming the group to "{new_name}": write that{how}'
     else:
         advice = _describe_absence(declared, asker.namespace, kind, name)
     return fail(
