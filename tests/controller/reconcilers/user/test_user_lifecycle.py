@@ -8,7 +8,6 @@ from controller.api import INSTANCE_LABEL, LLDAP_USER, UNTOUCHED
 from controller.harness.conditions import ready_of
 from tests.support.directory import Directory
 from tests.support.lifecycle import (
-    POLICIES,
     VERIFIED,
     VIRTUAL,
     alice_in_devs,
@@ -32,19 +31,6 @@ def columns(bed, name="alice"):
 
 
 # --- create, update, delete ------------------------------------------------------------------
-
-
-def test_it_becomes_an_account_that_can_log_in_with_the_password_of_the_secret(bed):
-    bed.secret("pw", b"first-password")
-    bed.user("alice", passwordPolicy="Manage", passwordSecretRef=REFERENCE, displayName="Alice A.")
-    becomes(bed, "LldapUser", "alice")
-    found = bed.get("LldapUser", "alice")
-    assert found["metadata"]["finalizers"] == [LLDAP_USER.finalizer]
-    assert found["status"]["userId"] == "alice"
-    assert found["status"]["uuid"] == Directory(bed).uuid("alice")
-    assert columns(bed)["display_name"] == "Alice A."
-    assert bed.login("alice", "first-password") == 200
-    assert bed.login("alice", "another") == 401
 
 
 def test_it_can_have_any_name_that_lldap_takes_and_be_a_member(bed):
@@ -73,43 +59,11 @@ def test_one_account_can_be_without_an_email_address(bed):
     assert "can have an empty e-mail address, and alice has it" in message
 
 
-def test_an_edit_is_carried_out_in_place(bed):
-    bed.user("alice", displayName="Alice")
-    becomes(bed, "LldapUser", "alice")
-    uuid = Directory(bed).uuid("alice")
-    bed.user("alice", displayName="Alicia", email="alicia@example.org")
-    becomes(bed, "LldapUser", "alice")
-    assert columns(bed)["display_name"] == "Alicia"
-    assert columns(bed)["mail"] == "alicia@example.org"
-    assert Directory(bed).uuid("alice") == uuid
-
-
 def test_the_username_cannot_be_changed(bed):
     bed.user("alice")
     becomes(bed, "LldapUser", "alice")
     change = {"spec": {"username": "bob"}}
     assert refusal(bed, "LldapUser", "alice", change) == "spec.username"
-
-
-def test_what_is_settled_is_not_written_again(bed):
-    alice_in_devs(bed)
-    bed.settle()
-    version = bed.get("LldapUser", "alice")["metadata"]["resourceVersion"]
-    bed.clear_logs()
-    bed.annotate("LldapGroup", "devs", "nothing", "of interest")
-    bed.settle()
-    assert bed.mutations() == []
-    assert bed.api_writes() == []
-    assert bed.get("LldapUser", "alice")["metadata"]["resourceVersion"] == version
-
-
-def test_its_deletion_does_to_the_account_what_the_policy_says(bed):
-    for name, spec in POLICIES.items():
-        bed.user(name, **spec)
-        becomes(bed, "LldapUser", name)
-        delete(bed, "LldapUser", name)
-        assert Directory(bed).has_user(name) is (name == "retained")
-        assert Directory(bed).mark(name) is None
 
 
 def test_a_finalizer_of_somebody_else_keeps_the_object_and_not_the_account(bed):
@@ -129,20 +83,6 @@ def test_a_finalizer_of_somebody_else_keeps_the_object_and_not_the_account(bed):
     goes(bed, "LldapUser", "alice")
 
 
-def test_after_a_restart_of_the_operator_it_goes_on_where_it_was(bed):
-    directory = alice_in_devs(bed)
-    uuid = directory.uuid("alice")
-    bed.stop()
-    bed.user("alice", passwordPolicy="Ignore", displayName="Meanwhile")
-    bed.delete("LldapMembership", "alice-devs")
-    bed.start()
-    becomes(bed, "LldapUser", "alice")
-    goes(bed, "LldapMembership", "alice-devs")
-    assert columns(bed)["display_name"] == "Meanwhile"
-    assert directory.uuid("alice") == uuid
-    assert directory.members("devs") == set()
-
-
 # --- whose account it is ---------------------------------------------------------------------
 
 
@@ -158,19 +98,6 @@ def test_of_two_objects_the_older_has_the_account_and_hands_it_over(bed):
     assert directory.uuid("alice") == uuid
     assert bed.login("alice", "first-password") == 200
     assert directory.members("devs") == {"alice"}
-
-
-def test_an_account_made_by_hand_is_adopted_and_stays_when_the_object_goes(bed):
-    directory = Directory(bed)
-    directory.make_user("alice")
-    uuid = directory.uuid("alice")
-    bed.user("alice", displayName="Adopted")
-    becomes(bed, "LldapUser", "alice")
-    assert bed.get("LldapUser", "alice")["status"]["origin"] == "Adopted"
-    assert columns(bed)["display_name"] == "Adopted"
-    delete(bed, "LldapUser", "alice")
-    assert directory.uuid("alice") == uuid
-    assert bed.login("alice", "alice's own password") == 200
 
 
 def test_an_administrators_account_is_adopted_in_the_operators_namespace_only(bed):

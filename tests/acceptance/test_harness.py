@@ -1,10 +1,13 @@
-"""Each setting and optional interface of the harness, against its default."""
+"""The required behaviour of the harness: each setting, optional interface and helper."""
 
+import random
 from types import SimpleNamespace
 
 import pytest
 
 from controller import harness as h
+from informers import ListWatch, SharedInformer
+from tests.support.clock import FakeClock
 from tests.support.kubebed import FINALIZER, KubeBed, on_write, status_answer
 
 TERMINAL, FIXED = h.Rule(h.Disposition.TERMINAL), h.Rule(h.Disposition.FIXED_REQUEUE)
@@ -71,7 +74,7 @@ def wrapped(cause):
     return error
 
 
-def test_converge_gets_the_client_after_the_finalizer_and_cannot_set_ready(bed):
+def test_handler_gets_client_after_finalizer_and_cannot_set_ready(bed):
     def converge(resource, client):
         assert (client, bed.get().finalizers) == ("client", [FINALIZER])
         h.ready_true(resource, "Premature", "", now=bed.clock.now)
@@ -81,7 +84,7 @@ def test_converge_gets_the_client_after_the_finalizer_and_cannot_set_ready(bed):
     assert bed.shown() == ("False", "Applying")
 
 
-def test_the_handlers_own_conditions_are_stored_after_a_failure(bed):
+def test_handler_conditions_are_stored_after_failure(bed):
     def converge(resource, _client):
         for kind in ("GroupsReady", "Pending"):
             h.set_condition(resource, kind, "True", "UserNotFound", "x", now=bed.clock.now)
@@ -100,20 +103,20 @@ def test_the_handlers_own_conditions_are_stored_after_a_failure(bed):
         (OSError("hunter2"), {"resolve_failure_reason": None}, "ReconcileFailed"),
     ],
 )
-def test_a_failure_of_resolve_goes_through_the_taxonomy(bed, error, settings, reason):
+def test_resolve_failure_uses_taxonomy_or_resolve_failure_reason(bed, error, settings, reason):
     bed.run(resolve=bed.method("resolve", error), **settings)
     assert (bed.shown(), bed.calls) == (("False", reason), ["resolve"])
     assert "hunter2" not in str([bed.ready(), bed.events])
 
 
-def test_an_unexpected_error_of_resolve_shows_its_type_and_logs_its_traceback(bed, caplog):
+def test_unexpected_resolve_error_shows_type_and_logs_traceback(bed, caplog):
     bed.run(resolve=lambda resource: resource.spec["mistyped"])
     assert bed.shown() == ("False", "ResolveFailed")
     assert bed.ready()["message"] == "team-a/alice: unexpected KeyError; see the log"
     assert caplog.text.count("KeyError: 'mistyped'") == 1
 
 
-def test_fail_keeps_its_reason_beside_an_explain_that_knows_only_the_clients_errors(bed):
+def test_explain_does_not_override_reason_of_reasoned_error(bed):
     bed.run(bed.handler(converge=INVALID), explain=lambda _: None)
     assert bed.shown() == ("False", "Invalid")
     bed.run(resolve=bed.method("resolve", NOT_YET), explain=lambda _: None)
@@ -132,30 +135,28 @@ def test_fail_keeps_its_reason_beside_an_explain_that_knows_only_the_clients_err
         (wrapped(NOT_YET), "NotYet", 30, 3, 30),
     ],
 )
-def test_taxonomy_and_cadences_say_when_the_next_pass_is(
-    answer, reason, by_default, as_set, at_zero
-):
+def test_taxonomy_and_cadences_set_requeue_interval(answer, reason, by_default, as_set, at_zero):
     bed, cadences = SettingsBed(), [h.Cadences(), h.Cadences(1, 2, 3, 4), h.Cadences(0, 0, 0, 0)]
     results = [bed.run(bed.handler(converge=answer), cadences=each) for each in cadences]
     assert [each.requeue_after for each in results] == [by_default, as_set, at_zero]
     assert (bed.ready()["reason"], results[0].terminal) == (reason, answer is INVALID)
 
 
-def test_an_unlisted_reason_takes_the_default_of_the_taxonomy(bed):
+def test_taxonomy_default_applies_to_unlisted_reason(bed):
     handler = bed.handler(converge=h.fail("Unlisted", "x"))
     assert bed.run(handler).rate_limited
     assert bed.run(handler, taxonomy=h.Taxonomy({}, default=TERMINAL)).terminal
 
 
 @pytest.mark.parametrize(("deleted", "seconds"), [(False, 600), (True, 30)])
-def test_the_delete_taxonomy_counts_only_in_a_deletion(deleted, seconds):
+def test_delete_taxonomy_applies_only_to_deletion(deleted, seconds):
     bed = SettingsBed(deleted=deleted)
     handler = bed.handler(converge=INVALID, delete=INVALID)
     assert bed.run(handler, delete_taxonomy=h.Taxonomy({"Invalid": FIXED})).requeue_after == seconds
 
 
 @pytest.mark.parametrize(("answer", "kind"), [(WORKING, "Reconciling"), (INVALID, "Stalled")])
-def test_conditions_beside_ready_are_there_while_they_are_true(bed, answer, kind):
+def test_condition_style_adds_progressing_and_degraded_conditions(bed, answer, kind):
     style = h.ConditionStyle("Reconciling", "Stalled")
     bed.run(bed.handler(converge=answer))
     assert bed.types() == {"Ready"}
@@ -165,7 +166,7 @@ def test_conditions_beside_ready_are_there_while_they_are_true(bed, answer, kind
     assert bed.types() == {"Ready"}
 
 
-def test_a_failed_delete_holds_the_object_unless_it_is_best_effort():
+def test_delete_semantics_hold_or_release_finalizer_after_failure():
     bed = SettingsBed(deleted=True)
     handler = bed.handler(delete=NOT_YET, cleanup=None)
     bed.run(handler)
@@ -175,13 +176,13 @@ def test_a_failed_delete_holds_the_object_unless_it_is_best_effort():
     assert bed.events == [("Warning", "NotYet", "wait")] * 2
 
 
-def test_adding_the_finalizer_can_end_the_pass(bed):
+def test_requeue_on_finalizer_add_ends_reconcile(bed):
     assert (bed.run(requeue_on_finalizer_add=True), bed.calls) == (h.AT_ONCE, [])
     bed.run(requeue_on_finalizer_add=True)
     assert bed.calls == ["converge"]
 
 
-def test_an_unwanted_finalizer_is_removed_and_not_added_again(bed):
+def test_unwanted_finalizers_are_removed_and_not_added_again(bed):
     bed.run()
     bed.run(unwanted_finalizers=lambda _: [FINALIZER])
     assert (bed.get().finalizers, bed.calls) == ([], ["converge"] * 2)
@@ -190,7 +191,7 @@ def test_an_unwanted_finalizer_is_removed_and_not_added_again(bed):
 @pytest.mark.parametrize(
     ("annotation", "shown"), [(DRY, ("True", "DryRun")), (PAUSED, ("Unknown", "Paused"))]
 )
-def test_an_annotation_counts_only_if_the_settings_name_it(annotation, shown):
+def test_dry_run_and_paused_annotations_skip_handler_only_if_configured(annotation, shown):
     bed = SettingsBed(annotation)
     bed.run(resolve=bed.method("resolve", None), **SWITCHES)
     assert (bed.shown(), bed.calls) == (shown, [])
@@ -206,13 +207,13 @@ def test_an_annotation_counts_only_if_the_settings_name_it(annotation, shown):
         ({"observed_generation": h.ObservedGenPolicy.ON_EVERY_PASS}, [1, 1, 1]),
     ],
 )
-def test_when_the_generation_counts_as_observed(bed, settings, expected):
+def test_observed_generation_policy_decides_when_generation_is_written(bed, settings, expected):
     for answer, generation in zip((INVALID, WORKING, DONE), expected, strict=True):
         bed.run(bed.handler(converge=answer), **settings)
         assert bed.get().recorded.get("observedGeneration") == generation
 
 
-def test_the_recorder_is_optional_and_gets_what_the_condition_says(bed):
+def test_recorder_gets_warning_bounded_to_512_bytes(bed):
     handler = bed.handler(converge=h.fail("Invalid", "red\x1b[31m\ncrew\x9b\u202e" + "王" * 500))
     bed.run(handler, recorder=None)
     message = bed.ready()["message"]
@@ -223,7 +224,7 @@ def test_the_recorder_is_optional_and_gets_what_the_condition_says(bed):
 
 
 @pytest.mark.parametrize(("answer", "stamp"), [(DONE, "now"), (WORKING, None), (INVALID, None)])
-def test_success_is_stamped_and_every_status_is_mirrored(bed, answer, stamp):
+def test_stamp_success_runs_on_success_and_mirror_status_on_every_write(bed, answer, stamp):
     bed.run(
         bed.handler(converge=answer),
         stamp_success=lambda each: each.status.update(reconcileAt="now"),
@@ -233,7 +234,7 @@ def test_success_is_stamped_and_every_status_is_mirrored(bed, answer, stamp):
     assert (status.get("reconcileAt"), status["userId"]) == (stamp, answer.reason)
 
 
-def test_each_status_write_is_observed_with_its_result(bed):
+def test_on_status_write_gets_result_of_each_write(bed):
     errors = []
     bed.transport.before = on_write(status_answer(403, "Forbidden"), part="/status", times=1)
     for _ in range(3):
@@ -245,13 +246,13 @@ def test_each_status_write_is_observed_with_its_result(bed):
     ("policy", "call"),
     [(None, "delete"), ("Delete", "delete"), ("Retain", "retain"), ("", "retain")],
 )
-def test_cleanup_follows_either_policy_and_only_delete_deletes(policy, call):
+def test_cleanup_handler_runs_for_delete_and_retain_policies(policy, call):
     bed = SettingsBed(deleted=True)
     bed.run(bed.handler(policy, retain=None, let_go=None, cleanup=None))
     assert (bed.calls, bed.exists()) == ([call, "cleanup"], False)
 
 
-def test_the_deletion_policy_can_be_on_the_object():
+def test_deletion_policy_provider_on_object_prevents_delete():
     class Kept(h.Resource):
         def deletion_policy(self):
             return h.DeletionPolicy.RETAIN
@@ -262,7 +263,7 @@ def test_the_deletion_policy_can_be_on_the_object():
 
 
 @pytest.mark.parametrize("method", ["retain", "let_go", "cleanup", "migrate"])
-def test_an_error_on_the_way_out_keeps_the_finalizer_and_is_shown(method):
+def test_error_during_retain_or_cleanup_keeps_finalizer(method):
     bed = SettingsBed(deleted=True)
     assert bed.run(bed.handler("Retain", **{method: NOT_YET})).requeue_after == 30
     assert (bed.shown(), bed.get().finalizers) == (("False", "NotYet"), [FINALIZER])
@@ -291,7 +292,9 @@ def instances(service):
         ("FOREIGN", [], "", "", False),
     ],
 )
-def test_what_is_called_for_a_live_and_a_deleted_object(service, annotations, live, deleted, goes):
+def test_instances_setting_decides_which_handler_methods_run(
+    service, annotations, live, deleted, goes
+):
     for bed, calls in (
         (SettingsBed(*annotations), live),
         (SettingsBed(*annotations, deleted=True), deleted),
@@ -302,7 +305,7 @@ def test_what_is_called_for_a_live_and_a_deleted_object(service, annotations, li
     assert bed.exists() is not goes
 
 
-def test_a_ready_object_is_only_migrated_until_the_external_system_was_read(bed):
+def test_breaker_defers_ready_object_until_external_system_was_read(bed):
     bed.run()
     bed.run(bed.handler(migrate=None), breaker=SimpleNamespace(defer_until_synced=lambda _: True))
     assert (bed.calls, bed.shown()) == (["converge", "migrate"], ("True", "Verified"))
@@ -323,7 +326,7 @@ def test_a_failed_release_is_shown_until_the_new_instance_writes_the_status(bed)
     assert (result.requeue_after, bed.events[-1]) == (30, ("Warning", "NotYet", "wait"))
 
 
-def test_a_disposition_is_a_rule_and_anything_else_is_refused_at_once():
+def test_taxonomy_accepts_only_rules_and_dispositions():
     bed, terminal = SettingsBed(), h.Disposition.TERMINAL
     for taxonomy in (h.Taxonomy({"Invalid": terminal}), h.Taxonomy({}, default=terminal)):
         assert bed.run(bed.handler(converge=INVALID), taxonomy=taxonomy).terminal
@@ -332,22 +335,196 @@ def test_a_disposition_is_a_rule_and_anything_else_is_refused_at_once():
 
 
 @pytest.mark.parametrize("default", [None, h.Disposition.BACKOFF])
-def test_a_default_of_the_delete_taxonomy_counts_for_all_that_it_does_not_list(default):
+def test_delete_taxonomy_default_applies_to_unlisted_reasons(default):
     bed = SettingsBed(deleted=True)
     taxonomy = h.Taxonomy({}, default) if default else h.Taxonomy({})
     result = bed.run(bed.handler(delete=INVALID), delete_taxonomy=taxonomy)
     assert (result.terminal, result.rate_limited) == (not default, bool(default))
 
 
-def test_true_stands_for_the_usual_type_of_a_condition():
+def test_condition_style_true_selects_standard_condition_type():
     assert h.ConditionStyle(emit_progressing=True, emit_degraded=True) == h.ConditionStyle(
         h.PROGRESSING, h.DEGRADED
     )
     assert h.ConditionStyle(emit_progressing=False) == h.ConditionStyle()
 
 
-def test_a_hook_sees_whether_the_status_that_is_about_to_be_written_is_ready():
+def test_mirror_status_sees_new_ready_condition():
     bed, seen = SettingsBed(), []
     for outcome in (DONE, WORKING):
         bed.run(bed.handler(converge=outcome), mirror_status=lambda r: seen.append(h.is_ready(r)))
     assert seen == [True, False]
+
+
+def test_failure_reason_names_unexpected_error(bed):
+    bed.run(bed.handler(converge=OSError()), failure_reason="Bug")
+    assert bed.shown() == ("False", "Bug")
+
+
+def test_patience_delays_warning_event(bed):
+    handler = bed.handler(converge=NOT_YET)
+    bed.run(handler, patience={"NotYet": 60})
+    assert (bed.shown(), bed.events) == (("False", "NotYet"), [])
+    bed.clock.advance(61)
+    bed.run(handler, patience={"NotYet": 60})
+    assert bed.events == [("Warning", "NotYet", "wait")]
+
+
+def test_passing_error_is_retried_without_changing_ready(bed):
+    bed.run()
+    result = bed.run(bed.handler(converge=h.fail("Busy", "x")), passing=lambda *_: True)
+    assert (result.rate_limited, bed.shown(), bed.events) == (True, ("True", "Verified"), [])
+
+
+def test_uninstalling_releases_deletion_that_dry_run_holds():
+    bed = SettingsBed(DRY, deleted=True)
+    bed.run(**SWITCHES)
+    assert bed.exists()
+    bed.run(uninstalling=lambda _: True, **SWITCHES)
+    assert (bed.exists(), bed.calls) == (False, [])
+
+
+def test_dry_run_reason_paused_reason_and_paused_note_appear_in_ready():
+    previewed, paused = SettingsBed(DRY), SettingsBed(PAUSED)
+    previewed.run(dry_run_reason="Preview", **SWITCHES)
+    assert previewed.shown() == ("True", "Preview")
+    paused.run(paused_reason="OnHold", paused_note=lambda _: "Access stays", **SWITCHES)
+    assert paused.shown() == ("Unknown", "OnHold")
+    assert "Access stays" in paused.ready()["message"]
+
+
+# --- helpers that work without the harness ---
+
+
+def test_reason_and_requeue_are_found_through_causes_only():
+    outer, middle = RuntimeError(), OSError()
+    outer.__cause__, middle.__context__ = middle, h.fail_requeue("Locked", "wait")
+    assert (h.reason_of(outer), h.requeue_transient_of(outer)) == (None, False)
+    middle.__cause__ = middle.__context__
+    assert (h.reason_of(outer), h.requeue_transient_of(outer)) == ("Locked", True)
+    middle.__cause__ = outer
+    assert h.reason_of(outer) is None
+
+
+def test_conditions_are_built_on_anything_with_a_status_and_a_generation():
+    obj, now = SimpleNamespace(status={}, generation=3), FakeClock().now
+    h.ready_true(obj, "Verified", "yes", now=now)
+    assert h.ready_of(obj.status)["status"] == "True"
+    h.ready_false(obj, "Broken", "no", now=now)
+    h.mark_degraded(obj, h.DEGRADED, "Broken", "no", now=now)
+    found = [(c["type"], c["status"], c["observedGeneration"]) for c in obj.status["conditions"]]
+    assert found == [("Ready", "False", 3), ("Degraded", "True", 3)]
+
+
+def test_a_best_effort_status_update_returns_its_error():
+    bed = KubeBed()
+    alice = bed.create()
+    alice.status["userId"] = "alice"
+    bed.transport.before = on_write(status_answer(403, "Forbidden"), times=1)
+    assert h.status_update_best_effort(bed.status, alice).code == 403
+    assert h.status_update_best_effort(bed.status, alice) is None
+    assert bed.get().recorded["userId"] == "alice"
+
+
+def test_should_process_deletion_requires_deletion_and_own_finalizer():
+    bed = KubeBed()
+    assert not h.should_process_deletion(bed.create(finalizers=[FINALIZER]), FINALIZER)
+    assert h.should_process_deletion(bed.delete(), FINALIZER)
+    assert not h.should_process_deletion(bed.get(), "example.org/other")
+
+
+def test_event_helpers_bound_notes_to_512_bytes():
+    seen = []
+
+    def recorder(_resource, kind, _reason, note):
+        seen.append((kind, len(note.encode())))
+
+    h.SanitizingRecorder(recorder)(None, "Warning", "Why", "x" * 600)
+    for emit in (h.emit_normal, h.emit_warning):
+        emit(recorder, None, "Why", "x" * 600)
+        emit(None, None, "Why", "x")
+    assert seen == [("Warning", 512), ("Normal", 512), ("Warning", 512)]
+
+
+class ControllerBed(KubeBed):
+    """A controller of users, each of which names the Secret of its own name."""
+
+    def __init__(self, answer=lambda: h.DONE, tuning=None):
+        super().__init__()
+        self.seen = []
+        self.informers = users, secrets = [
+            SharedInformer(
+                ListWatch(self.admin, path), clock=self.clock, random=random.Random(1), name="x"
+            )
+            for path in (self.path("").rstrip("/"), "/api/v1/secrets")
+        ]
+
+        def reconcile(resource):
+            self.seen.append(resource.name)
+            return answer()
+
+        options = h.controller_options(tuning)
+        self.controller = h.Controller(users, reconcile, clock=self.clock, options=options)
+        self.controller.watch(secrets, h.map_secret_to_requests(users.lister, lambda u: [u.name]))
+
+    def reconciled(self):
+        self.seen = []
+        for informer in self.informers * 5:
+            for each in (*informer.reflectors, *informer.registrations):
+                each.step()
+        while len(self.controller.queue):
+            self.controller.step(0)
+        return self.seen
+
+
+def test_controller_reconciles_on_edit_and_secret_change_but_not_on_status_write():
+    bed = ControllerBed()
+    alice, _ = bed.create(), bed.create("bob")
+    assert bed.reconciled() == ["alice", "bob"]
+    alice.status["userId"] = "alice"
+    bed.status.persist(alice)
+    for namespace, name in (("default", "alice"), ("team-a", "bob")):
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}}
+        bed.admin.post(f"/api/v1/namespaces/{namespace}/secrets", secret)
+    assert bed.reconciled() == ["bob"]
+    bed.merge({"spec": {"displayName": "Alice"}})
+    bed.delete("bob")
+    assert bed.reconciled() == ["alice"]
+
+
+def test_nothing_is_reconciled_before_a_watched_informer_has_listed():
+    bed = ControllerBed()
+    bed.create()
+    users, _ = bed.informers
+    for each in (*users.reflectors, *users.registrations):
+        each.step()
+    assert bed.controller.step(0) > 0
+    assert (len(bed.controller.queue), bed.seen) == (1, [])
+    assert bed.reconciled() == ["alice"]
+
+
+def test_the_secret_mapper_refuses_an_informer_and_matches_a_single_name_whole():
+    bed = ControllerBed()
+    bed.create()
+    bed.reconciled()
+    users, _ = bed.informers
+    with pytest.raises(TypeError, match=r"takes `informer\.lister`, not a SharedInformer"):
+        h.map_secret_to_requests(users, lambda _: [])
+    requests = h.map_secret_to_requests(users.lister, lambda _: "my-token")
+    for name, keys in (("token", []), ("my-token", ["team-a/alice"])):
+        assert requests({"metadata": {"namespace": "team-a", "name": name}}) == keys
+
+
+def test_controller_tuning_sets_back_off_and_workers():
+    bed = ControllerBed(lambda: 1 / 0, h.ControllerTuning(3, base_delay=1, max_delay=3))
+    bed.create()
+    for delay in (1, 2, 3, 3):
+        assert (bed.reconciled(), bed.controller.queue.next_due()) == (["alice"], delay)
+        bed.clock.advance(delay)
+    loops = h.Loops(bed.clock)
+    bed.controller.start(loops)
+    workers = len(loops.running)
+    loops.stop()
+    assert (workers, loops.join(10)) == (3, True)
+    with pytest.raises(ValueError, match="at least 1"):
+        h.controller_options(h.ControllerTuning(0))
