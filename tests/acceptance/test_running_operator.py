@@ -63,7 +63,7 @@ def test_several_edits_in_a_row_cause_one_update():
 def test_metrics_count_successful_reconciles():
     bed = Bed()
     value = bed.metrics.registry.get_sample_value
-    successes = {"controller": "lldapuser", "result": "success"}
+    successes = {"controller": "LldapUser", "result": "success"}
     assert value("controller_runtime_reconcile_total", successes) == 0
     bed.user("alice")
     becomes(bed, "LldapUser", "alice")
