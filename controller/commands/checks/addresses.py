@@ -1,4 +1,8 @@
-"""Finds the addresses of leavers, by which an application may take a newcomer for one of them."""
+"""Checks whether a new account's e-mail address belongs, or belonged, to another account.
+
+lldap refuses an address that is in use. It accepts the former address of a leaver, but an
+application that identifies people by address may then take the newcomer for the leaver.
+"""
 
 import datetime
 from collections import defaultdict
@@ -25,6 +29,18 @@ def find_former_holders(
     for spec in (each.spec for each in users if disabled_reason(each, now)):
         found[email_key(str(spec.get("email")))].add(user_key(str(spec.get("username"))))
     return found
+
+
+def describe_used_address(new: Resource, holder: str) -> str:
+    """Return the refusal of a new LldapUser whose address `holder`, a file or an account, uses.
+
+    The message names the person and the address, because it may be one line in the output of a
+    loop that creates many people.
+    """
+    return (
+        f"cannot create the user {new.spec['username']}: {holder} already uses "
+        f"{new.spec['email']}. Choose another address"
+    )
 
 
 def describe_reuse(username: str, former: str) -> str:

@@ -15,7 +15,11 @@ from typing import Final
 from controller.access.specs import ALLOWED_NAMESPACES, allows, is_exact
 from controller.api import LLDAP_GROUP, LLDAP_USER
 from controller.api.address import describe_undeliverable
-from controller.commands.checks.addresses import describe_reuse, find_former_holders
+from controller.commands.checks.addresses import (
+    describe_reuse,
+    describe_used_address,
+    find_former_holders,
+)
 from controller.commands.create.live import Live
 from controller.commands.create.manifests import manifest_of, new_manifest
 from controller.commands.reading.findings import nearest
@@ -131,7 +135,7 @@ def _describe_namesakes(existing: Existing, new: Resource, former: set[str]) -> 
             yield f"{each.file.path} has that name already. Edit that file"
         has_left = user_key(str(each.body["spec"].get("username"))) in former
         if address and not has_left and str(each.body["spec"].get("email")).lower() == address:
-            yield f"{each.file.path} has that address already. Choose another"
+            yield describe_used_address(new, str(each.file.path))
 
 
 def _allows(group: Written, namespace: str, home: str) -> bool:

@@ -9,6 +9,7 @@ from controller.access.specs import group_name_of, is_blank
 from controller.api import LLDAP_GROUP
 from controller.api.commands import folder_command
 from controller.api.reasons import Reason
+from controller.commands.checks.addresses import describe_used_address
 from controller.commands.checks.marks import how_to_restore
 from controller.commands.cluster.connections import listed, whole_directory
 from controller.commands.servers import Servers
@@ -90,7 +91,7 @@ class Live:
                 )
         for entry in (each for each in self.entries if each.id not in former):
             if address and isinstance(entry, User) and entry.email.lower() == address:
-                yield f"lldap's {entry_words(entry)} has that address already. Choose another"
+                yield describe_used_address(new, f"lldap's {entry_words(entry)}")
 
     def built_in(self, name: str) -> Resource | None:
         """Return the object of a built-in group by its name."""

@@ -39,7 +39,8 @@ def test_a_coming_deletion_names_the_password_and_counts_the_members(home, names
 
 @pytest.mark.parametrize("state", ["disabled", "disabled in the file", "retained", "in the bin"])
 def test_a_leavers_address_is_given_with_a_warning(home, state):
-    assert "has that address already" in home.must(ROBERT, 1)
+    refusal = "cannot create the user {}: accounts/people/users/{}.yaml already uses Bob@"
+    assert refusal.format("robert", "bob") in home.must(ROBERT, 1)
     bob = home.file("bob")
     if state != "in the bin":
         bob.write_text(bob.read_text().replace("Delete", "Retain\n  disabled: true"))
@@ -53,7 +54,7 @@ def test_a_leavers_address_is_given_with_a_warning(home, state):
     assert REUSED in home.must("plan accounts", 1)
     code, lines = validate(paths=["accounts"])
     assert (code, REUSED in " ".join(lines)) == (0, bob.exists())
-    assert "has that address already" in home.must(ROBERT.replace("robert", "rob"), 1)
+    assert refusal.format("rob", "robert") in home.must(ROBERT.replace("robert", "rob"), 1)
     home.apply()
     wait(home.bed)
     assert home.logs_in("robert", home.must("password robert"))

@@ -120,7 +120,9 @@ def test_what_lldap_has_is_refused_and_without_lldap_that_is_said(admin):
     before = files(admin)
     for line, why in {
         "user Sam --email new@example.org": f"`kubectl lldap adopt sam --output {admin.folder}`",
-        "user sam2 --email SAM@by-hand.example": "has that address",
+        "user sam2 --email SAM@by-hand.example": (
+            'cannot create the user sam2: lldap\'s user "sam" already uses SAM@by-hand.example'
+        ),
         "group Chess": "recycle bin",
     }.items():
         code, said = create_with_lldap(admin, line)
