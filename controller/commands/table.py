@@ -74,11 +74,12 @@ COMMANDS = {
     "password": Command(
         "people.password",
         "print a generated password",
-        "Waits until the generated password of an account works, and prints it.",
-        "0 printed, 1 there is none, 2 an error",
-        ("carol", "svc-wiki --timeout 5m"),
-        people.add_account,
-        operands="NAME",
+        "Waits until the generated password of an account works, and prints it. For several "
+        "accounts, prints a table.",
+        "0 printed, 1 an account has none, 2 an error",
+        ("carol", "carol dave --timeout 5m"),
+        people.add_password,
+        operands="NAME ...",
         settings=_OF_THE_INSTANCE,
     ),
     "reset-password": Command(

@@ -11,6 +11,12 @@ def add_account(parser: argparse.ArgumentParser) -> None:
     _add_search(parser)
 
 
+def add_password(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `password`."""
+    parser.add_argument("names", nargs="+", metavar="NAME", help="Usernames in lldap.")
+    _add_search(parser)
+
+
 def add_recreate(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `recreate`."""
     which = parser.add_mutually_exclusive_group(required=True)

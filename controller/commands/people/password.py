@@ -1,28 +1,47 @@
-"""`password` prints a generated password once the operator has tested it."""
+"""`password` prints generated passwords once the operator has tested them."""
 
 import argparse
 
 from controller.api import PasswordPolicy
 from controller.commands.people.generatedpassword import REPLACED, advise_reset, wait_for_password
-from controller.commands.people.users import (
-    Users,
-)
-from controller.commands.refusals import (
-    RefusedError,
-    reporting,
-)
+from controller.commands.people.users import Users
+from controller.commands.refusals import Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
+from controller.commands.terminal.words import table
+from lldap.names import user_key
 
 
 @reporting
 def main(arguments: argparse.Namespace, servers: Servers) -> int:
-    """Run the command and return its exit code."""
+    """Run the command and return its exit code.
+
+    For one name, print only the password, so that a script can use the output. For several names,
+    print a table. An account without a password is reported, and does not stop the others.
+    """
     users = Users(servers)
-    user = users.find(arguments.name)
+    if len(arguments.names) == 1:
+        say(_read_password(servers, users, arguments.names[0]))
+        return 0
+
+    rows: list[tuple[str, str]] = []
+
+    def add_row(username: str) -> None:
+        rows.append((username, _read_password(servers, users, username)))
+
+    batch = Batch()
+    batch.each(add_row, dict.fromkeys(map(user_key, arguments.names)))
+    if rows:
+        for line in table([("USERNAME", "PASSWORD"), *rows]):
+            say(line)
+    return batch.code
+
+
+def _read_password(servers: Servers, users: Users, username: str) -> str:
+    """Return the account's generated password once it works. Raises RefusedError."""
+    user = users.find(username)
     password = wait_for_password(servers, users, user)
     is_first = user.spec.get("passwordPolicy") == PasswordPolicy.GENERATE_ONCE
     if is_first and users.accounts.has_replaced_first_password(user):
         raise RefusedError(advise_reset(user, REPLACED))
-    say(password)
-    return 0
+    return password
