@@ -17,6 +17,7 @@ from controller.commands.people.generatedpassword import (
 from controller.commands.people.users import (
     Users,
     ask_to_recreate,
+    describe_refresh_tokens,
     describe_state,
     is_passing,
     reason_of,
@@ -63,6 +64,8 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
     user = _unlock(users, user)
     lines = [f"{name} is enabled{', as a new account in lldap' if was_deleted else ''}."]
     lines += _describe_groups(user)
+    if not was_deleted:  # lldap deletes an account's refresh tokens together with the account.
+        lines.append(describe_refresh_tokens(user))
     if is_file_unknown:
         lines.append(
             "If its file says `disabled: true`, the next apply or sync disables it again. "

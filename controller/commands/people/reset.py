@@ -19,6 +19,7 @@ from controller.commands.people.users import (
     WORKING,
     Users,
     confirm,
+    describe_refresh_tokens,
     describe_state,
     is_passing,
     reason_of,
@@ -56,7 +57,8 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     except BaseException:  # Ctrl-C too: otherwise the password would go when nobody expects it.
         _withdraw(users, user)
         raise
-    complain("The password was reset. A browser that is logged in stays logged in.")
+    complain("The password was reset.")
+    complain(printable(describe_refresh_tokens(user)))
     if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
         say(password_in(read_secret(servers, user), user))
     else:

@@ -213,6 +213,18 @@ def describe_state(user: Resource) -> str:
     return f"LldapUser {user.key} says {ready.get('reason')}: {ready.get('message')}"
 
 
+def describe_refresh_tokens(user: Resource) -> str:
+    """Warn that earlier logins to the account still work, and name the steps that end them.
+
+    lldap's login page uses a browser's refresh token without asking for the password. Neither a new
+    password nor a lock-out revokes that token, and lldap's API has no call that does.
+    """
+    return (
+        f"A browser that logged in as {claim_of(user)} during the last 30 days can still get in. "
+        'To end that, see "Somebody else has used an account" in the manual.'
+    )
+
+
 def require_active(user: Resource) -> None:
     """Raise RefusedError if the operator does not follow the object now."""
     if user.deleting:

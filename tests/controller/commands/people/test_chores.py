@@ -10,6 +10,7 @@ from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL, PAUSED_ANNOTATION
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from sandbox.lldap.faults import refuse
 from tests.support.commandline import Keyboard
+from tests.support.docpages import DOCS
 from tests.support.kubebed import status_answer
 from tests.support.lldap_session import log_in
 
@@ -28,6 +29,35 @@ def test_a_first_password_is_printed_from_when_it_works_until_it_is_changed(admi
     assert (code, out) == (1, "")
     assert "has another password than the first" in err
     assert "`kubectl lldap reset-password carol -n apps`" in err
+
+
+def test_password_prints_a_table_for_several_names_and_reports_those_without_one(admin):
+    for name in ("carol", "maximilian"):
+        admin.bed.user(name, "people", passwordPolicy="GenerateOnce")
+    code, out, err = admin.run("password maximilian bob Carol nobody carol")
+    header, *rows = out.splitlines()
+    passwords = dict(map(str.split, rows))
+    assert (code, header, len(rows)) == (1, "USERNAME    PASSWORD", 2)
+    assert list(passwords) == ["maximilian", "carol"]
+    assert all(admin.bed.login(name, password) == 200 for name, password in passwords.items())
+    assert "bob has no password that the operator made" in err
+    assert 'has the username "nobody"' in err
+    assert tuple(admin.run("password maximilian carol")) == (0, out, "")
+    assert admin.run("password carol").out == f"{passwords['carol']}\n"
+
+
+def test_password_prints_no_table_if_no_account_has_a_password(admin):
+    code, out, _ = admin.run("password bob nobody")
+    assert (code, out) == (1, "")
+
+
+@pytest.mark.parametrize("lines", [["reset-password bob -y"], ["disable bob -y", "enable bob"]])
+def test_new_password_comes_with_a_warning_that_names_a_section_of_the_manual(admin, lines):
+    *_, (code, _, err) = map(admin.run, lines)
+    (warning,) = (line for line in err.splitlines() if "30 days can still get in" in line)
+    section = warning.split('"')[1]
+    assert code == 0
+    assert f"\n## {section}\n" in (DOCS / "guides/joining-and-leaving.md").read_text()
 
 
 def test_a_password_that_is_being_replaced_is_not_printed(admin):
