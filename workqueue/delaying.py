@@ -47,6 +47,14 @@ class DelayingQueue(Queue[K]):
         if news:
             self._call_wake(1)
 
+    def end_delays(self) -> None:
+        """Add all delayed keys now, in the order of their times and with their priorities."""
+        moved = 0
+        with self._lock:
+            while (key := self._delayed.first()) is not None:
+                moved += self._add_locked(key, self._wanted[key][0])
+        self._call_wake(moved)
+
     def next_due(self) -> float | None:
         """Seconds until the next delayed key is ready (0: now); None if no key is delayed."""
         with self._lock:

@@ -3,7 +3,7 @@
 import logging
 import threading
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from controller.api import (
     LLDAP_ATTRIBUTE_SCHEMA,
@@ -13,7 +13,7 @@ from controller.api import (
 )
 from controller.harness import Resource, Result
 from controller.kubernetes.resource import expiry_of
-from controller.process.clock import Clock
+from controller.process.clock import Clock, ClockSteps
 from workqueue import DelayingQueue, ItemExponential, MetricsProvider, RateLimitingQueue
 
 NAMED_FIRST = (LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_USER, LLDAP_MEMBERSHIP)
@@ -27,7 +27,7 @@ PRIORITY_LISTED = -100  # start-up lists, resyncs, and what nobody waits for
 
 RESERVE = 8  # of so many workers one takes only keys that somebody waits for
 HURRY_SECONDS = 0.5  # after such a key only one of RESERVE takes others: calls slow each other down
-IDLE_SECONDS = 60.0  # a bound on lateness, should a wake-up ever be missed
+IDLE_SECONDS = 20.0  # An idle worker wakes this often, to notice a step of the wall clock.
 
 LONGEST_TIMER_SECONDS = 3600.0  # then the wall clock is read again: it may have jumped
 QUICK_RETRIES = 5  # so many failures in a row keep a key's priority
@@ -44,6 +44,8 @@ class Work:
     kind: str
     key: str
     priority: int
+    clock_steps: int = field(default=0, compare=False)
+    """How often the wall clock had been stepped forward when the worker took the key."""
 
     @property
     def urgent(self) -> bool:
@@ -59,6 +61,10 @@ class Queues:
 
     Keys that nobody waits for never have all of the `workers`: a change finds a free one. After it
     they have few for a moment, because a change is rarely alone.
+
+    Delays run on the monotonic clock, but many are computed from a time of day, such as an expiry
+    or the end of a stay in the recycle bin. When the wall clock is stepped forward, all delays
+    therefore end at once, and each reconcile computes its delay again.
     """
 
     def __init__(self, *, clock: Clock, metrics: MetricsProvider, workers: int) -> None:
@@ -79,6 +85,7 @@ class Queues:
         self._condition = threading.Condition()  # guards all below
         self._background = 0  # keys in work that nobody waits for
         self._hurry_until = clock.monotonic()
+        self._clock_steps = ClockSteps(clock)
         self._turn = 0
         self._stopping = False
         # For each queued key, and each in work, this has the time before which it changes nothing.
@@ -168,6 +175,9 @@ class Queues:
         queue.done(work.key)
         with self._condition:
             self._background -= not work.urgent
+            was_stepped = work.clock_steps != self._clock_steps.count
+        if was_stepped:  # The reconcile may have computed its delays from the time before the step.
+            queue.add(work.key, work.priority)
 
     def stop(self) -> None:
         """Give out no more keys."""
@@ -176,6 +186,11 @@ class Queues:
             self._condition.notify_all()
 
     def _next(self) -> Work | None:
+        if self._clock_steps.detect():
+            _LOG.info("the wall clock was stepped forward, so all deadlines are checked again")
+            self._timers.end_delays()
+            for queue in self._queues.values():
+                queue.end_delays()
         while (due := self._timers.try_get()) is not None:
             self._timers.done(due.key)
             self.add(*due.key, PRIORITY_DUE)
@@ -193,7 +208,8 @@ class Queues:
         else:
             return None
         item = self._queues[kind].try_get()
-        return None if item is None else Work(kind, item.key, item.priority)
+        steps = self._clock_steps.count
+        return None if item is None else Work(kind, item.key, item.priority, steps)
 
     def _most_background(self) -> int:
         few = max(1, self.workers // RESERVE)
