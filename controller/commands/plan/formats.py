@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import asdict
 from typing import Final
 
-from controller.commands.plan.result import Action, Entry, GroupChange, Plan
+from controller.commands.plan.renames import FormerGroupName
+from controller.commands.plan.result import Action, Blocked, Entry, GroupChange, Plan
 from controller.commands.terminal.words import counted, padded, printable, quoted, width
 
 MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
@@ -94,10 +95,20 @@ def _lines(plan: Plan) -> Iterator[str]:
         sign = "!" if entry.privileged else _SIGNS[entry.action]
         yield f"{sign} {padded(name, columns)}  {'; '.join(_phrases(entry))}"
     yield from (f"may be deleted: {each.object}: {each.why}" for each in plan.may_be_deleted)
-    for each in plan.blocked:
-        yield f"{'' if each.new else 'still '}blocked: {each.object}: {each.reason}: {each.message}"
+    yield from _blocked_lines(plan.blocked)
     yield from (f"warning: {text}" for text in plan.warnings)
     yield from (f"unknown: {text}" for text in plan.unknown)
+
+
+def _blocked_lines(blocked: Iterable[Blocked]) -> Iterator[str]:
+    """Yield a line for each object, but only one for all users of a renamed group."""
+    lines: dict[object, list[Blocked]] = {}
+    for index, each in enumerate(blocked):
+        key = (each.message, each.new) if isinstance(each, FormerGroupName) else index
+        lines.setdefault(key, []).append(each)
+    for first, *others in lines.values():
+        objects = ", ".join([first.object, *(each.object.partition(" ")[2] for each in others)])
+        yield f"{'' if first.new else 'still '}blocked: {objects}: {first.reason}: {first.message}"
 
 
 def _phrases(entry: Entry) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
+from controller.access.declarations import Declarations
 from controller.access.generated import is_generated
 from controller.access.specs import group_name_of, user_id_of
 from controller.api import (
@@ -16,6 +17,7 @@ from controller.api import (
 from controller.api.names import RESET_PASSWORD_ANNOTATION, SUCCESSOR_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
+from controller.commands.plan.renames import FormerGroupName, describe_rename
 from controller.commands.plan.result import Blocked, Entry, FieldChange
 from controller.commands.plan.staging import Staging
 from controller.harness import Object, Resource, ready_of
@@ -92,7 +94,7 @@ def _settings(obj: Object) -> Object:
     return {name: sorted(each) if isinstance(each, list) else each for name, each in found.items()}
 
 
-def find_blocked(staging: Staging) -> Iterator[Blocked]:
+def find_blocked(staging: Staging, declared: Declarations) -> Iterator[Blocked]:
     """Yield the files' objects that would not be as declared, and others that newly would not."""
     for kind in KINDS:
         for key, obj in sorted(staging.cluster.objects[kind.kind].items()):
@@ -106,14 +108,18 @@ def find_blocked(staging: Staging) -> Iterator[Blocked]:
                 continue
             old = staging.before.get(object_id)
             is_new = old is None or state_of(old)[0] != reason or staging.is_changed(object_id)
+            renamed = None
             if kind is LLDAP_MEMBERSHIP and is_generated(resource) and resource.owners:
                 object_id = LLDAP_USER.kind, f"{resource.namespace}/{resource.owners[0]['name']}"
                 message = message.replace(key, "spec.groups")
                 user = staging.cluster.objects[LLDAP_USER.kind].get(object_id[1])
                 if user and state_of(user)[0] == Reason.DELETED_IN_LLDAP:
                     continue  # The user's own line says all.
+                if reason == Reason.DEPENDENCY_NOT_READY:
+                    renamed = describe_rename(declared, resource)
             if is_new or object_id in staging.declared:
-                yield Blocked(" ".join(object_id), reason, message, is_new)
+                line = FormerGroupName if renamed else Blocked
+                yield line(" ".join(object_id), reason, renamed or message, is_new)
 
 
 def state_of(obj: Object) -> tuple[str, str]:

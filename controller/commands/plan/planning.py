@@ -73,9 +73,10 @@ def _simulate(
 
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
     unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
+    blocked = find_blocked(staging, simulation.declarations())
     plan = Plan(
         changes=_find_changes(staging, simulation, unseen, sources.rules),
-        blocked=list(map(staging.assumed.without_advice, find_blocked(staging))),
+        blocked=list(map(staging.assumed.without_advice, blocked)),
         warnings=sorted(simulation.warnings | staging.warnings),
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
         may_be_deleted=[PossibleDeletion(*each) for each in sorted(staging.may_be_deleted.items())],

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from controller.access.declarations import Declarations
 from controller.access.specs import included_groups, is_exact, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.reasons import Reason
@@ -109,6 +110,10 @@ class Simulation:
             has_waited = not has_changed
             self._clock.seconds += PATIENCE_SECONDS + 1 if has_waited else 0.001
         raise UnsettledError
+
+    def declarations(self) -> Declarations:
+        """Return the objects and lldap as the simulated operator sees them now."""
+        return self._operator.reconcilers.declarations()
 
     def _reconcile_all(self) -> bool:
         """Resync, work until the queue is empty, and return whether anything was written."""

@@ -154,7 +154,7 @@ def _missing_dependency_error(
     if beside:
         advice = f"wait, or see what {kind.kind} {min(each.name for each in beside)} says"
     elif called.casefold() != name.casefold():  # it was named as Kubernetes does
-        advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}, or wait'
+        advice = f'{kind.kind} {name} has the {field} "{called}": write that{how}'
     elif owner is not None and owner.namespace == asker.namespace:
         new_name = owner.spec.get(field)
         advice = f'{kind.kind} {owner.name} is renaming the group to "{new_name}": write that{how}'

@@ -400,3 +400,21 @@ def test_it_says_so_if_the_cluster_keeps_changing(bed):
 
     unknown, summary = lines(bed, [CREW], answer=edit)
     assert ("objects kept changing" in unknown, summary) == (True, "no known changes, 1 unknown")
+
+
+def test_plan_says_once_that_users_of_a_renamed_group_stay_members(bed, directory):
+    users = [user("ann", groups=["club"]), user("ben", groups=["club"])]
+    apply(bed, [group("club"), *users])
+    files = [group("club", displayName="members"), *users, user("new", groups=["club"])]
+    renamed = (
+        "blocked: LldapUser team-a/ann, team-a/ben: DependencyNotReady: renamed: club to members. "
+        "The account is still a member: write the new name into spec.groups"
+    )
+    together, newcomer = (each for each in lines(bed, files) if each.startswith("blocked"))
+    assert together == renamed
+    assert newcomer.startswith("blocked: LldapUser team-a/new: ")
+    assert newcomer.endswith("write that in spec.groups of the LldapUser")
+    assert len(json.loads(plan(bed, files, "--output=json")[1])["blocked"]) == 3
+    apply(bed, files)
+    assert directory.members("members") == {"ann", "ben"}
+    assert f"still {renamed}" in lines(bed, files)
