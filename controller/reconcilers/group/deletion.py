@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from controller.access.specs import included_groups
 from controller.harness import Resource
-from controller.ownership.entries import describe_entry, is_built_in
+from controller.ownership.entries import Entry, describe_entry, is_built_in, name_of
 from controller.reconcilers.common.changes import Change, Leave
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
@@ -51,6 +51,9 @@ class GroupDeletion:
         with self.entries.observing(resource) as found:
             for entry in found:
                 deletion = self.entries.plan(resource, entry, retain=retain)
+                if deletion.refusal and is_built_in(name_of(entry)):
+                    self._report_built_in(resource, entry, deletion.refusal[1])
+                    continue
                 if deletion.action is Action.DELETE:
                     self.entries.wait_for_turn(resource, entry)
                 elif deletion.action is Action.RETAIN:
@@ -76,6 +79,15 @@ class GroupDeletion:
             f"{note}. To end their access, apply the object again with deletionPolicy: Delete and "
             "delete it",
         )
+
+    def _report_built_in(self, resource: Resource, group: Entry, why: str) -> None:
+        """Send an event that a built-in group stays, without counting it as left in lldap.
+
+        The object never had the group, so nothing needs cleaning up and no alert should fire.
+        """
+        if self.entries.refetch_and_check_finalizer(resource):
+            note = f"{describe_entry(group)} stays in lldap: {why}"
+            self.events.warning(resource, EventReason.LEFT_ALONE, note)
 
     def _group_of(self, resource: Resource) -> Group | None:
         group = self.entries.entry_of(resource)

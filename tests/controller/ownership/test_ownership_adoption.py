@@ -188,6 +188,8 @@ def test_a_built_in_group_is_in_no_objects_hands(name, namespace):
     assert not bed.exists("LldapGroup", "mine", namespace)
     assert directory.dump() == before
     assert "LeftAlone" in bed.events.reasons()
+    labels = {"kind": "LldapGroup", "reason": "BuiltInConflict"}
+    assert not bed.metrics.registry.get_sample_value("lldap_operator_left_in_lldap_total", labels)
 
 
 @pytest.mark.parametrize(("kind", "entry"), [("LldapUser", "user"), ("LldapGroup", "group")])
