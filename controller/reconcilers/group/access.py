@@ -78,6 +78,18 @@ class GroupMembers:
         queue_groups_above(self.queues, cache, names)
         queue_users_naming(self.queues, cache, names)
 
+    def wake_refused_users(self, resource: Resource, names: Collection[str]) -> None:
+        """Queue the LldapUsers that name a new or restored group which is closed to them.
+
+        Their memberships stay unready for the same reason, so no watch event queues these users.
+        Their status would go on saying that the group is missing or in the recycle bin.
+        """
+        cache = self.declarations().cache
+        for name in names:
+            memberships = cache.memberships_of_group(name)
+            if not all(allows(resource, each.namespace) for each in memberships):
+                queue_users_naming(self.queues, cache, [name])
+
     def _wake_protected(self, declared: Declarations, resource: Resource, group: Group) -> None:
         """Queue the LldapUsers that the group may have blocked until it allowed their namespace."""
         for member in declared.mirror.members(group.id):

@@ -70,6 +70,8 @@ class GroupReconciler:
         owned = self.ownership.entries(resource)
         if freed := former - set(map(name_of, owned)):
             self.members.wake_naming([*freed, *map(name_of, owned)])
+        elif gained := set(map(name_of, owned)) - former:
+            self.members.wake_refused_users(resource, gained)
         group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
         if isinstance(group, Group) and not is_built_in(group.display_name):
             note = self.members.converge(resource, group)
