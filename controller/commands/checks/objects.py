@@ -101,13 +101,26 @@ def _report_unknown_fields(found: FileObject, findings: Findings) -> set[str]:
     misspelt = set()
     for prefix, name, known in unknown:
         meant = None if prefix + name in _ELSEWHERE else nearest(name, known)
+        path = prefix + name
+        is_misplaced = not meant and any(name == each.name for each in kind.spec.fields)
+        if not (meant or is_misplaced or path in _ELSEWHERE):
+            meant = _with_same_ending(name, known)
         misspelt.add(f"{prefix}{meant}")
         advice = f"write {meant}" if meant else f"write one of {', '.join(known)}"
-        if not meant and any(name == each.name for each in kind.spec.fields):
+        if is_misplaced:
             advice = "it belongs right below spec"
-        path = prefix + name
         findings.report(found, path, f"unknown field: {_ELSEWHERE.get(path, advice)}")
     return misspelt
+
+
+def _with_same_ending(name: str, known: Collection[str]) -> str | None:
+    """Return the only field that differs from `name` by leading words: attributeType for type."""
+
+    def ends_in(longer: str, word: str) -> bool:
+        return bool(word) and longer.endswith(word[0].upper() + word[1:])
+
+    found = [each for each in known if ends_in(each, name) or ends_in(name, each)]
+    return found[0] if len(found) == 1 else None
 
 
 _Unknown = Iterator[tuple[str, str, Collection[str]]]

@@ -154,3 +154,17 @@ def test_objects_kept_elsewhere_can_be_allowed_but_those_here_still_count():
     assert validate(objects)[1][-1] == "1 object, 2 mistakes, 0 warnings"
     assert validate(objects, "--allow-external")[0] == 0
     assert validate([*objects, group("g", "other")], "--allow-external")[0] == 1
+
+
+def test_validate_names_the_field_that_a_guessed_attribute_field_means():
+    guessed = schema("floor")
+    guessed["spec"] = {"name": "floor", "type": "String", "target": "User", "list": False}
+    entry = {"attributeName": "floor", "value": ["1"]}
+    code, lines = validate([guessed, user("a", attributes=[entry])])
+    assert code == 1
+    assert {line.split(": ", 2)[2] for line in lines if "unknown field" in line} == {
+        "spec.name: unknown field: write attributeName",
+        "spec.type: unknown field: write attributeType",
+        "spec.list: unknown field: write isList",
+        "spec.attributes[0].attributeName: unknown field: write name",
+    }
