@@ -17,6 +17,7 @@ from controller.version import VERSION
 from lldap.opaque import Argon2, Version
 from tests.reallldap.bed import RealLldap
 from tests.reallldap.ldap import Ldap
+from tests.support import webforms
 from tests.support.kustomize import KUBECTL, ROOT
 from tests.support.lldap_session import log_in
 
@@ -211,11 +212,14 @@ class Lldap:
         answer = requests.post(f"{url}/auth/simple/login", json=body, timeout=30)
         return str(answer.json()["token"]) if answer.ok else ""
 
-    def _graphql(self, query):
+    def _graphql(self, query, variables=None):
         with self._place.forwarded("lldap", "service/lldap", 17170) as url:
             headers = {"authorization": f"Bearer {self._token(url, self._admin, self._password)}"}
             answer = requests.post(
-                f"{url}/api/graphql", json={"query": query}, headers=headers, timeout=60
+                f"{url}/api/graphql",
+                json={"query": query, "variables": variables},
+                headers=headers,
+                timeout=60,
             )
         assert answer.json().get("data"), answer.text
         return answer.json()["data"]
@@ -230,8 +234,7 @@ class Lldap:
         }
 
     def add_user(self, user, password):
-        fields = f'id:"{user}",email:"{user}@example.org"'
-        self._graphql(f"mutation{{createUser(user:{{{fields}}}){{id}}}}")
+        self._graphql(*webforms.create_user(user, mail=[f"{user}@example.org"]))
         self.set_password(user, password)
 
     def delete_user(self, user):

@@ -12,6 +12,7 @@ from lldap.opaque import Argon2
 from sandbox.lldap.exchange import Call, Entry, Response
 from sandbox.lldap.faults import ConnectionLostError
 from tests.reallldap.servers import WITH_EXACT_DATES
+from tests.support import webforms
 from tests.support.accounts import reference
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import without_ids
@@ -166,12 +167,10 @@ class LldapAdmin:
         return users | {f"group {each['displayName']}": each["uuid"] for each in found["groups"]}
 
     def make_user(self, name, email=""):
-        user = {"id": name, "email": email or f"{name}@by-hand.example"}
-        return self.ask("mutation($u: CreateUserInput!) {createUser(user: $u) {id}}", u=user)
+        return self._submit(webforms.create_user(name, mail=[email or f"{name}@by-hand.example"]))
 
     def make_group(self, name, *members):
-        query = "mutation($n: String!) {createGroup(name: $n) {id}}"
-        number = self.ask(query, n=name)["createGroup"]["id"]
+        number = self._submit(webforms.create_group(name))["createGroupWithDetails"]["id"]
         for member in members:
             self.add(member, number)
         return number
@@ -180,7 +179,18 @@ class LldapAdmin:
         query = "mutation($u: String!, $g: Int!) {addUserToGroup(userId: $u, groupId: $g) {ok}}"
         return self.ask(query, u=user, g=group)
 
+    def save_user(self, name, **changed):
+        return self._submit(webforms.save_user(name, **changed))
+
+    def save_group(self, number, **changed):
+        return self._submit(webforms.save_group(number, **changed))
+
+    def _submit(self, form):
+        query, variables = form
+        return self.ask(query, **variables)
+
     def update_user(self, name, **change):
+        """Send any updateUser, as a script may. `save_user` sends what the web UI sends."""
         query = "mutation($u: UpdateUserInput!) {updateUser(user: $u) {ok}}"
         return self.ask(query, u={"id": name, **change})
 

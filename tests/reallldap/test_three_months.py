@@ -33,11 +33,8 @@ def has_warning(site, user, reason):
 def a_person_edits_their_profile(site):
     new = {"sshkey": ["second key"], "first_name": ["Kim"]}
     for user in ("person4", "carol"):
-        LldapAdmin(site, user, own_password(user)).update_user(
-            user,
-            email=f"{user}@elsewhere.example",
-            insertAttributes=[{"name": name, "value": value} for name, value in new.items()],
-            removeAttributes=["avatar"],
+        LldapAdmin(site, user, own_password(user)).save_user(
+            user, mail=[f"{user}@elsewhere.example"], avatar=[], **new
         )
     site.wait(90)
     for user in ("person4", "carol"):
@@ -68,8 +65,7 @@ def a_member_is_removed_in_the_web_ui(site):
 
 
 def a_group_is_renamed_in_the_web_ui(site):
-    query = 'mutation($g: Int!) {updateGroup(group: {id: $g, displayName: "films"}) {ok}}'
-    site.web_ui.ask(query, g=group_id(site, "media"))
+    site.web_ui.save_group(group_id(site, "media"), display_name=["films"])
     assert site.groups("person18") == {"films"}
     site.wait()
     assert site.groups("person18") == {"media"}

@@ -1,4 +1,8 @@
-"""What stands in a bed's lldap: read, and changed behind everybody's back."""
+"""Reads and changes the database of a bed's lldap directly, as an admin's edits would.
+
+No request is sent, so the changes work during an outage and stay out of lldap's log. The requests
+of the web UI's forms are in `tests.support.webforms`.
+"""
 
 import copy
 import re
