@@ -9,11 +9,13 @@ from typing import Final
 
 from urllib3.exceptions import HTTPError
 
-from informers.errors import ApiFailure, ConnectionFailed, DeadlineExceeded
+from informers.errors import ApiFailure, ConnectionFailed, DeadlineExceeded, describe_interception
 from informers.transport import BeforeSend
 
 NETWORK_ERRORS: Final = (HTTPError, OSError, ValueError)
 
+# http.client says this if a proxy refuses CONNECT.
+_NO_TUNNEL: Final = "Tunnel connection failed: "
 _OUT_OF_DATE: Final = {9, 10}  # X509_V_ERR_CERT_NOT_YET_VALID, X509_V_ERR_CERT_HAS_EXPIRED
 _OTHER_NAME: Final = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH
 
@@ -84,7 +86,13 @@ class Call:
         cause = _cause(error)
         if isinstance(cause, TimeoutError):
             return DeadlineExceeded(f"{what}: no answer in time", sent=self.sent)
-        return ConnectionFailed(f"{what}: {_describe(cause)}", sent=self.sent)
+        described = _describe(cause)
+        if described.startswith(_NO_TUNNEL):
+            refusal = describe_interception(f"HTTP {described.removeprefix(_NO_TUNNEL)}")
+            failure = ConnectionFailed(f"no tunnel through {address}: {refusal}", sent=self.sent)
+            failure.intercepted = True
+            return failure
+        return ConnectionFailed(f"{what}: {described}", sent=self.sent)
 
 
 def _cause(error: BaseException) -> BaseException:

@@ -16,6 +16,7 @@ The first two have `sent`: if it is False, the server did not get the request.
 import datetime
 import email.utils
 import enum
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
@@ -29,6 +30,12 @@ SHOWN_MESSAGE: Final = 300
 
 class ApiFailure(Exception):  # noqa: N818 - the root of names such as EndOfStream, which is no error
     """Base class of all errors of this package about a server or the connection to it."""
+
+    intercepted = False
+    """Whether something in front of the API server, such as a proxy, has answered instead of it.
+
+    ``str()`` then says so, and says what to do.
+    """
 
 
 class _CallFailure(ApiFailure):
@@ -81,6 +88,7 @@ class StatusKind(enum.Enum):
     INVALID = "the object breaks its schema, or a JSON patch did not apply"
     SCHEMA_MISMATCH = "the CRD on the server lacks a field that was applied; a retry cannot help"
     SERVER_FAULT = "the server failed"
+    INTERCEPTED = "a proxy or login portal has refused or redirected the request"
     REFUSED = "refused for another reason; the same request would be refused again"
 
 
@@ -120,6 +128,8 @@ class StatusError(ApiFailure):
     @property
     def kind(self) -> StatusKind:
         """Classify the error by its code, and by the causes and the reason of a Status."""
+        if self.intercepted and self.code < 500 and self.code != 429:
+            return StatusKind.INTERCEPTED  # It says nothing about permissions or objects.
         if self.code == 500 and _FIELD_UNKNOWN in self.message:
             return StatusKind.SCHEMA_MISMATCH
         causes = (str(cause.get("reason")) for cause in self.causes)
@@ -130,7 +140,9 @@ class StatusError(ApiFailure):
 
     def __str__(self) -> str:
         said = f"{self.code} {self.reason}".strip()
-        if self.code in _QUOTING:
+        if self.intercepted:
+            said = describe_interception(f"HTTP {self.code}")
+        elif self.code in _QUOTING:
             fields = dict.fromkeys(str(c["field"]) for c in self.causes if c.get("field"))
             said += f" ({', '.join(fields)})" if fields else ""
         elif self.message:
@@ -161,6 +173,25 @@ _KINDS = {
 """By code and reason; "" stands for any other reason."""
 
 
+_OF_PROXIES = frozenset({*range(300, 400), 401, 403, 407, 413, 502, 503, 504})
+"""The API server sends these codes only with a Status, or with a text in which it names itself."""
+
+_HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
+
+
+def is_web_page(body: bytes) -> bool:
+    """Return whether the body is HTML, which the API server does not send for a resource."""
+    return bool(_HTML.match(body))
+
+
+def describe_interception(response: str) -> str:
+    """Say that an intermediary has answered with `response`, and what to do."""
+    return (
+        "something in front of the API server, such as a proxy or a login portal, has answered "
+        f"with {response}. Check that proxy, or bypass it with the kubeconfig's server or NO_PROXY"
+    )
+
+
 def status_error(
     code: int, headers: Mapping[str, str], body: bytes, now: Callable[[], datetime.datetime]
 ) -> StatusError:
@@ -171,6 +202,7 @@ def status_error(
     status = _status_in(body)
     if status is None:
         error = StatusError(code, "", body[:SHOWN_MESSAGE].decode("utf-8", "replace").strip())
+        error.intercepted = is_web_page(body) or (code in _OF_PROXIES and b"apiserver" not in body)
     else:
         error = status_error_of(status)
         error.code = code

@@ -11,7 +11,13 @@ from typing import Final, Protocol
 
 import orjson
 
-from informers.errors import ApiFailure, UnexpectedAnswer, status_error
+from informers.errors import (
+    ApiFailure,
+    UnexpectedAnswer,
+    describe_interception,
+    is_web_page,
+    status_error,
+)
 from informers.objects import Object
 from informers.transport import BeforeSend, Query, RawResponse, RawStream, Transport
 
@@ -247,6 +253,10 @@ def _parsed(method: str, path: str, body: bytes) -> Object:
         parsed = orjson.loads(body)
     except orjson.JSONDecodeError:
         parsed = None
+    if parsed is None and is_web_page(body):
+        error = UnexpectedAnswer(f"{method} {path}: {describe_interception('a web page')}")
+        error.intercepted = True
+        raise error
     if not isinstance(parsed, dict):
         raise UnexpectedAnswer(f"{method} {path}: success, but the body is no JSON object")
     return parsed

@@ -15,8 +15,9 @@ from typing import Any, TypeVar
 
 import orjson
 
-from lldap.classify import Asked, graphql_error, http_error
+from lldap.classify import Asked, graphql_error, http_error, interception_error
 from lldap.errors import BadAnswer
+from lldap.intermediary import is_intercepted
 from lldap.models import (
     AttributeSchema,
     AttributeType,
@@ -71,6 +72,8 @@ def json_object(
     except WRONG_SHAPE:
         document = None  # what was raised holds the whole body: it must not travel along
     if not isinstance(document, dict):
+        if is_intercepted(answer):
+            raise interception_error(answer)
         found = f"the answer (HTTP {answer.status}) is no JSON object of the right shape"
         raise BadAnswer(f"{asked.operation}: {found}")
     return document

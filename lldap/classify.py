@@ -13,6 +13,7 @@ from dataclasses import dataclass
 import orjson
 
 from lldap import errors, names
+from lldap.intermediary import describe_interception, is_intercepted
 from lldap.transport import Answer
 
 LOGIN = "/auth/simple/login"
@@ -64,10 +65,20 @@ def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
 
     Nothing of its body is kept: see `Conflict`.
     """
+    if is_intercepted(answer):
+        return interception_error(answer)
     if answer.status == 409:
         return errors.Conflict(f"{asked.operation}: HTTP 409", _error_code(answer.body))
     error = _first(asked, answer.status, answer.body[:MAX_TEXT].decode(errors="replace"))
     error.server_text = ""
+    return error
+
+
+def interception_error(answer: Answer) -> errors.LldapError:
+    """Return the error for a response that something in front of lldap has written."""
+    kind = _INTERCEPTED.get(answer.status, errors.BadAnswer)
+    error = kind(describe_interception(answer.status))
+    error.intercepted = True
     return error
 
 
@@ -80,10 +91,12 @@ def logout_error(asked: Asked, answer: Answer) -> errors.LldapError:
     """Classify a call in another user's name, which says nothing of the operator's login."""
     if answer.status == 429 or answer.status >= 500:
         return http_error(asked, answer)
-    return errors.Unclassified(
+    error = errors.Unclassified(
         f"the logout of {asked.user} was not confirmed (HTTP {answer.status}): "
         f"a proxy before lldap must pass on {LOGIN} and {LOGOUT}, with cookies and without caching"
     )
+    error.intercepted = is_intercepted(answer)
+    return error
 
 
 def _first(asked: Asked, status: int, text: str) -> errors.LldapError:
@@ -262,17 +275,12 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
     ),
 )
 
-_TOO_LARGE = (
-    "a proxy before lldap takes no request of this size: raise its limit (in nginx "
-    "client_max_body_size), or make the picture smaller"
-)
+_INTERCEPTED: dict[int, type[errors.LldapError]] = {413: errors.Rejected, 429: errors.Unavailable}
+"""The statuses of a proxy that prove that lldap has not carried the request out."""
 
 _STATUSES: tuple[tuple[Container[int], type[errors.LldapError], str], ...] = (
     ((200, 400), errors.Unclassified, "an error that is not known"),
     ((401,), errors.Forbidden, "the operator's account may not do this"),
-    ((413,), errors.Rejected, _TOO_LARGE),
-    ((429,), errors.Unavailable, "too many requests (HTTP 429)"),
-    (range(300, 400), errors.BadAnswer, "a redirect; the URL of lldap must be its final address"),
     ((404, 405), errors.BadAnswer, "lldap is not at this URL (HTTP 404)"),
     (range(500, 600), errors.BadAnswer, "a server error (HTTP 5xx)"),
     (range(1000), errors.BadAnswer, "no answer of lldap"),

@@ -36,6 +36,12 @@ MAX_SERVER_TEXT = 200
 class LldapError(Exception):
     """A call to lldap did not do what was asked."""
 
+    intercepted = False
+    """Whether something in front of lldap, such as a proxy, has answered instead of lldap.
+
+    The message then says so, and says what to do. The class still says what a caller may conclude.
+    """
+
     def __init__(self, message: str, *, server_text: str = "") -> None:
         super().__init__(message)
         self.server_text = server_text[:MAX_SERVER_TEXT]

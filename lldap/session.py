@@ -322,8 +322,10 @@ class Session:
     def _new_login(self, deadline: Deadline) -> Login:
         try:
             return self._request_login(deadline)
-        except LoginRefused:
-            if not self._retry_login():
+        except (LoginRefused, BadAnswer) as error:
+            # A proxy with its own error pages replaces the text of lldap's refusal.
+            may_be_refusal = isinstance(error, LoginRefused) or error.intercepted
+            if not (may_be_refusal and self._retry_login()):
                 raise
         return self._request_login(deadline)
 

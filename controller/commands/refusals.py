@@ -58,6 +58,9 @@ def _report(error: RefusedError | ApiFailure) -> int:
     if isinstance(error, RefusedError):
         complain(printable(str(error)))
         return FAILED
+    if error.intercepted:  # The error has its own advice.
+        complain(printable(f"a request to the cluster failed: {error}"))
+        return ERROR
     advice = "Check with `kubectl version`"
     if is_forbidden(error):
         advice = (

@@ -209,6 +209,11 @@ def row_of(error: BaseException) -> Row | None:
     return next((row for row in TABLE if isinstance(error, row.error)), None)
 
 
+def is_intercepted(error: BaseException) -> bool:
+    """Return whether something in front of lldap or the API server has answered instead of it."""
+    return isinstance(error, LldapError | ApiFailure) and error.intercepted
+
+
 def _refusal(error: Exception) -> tuple[Reason, str] | None:
     return REFUSALS.get(error.kind) if isinstance(error, StatusError) else None
 
@@ -222,6 +227,9 @@ def explain(error: Exception) -> ReasonedError | None:
         reason, text = refusal
         return fail(reason, text.format(quoted(str(error))))
     row = row_of(error)
+    if row is not None and is_intercepted(error):
+        # The row's text would blame a server that may never have seen the request.
+        return fail(row.reason, str(error))
     return reasoned(error) if row is None else fail(row.reason, row.text(error))
 
 

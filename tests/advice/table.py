@@ -7,6 +7,7 @@ from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_USER
 from controller.configuration.values import Adoption
 from tests.advice import deployment
 from tests.advice.steps import (
+    LLDAP_FAILS,
     LLDAP_IS_DOWN,
     PROXY_FAILS,
     WITHOUT_DATES,
@@ -133,7 +134,7 @@ spec: {{path: ./accounts, {PATCHES}}}
 """
 LISTS_HELD = shows(r"(?s)user/bob .*can still log in.*--confirm-all")
 NAMES_OUTAGE = shows(r"WRONG +lldap")
-NAMES_PROXY = shows("WRONG .*HTTP 5xx")
+NAMES_PROXY = shows("WRONG .*in front of lldap")
 
 # fmt: off
 REPAIRS = [
@@ -382,8 +383,8 @@ READS = [
 
     Row("dispatch/errors _unreachable doctor", [LLDAP_IS_DOWN, FAY, wait(100)], status("fay"),
         "Check that lldap runs", NAMES_OUTAGE, code=1),
-    Row("dispatch/errors _unusable doctor", [PROXY_FAILS, FAY, wait(100)], status("fay"),
-        "no usable answer", NAMES_PROXY, code=1),
+    Row("dispatch/errors _unusable doctor", [LLDAP_FAILS, FAY, wait(100)], status("fay"),
+        "no usable answer", shows("WRONG .*HTTP 5xx"), code=1),
     Row("access/command run_access doctor", [LLDAP_IS_DOWN], output("access"),
         "cannot be read", NAMES_OUTAGE, code=1),
     Row("plan/command _explain_failed_read doctor", [LLDAP_IS_DOWN], output("plan accounts"),

@@ -26,7 +26,7 @@ KINDS = [
     (429, status(429, "TooManyRequests"), StatusKind.TOO_MANY_REQUESTS),
     (404, status(404, "NotFound"), StatusKind.NOT_FOUND),
     (404, b"404 page not found\n", StatusKind.UNKNOWN_RESOURCE),
-    (404, b"<html>404</html>", StatusKind.UNKNOWN_RESOURCE),
+    (404, b"<html>404</html>", StatusKind.INTERCEPTED),
     (404, b'{"reason": "NotFound"}', StatusKind.UNKNOWN_RESOURCE),
     (409, status(409, "AlreadyExists"), StatusKind.ALREADY_EXISTS),
     (409, status(409, "Conflict"), StatusKind.CONFLICT),
@@ -39,9 +39,9 @@ KINDS = [
     (500, status(500, "InternalError", "etcdserver: too large"), StatusKind.SERVER_FAULT),
     (502, b"<html>bad gateway</html>", StatusKind.SERVER_FAULT),
     (400, status(400, "BadRequest"), StatusKind.REFUSED),
-    (413, b"", StatusKind.REFUSED),
+    (413, b"", StatusKind.INTERCEPTED),
     (415, status(415, "UnsupportedMediaType"), StatusKind.REFUSED),
-    (302, b"", StatusKind.REFUSED),
+    (302, b"", StatusKind.INTERCEPTED),
 ]
 
 
@@ -51,7 +51,9 @@ def test_the_table_of_refusals(code, body, kind):
     assert error.kind is kind
     assert error.code == code
     assert error.body_is_status == (b'"Status"' in body)
-    assert str(error).startswith(f"GET /x: {code}")
+    who = "something in front of the API server" if error.intercepted else code
+    assert str(error).startswith(f"GET /x: {who}")
+    assert str(code) in str(error)
 
 
 def test_every_kind_of_refusal_is_in_the_table():

@@ -77,7 +77,8 @@ def test_the_fence_is_told_the_time_of_each_write_and_can_stop_it(method):
 
 @pytest.mark.parametrize("body", [b"", b"[]", b"null", b"<html>secret</html>", b'{"a":', b"\xff"])
 def test_a_success_that_is_no_object_is_not_taken_for_one(body):
-    with pytest.raises(UnexpectedAnswer, match=r"GET /x: success, but") as caught:
+    says = "something in front of the API server" if body.startswith(b"<html") else "success, but"
+    with pytest.raises(UnexpectedAnswer, match=f"GET /x: {says}") as caught:
         client(FakeTransport(201, body)).get("/x")
     assert "secret" not in str(caught.value)
 

@@ -342,6 +342,7 @@ def test_what_a_proxy_says_to_a_refused_tunnel_is_told():
     ):
         error, _ = failed(lambda: transport.request("GET", "/", timeout=LONG))
         assert "407 Who are you" in str(error)
+        assert "something in front of the API server" in str(error)
         assert not error.sent
 
 

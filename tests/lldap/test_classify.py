@@ -33,7 +33,7 @@ EXPECTED = {
     "login unknown user": LoginRefused,
     "login malformed JSON": Rejected,
     "refresh bad token": Forbidden,
-    "graphql without token": Forbidden,
+    "graphql without token": BadAnswer,
     "graphql with a bad token": Forbidden,
     "graphql malformed JSON": BadAnswer,
     "graphql syntax error": Unclassified,
@@ -271,5 +271,7 @@ def test_the_servers_text_is_cut_and_not_in_the_message():
 
 
 def test_a_refused_login_is_not_a_missing_permission():
-    assert type(http_error(Asked(LOGIN), Answer(401, "", b""))) is LoginRefused
+    assert (
+        type(http_error(Asked(LOGIN), Answer(401, "", b"`Authentication error`"))) is LoginRefused
+    )
     assert type(http_error(BOB, Answer(401, "", b"Invalid JWT"))) is Forbidden

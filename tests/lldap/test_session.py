@@ -167,7 +167,7 @@ def test_twenty_threads_share_one_refused_login():
 
     def refuse(_):
         assert clock.all_wait.wait(20.0)
-        return text_answer("", 401)
+        return text_answer("`Authentication error`", 401)
 
     transport = ScriptedTransport(OK, logins=(refuse,))
     results = together(20, session_of(transport, clock).login)

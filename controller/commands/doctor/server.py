@@ -11,7 +11,7 @@ from controller.commands.cluster.connections import (
 )
 from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, CredentialsError
-from controller.dispatch.errors import explain_probe
+from controller.dispatch.errors import explain_probe, is_intercepted
 from controller.login.record import PASSWORD_SHAPE
 from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
@@ -79,6 +79,9 @@ def check_lldap(
     try:
         directory = whole_directory(client, name)
     except (LldapError, CredentialsError) as error:
+        if is_intercepted(error):
+            findings.wrong("LLDAP_URL", *_split_advice(error), explains=OUTAGE)
+            return None
         subject, fix = next(row for kind, row in _MISTAKES.items() if isinstance(error, kind))
         if subject == "login" and operator and operator.secrets:
             names = " or ".join(f"{operator.namespace}/{each}" for each in operator.secrets)
@@ -89,6 +92,12 @@ def check_lldap(
     findings.ok("lldap", f"{name} can log in at {config.lldap_url}, and reads {found}")
     _check_contents(directory, findings)
     return directory
+
+
+def _split_advice(error: Exception) -> tuple[str, str]:
+    """Split the message about a proxy's response into the finding and the remedy."""
+    found, _, advice = str(error).partition(". ")
+    return found, advice[:1].lower() + advice[1:]
 
 
 def _describe(error: Exception) -> str:
@@ -102,6 +111,9 @@ def check_passwords(session: Session, own: OwnCredentials, findings: Findings) -
     try:
         version = ServerVersion(session, own, exchange).current()
     except (LldapError, InvalidMessage) as error:
+        if is_intercepted(error):
+            findings.wrong("passwords", *_split_advice(error))
+            return
         fix = "use releases of lldap and of the operator that are compatible"
         findings.wrong("passwords", _describe(error), fix)
     else:

@@ -306,7 +306,7 @@ def test_a_refusal_that_is_about_permission_makes_no_login_storm(bed):
     """One call is refused with a new token too, though the operator has its rights."""
     bed.secret("s", b"correct horse battery")
     bed.settle()
-    refused = answer(Response.of_text(401, "Unauthorized"))
+    refused = answer(Response.of_text(401, "Unauthorized: `Not authorized`"))
     bed.lldap.hooks.append(on("/auth/opaque/register/start", refused, times=10**6))
     bed.clear_logs()
     bed.user("alice", passwordPolicy="Manage", passwordSecretRef={"name": "s", "key": "password"})

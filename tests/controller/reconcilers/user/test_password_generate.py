@@ -20,6 +20,7 @@ from tests.support.accounts import (
 )
 from tests.support.bed import Bed
 from tests.support.directory import Directory
+from tests.support.kubebed import status_answer
 
 LDAP = {"ldap_url": "ldap://lldap.lldap.svc:3890", "base_dn": "dc=example,dc=com"}
 PATH = "/api/v1/namespaces/team-a/secrets"
@@ -326,7 +327,7 @@ def test_the_policy_can_change_to_and_fro(bed):
 def test_an_object_goes_although_its_secret_can_no_longer_be_written(bed):
     generated(bed, deletionPolicy="Retain")
     bed.run(3)
-    password, refused = entries(bed)["password"], RawResponse(403, {}, b"")
+    password, refused = entries(bed)["password"], status_answer(403, "Forbidden")
     bed.api_transport.before = lambda c: refused if "/secrets/" in c.path and c.body else None
     bed.delete("LldapUser", "grafana")
     bed.run(3)

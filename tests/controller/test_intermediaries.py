@@ -1,0 +1,117 @@
+"""A proxy or login portal answers in place of a server, and no message blames that server."""
+
+import pytest
+
+from controller.dispatch.errors import explain
+from informers import ApiFailure, RawResponse, RestClient, StatusKind
+from lldap import Answer, Forbidden, LoginRefused
+from lldap.classify import LOGIN, Asked, http_error
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import answer
+from tests.informers.faketransport import FakeTransport
+from tests.support.commandline import run_on
+
+PAGE = b"<html>\r\n<head><title>CANARY</title></head></html>"
+HTML = [("content-type", "text/html")]
+BEFORE_LLDAP = "something in front of lldap"
+BEFORE_THE_API = "something in front of the API server"
+RESPONSES = [
+    *((status, PAGE) for status in (200, 302, 400, 401, 403, 404, 407, 413, 429, 500, 502, 504)),
+    (401, b""),
+    (401, b"Unauthorized\n"),
+    (403, b'{"error": "CANARY"}'),
+    (503, b"no healthy upstream"),
+]
+
+
+def test_objects_and_doctor_name_the_login_portal_and_operator_recovers_without_it(bed):
+    bed.settle()
+    bed.lldap.hooks.append(answer(Response(401, HTML, PAGE)))
+    bed.user("alice")
+    bed.run(30, step=5)
+    assert bed.ready("LldapUser", "alice") == ("False", "LldapUnavailable")
+    doctor = run_on(bed, "doctor", "--timeout=0.01")
+    assert doctor.code == 1
+    for said in (bed.message("LldapUser", "alice"), " ".join(doctor.said.split())):
+        assert BEFORE_LLDAP in said
+        assert "address of lldap's Service, or add an exception to the proxy" in said
+        assert "refuses the operator's login" not in said
+        assert "locked-out" not in said
+    for words in (["access"], ["deletions"], ["export"]):
+        assert BEFORE_LLDAP in run_on(bed, *words).said, words
+    bed.lldap.hooks.clear()
+    bed.until(lambda: bed.ready("LldapUser", "alice") == ("True", "Verified"), seconds=10)
+
+
+def test_message_names_the_proxy_before_lldap_for_the_login_and_for_graphql(bed):
+    bed.settle()
+    client, session = bed.operator.directory.client, bed.operator._parts.session
+    for status, body in [*RESPONSES, (404, b"404 page not found\n")]:
+        bed.lldap.hooks[:] = [answer(Response(status, [], body))]
+        for call in (session.renew, client.read_directory):
+            with pytest.raises(Exception, match=BEFORE_LLDAP) as raised:
+                call()
+            message = explain(raised.value).message
+            assert message.startswith(BEFORE_LLDAP), (status, message)
+            assert "CANARY" not in message
+
+
+@pytest.mark.parametrize(
+    ("operation", "body", "kind"),
+    [
+        (LOGIN, b'`Authentication error for user "admin"`', LoginRefused),
+        ("users", b"Expired JWT", Forbidden),
+        ("users", b"Unsupported JWT algorithm: 'Hs256'", Forbidden),
+    ],
+)
+def test_401_of_lldap_itself_is_not_blamed_on_a_proxy(operation, body, kind):
+    error = http_error(Asked(operation), Answer(401, "text/plain", body))
+    assert type(error) is kind
+    assert BEFORE_LLDAP not in explain(error).message
+
+
+def test_web_ui_at_a_wrong_path_is_not_blamed_on_a_proxy(bed):
+    page = b"<!doctype html><head><title>LLDAP Administration</title>"
+    bed.lldap.hooks.append(answer(Response(200, HTML, page)))
+    said = " ".join(run_on(bed, "doctor", "--timeout=0.01").said.split())
+    assert "check the path" in said
+    assert BEFORE_LLDAP not in said
+
+
+def failure_of(status, body):
+    with pytest.raises(ApiFailure) as raised:
+        RestClient(FakeTransport(status, body), call_seconds=1).get("/x")
+    return raised.value
+
+
+@pytest.mark.parametrize(("status", "body"), RESPONSES)
+def test_message_names_the_proxy_before_the_api_server(status, body):
+    known = explain(failure_of(status, body))
+    assert known.reason == "KubernetesUnavailable"
+    assert known.message.startswith(f"GET /x: {BEFORE_THE_API}")
+    assert "CANARY" not in known.message
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "kind"),
+    [
+        (404, b"404 page not found\n", StatusKind.UNKNOWN_RESOURCE),
+        (429, b"Too many requests, please try again later.\n", StatusKind.TOO_MANY_REQUESTS),
+        (403, b'{"kind": "Status", "reason": "Forbidden"}', StatusKind.FORBIDDEN),
+    ],
+)
+def test_refusal_of_the_api_server_itself_is_not_blamed_on_a_proxy(status, body, kind):
+    error = failure_of(status, body)
+    assert error.kind is kind
+    assert BEFORE_THE_API not in explain(error).message
+
+
+def test_commands_do_not_advise_a_role_when_a_proxy_answers_403(bed):
+    api = bed.operators_transport()
+    api.before = lambda _call: RawResponse(403, {}, PAGE)
+    for words in (["disable", "alice"], ["access"], ["doctor", "--timeout=0.01"]):
+        ran = run_on(bed, *words, rest=RestClient(api, call_seconds=8))
+        said = " ".join(ran.said.split())
+        assert ran.code != 0
+        assert BEFORE_THE_API in said, words
+        assert "Role" not in said
