@@ -1,4 +1,4 @@
-"""The end points under /auth: log in and out, register a password, prove one."""
+"""The /auth endpoints of the simulated lldap, which handle login, logout and passwords."""
 
 import base64
 import hashlib
@@ -20,14 +20,17 @@ Result = TypeVar("Result")
 _NOT_ALLOWED = Response.of_text(
     401, "Unauthorized: `Not authorized to change the user's password`", ()
 )
-# The bytes that lldap's seal adds to a name: nonce, length and tag.
+# A real lldap encrypts the username into `server_data`, which adds a nonce, a length and a tag.
+# The simulation prepends a signature of the same total size instead.
 _SEAL_BYTES = 24 + 8 + 16
 
 
 class Auth:
-    """The end points. Any thread: they take `lock` for the store, and not for the arithmetic.
+    """The thread-safe handlers of the /auth endpoints.
 
-    `seal_key` signs the `server_data`.
+    The handlers hold `lock` while they use the database, but not during the slow OPAQUE
+    computations. `seal_key` signs `server_data`, the value that a client receives in the first step
+    of an OPAQUE exchange and sends back in the second step.
     """
 
     def __init__(
@@ -45,7 +48,11 @@ class Auth:
         self._seal_key = seal_key
 
     def simple_login(self, call: Call) -> Response:
-        """POST /auth/simple/login. A record that is older than the server is made anew."""
+        """Handle POST /auth/simple/login, which exchanges a username and password for tokens.
+
+        If the server uses OPAQUE 4.0 and the password was stored with 0.7, a successful login
+        stores the password again with 4.0.
+        """
         body = call.body()
         user_id, password = lower_ascii(body.text_of("username")), body.text_of("password")
         record = self._record(user_id)
@@ -55,24 +62,25 @@ class Auth:
         with self._lock:
             token = self._sessions.token(user_id)
             refresh_token = self._sessions.refresh_token(user_id)
-            # A registration that came in between wins.
+            # Store the password in its upgraded OPAQUE format, unless another request has changed
+            # the password while this login was being verified.
             if accepted is not record and self._store.password(user_id) is record:
                 self._store.set_password(user_id, accepted)
         return Response.of_json(200, {"token": token, "refreshToken": refresh_token})
 
     def refresh(self, call: Call) -> Response:
-        """GET /auth/refresh."""
+        """Handle GET /auth/refresh, which exchanges a refresh token for a new JWT."""
         with self._lock:
             return Response.of_json(200, {"token": self._sessions.refresh(call.refresh_token())})
 
     def logout(self, call: Call) -> Response:
-        """GET /auth/logout."""
+        """Handle GET /auth/logout, which revokes the refresh token and all of the user's JWTs."""
         with self._lock:
             self._sessions.log_out(call.refresh_token())
         return Response(200)
 
     def register_start(self, call: Call) -> Response:
-        """POST /auth/opaque/register/start."""
+        """Handle POST /auth/opaque/register/start, the first step of setting a password."""
         try:
             with self._lock:
                 caller = self._sessions.caller(call.bearer() or "")
@@ -81,7 +89,7 @@ class Auth:
         body = call.body()
         user_id = lower_ascii(body.text_of("username"))
         request = body.bytes_of("registration_start_request")
-        # lldap reads the message before it looks for the user.
+        # Like a real lldap, reject a malformed OPAQUE message before checking that the user exists.
         answer = _checked(lambda: self._passwords.registration_start(user_id, request))
         with self._lock:
             is_admin = Caller.of(user_id, self._sessions.groups(user_id)).is_admin
@@ -90,7 +98,11 @@ class Auth:
         return self._sealed(user_id, "registration_response", answer)
 
     def register_finish(self, call: Call) -> Response:
-        """POST /auth/opaque/register/finish. The sealed name is all the permission it needs."""
+        """Handle POST /auth/opaque/register/finish, which stores the new password.
+
+        The request needs no JWT. It is authorized by the signed user ID in `server_data`, which the
+        client received in the first step.
+        """
         body = call.body()
         data, upload = body.bytes_of("server_data"), body.bytes_of("registration_upload")
         record = _checked(lambda: self._passwords.registration_finish(upload))
@@ -102,14 +114,17 @@ class Auth:
         return Response(200)
 
     def login_start(self, call: Call) -> Response:
-        """POST /auth/opaque/login/start: needs no token and makes none."""
+        """Handle POST /auth/opaque/login/start, which neither requires nor issues a JWT."""
         try:
             return self._started(call, self._passwords.login_start)
         except OldRecordError:
             return Response.of_json(409, {"error_code": "opaque_v07_version"})
 
     def v07_login_start(self, call: Call) -> Response:
-        """POST /auth/opaque/v07/login/start: proves a record that is older than the server."""
+        """Handle POST /auth/opaque/v07/login/start, for a password stored with OPAQUE 0.7.
+
+        This endpoint exists only after the server has been upgraded to OPAQUE 4.0.
+        """
         if self._passwords.speaks is Version.V0_7:
             return NOT_FOUND
         return self._started(call, self._passwords.v07_login_start)

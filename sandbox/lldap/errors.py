@@ -1,14 +1,17 @@
-"""What the sandbox's lldap refuses, in lldap's own words."""
+"""The errors of the simulated lldap, with the same messages as a real lldap."""
 
 import enum
 
 
 class RefusedError(Exception):
-    """Refused by a resolver: GraphQL answers with exactly this text."""
+    """A GraphQL resolver rejected the request. The text becomes the GraphQL error message."""
 
 
 class Kind(enum.Enum):
-    """The errors of lldap's back end: text, and status where an HTTP end point shows it."""
+    """The kinds of error in lldap's back end, each with a message template and an HTTP status.
+
+    The status is used by the /auth endpoints. GraphQL reports these errors with status 200.
+    """
 
     AUTHENTICATION = "Authentication error {}", 401
     NOT_FOUND = "Entity not found: `{}`", 400
@@ -19,7 +22,7 @@ class Kind(enum.Enum):
 
 
 class DomainError(RefusedError):
-    """Refused by lldap's back end."""
+    """An error from lldap's back end, such as a missing user or a violated database constraint."""
 
     def __init__(self, kind: Kind, detail: object) -> None:
         text, self.status = kind.value
@@ -30,12 +33,12 @@ NO_ROW = "None of the records are updated"
 
 
 def unique(code: int, columns: str) -> str:
-    """SQLite's report of a failed UNIQUE (2067) or PRIMARY KEY (1555) constraint."""
+    """Return SQLite's message for a failed UNIQUE (code 2067) or PRIMARY KEY (1555) constraint."""
     return _sqlite(code, f"UNIQUE constraint failed: {columns}")
 
 
 def foreign_key() -> str:
-    """SQLite's report of a reference to a missing row; it does not say which."""
+    """Return SQLite's message for a violated foreign key, which does not name the missing row."""
     return _sqlite(787, "FOREIGN KEY constraint failed")
 
 

@@ -1,4 +1,4 @@
-"""One call to lldap and its answer, without HTTP."""
+"""The request and response types of the simulated lldap, independent of any HTTP library."""
 
 import base64
 import binascii
@@ -17,11 +17,14 @@ _FIRST_FIELD = re.compile(rb"""["']query["']\s*:\s*"[^{]*\{(?:\s|\\n)*(?:\w+\s*:
 
 
 class BodyError(Exception):
-    """A body that lldap cannot read."""
+    """The request body is malformed. The server responds with status 400."""
 
 
 class Response(NamedTuple):
-    """Status, headers and body."""
+    """An HTTP response of the simulated lldap.
+
+    If `seconds_per_byte` is not zero, the HTTP server pauses that long after each byte of the body.
+    """
 
     status: int
     headers: Headers = ()
@@ -30,12 +33,15 @@ class Response(NamedTuple):
 
     @classmethod
     def of_json(cls, status: int, value: object) -> "Response":
-        """An answer in JSON."""
+        """Return a response whose body is `value` encoded as JSON."""
         return cls(status, [("content-type", "application/json")], orjson.dumps(value))
 
     @classmethod
     def of_text(cls, status: int, text: str, headers: Headers = TEXT) -> "Response":
-        """An answer in words; lldap often leaves the content type out."""
+        """Return a plain-text response.
+
+        Pass empty `headers` to imitate the lldap errors that have no Content-Type header.
+        """
         return cls(status, headers, text.encode())
 
 
@@ -43,7 +49,7 @@ NOT_FOUND = Response.of_text(404, "No such file or directory (os error 2)")
 
 
 class Body:
-    """The JSON object that came with a request. All of it raises BodyError."""
+    """The JSON object in a request body. All methods raise BodyError for malformed input."""
 
     def __init__(self, text: bytes) -> None:
         try:
@@ -55,14 +61,14 @@ class Body:
         self.fields: Mapping[str, Any] = found
 
     def text_of(self, name: str) -> str:
-        """A field that must be a string."""
+        """Return the string field `name`. Raises BodyError if it is missing or not a string."""
         value = self.fields.get(name)
         if not isinstance(value, str):
             raise BodyError(f"missing field `{name}`")
         return value
 
     def bytes_of(self, name: str) -> bytes:
-        """A field that must be base64."""
+        """Return the decoded base64 field `name`. Raises BodyError if it is missing or invalid."""
         try:
             return base64.b64decode(self.text_of(name), validate=True)
         except binascii.Error as error:
@@ -71,7 +77,10 @@ class Body:
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One call; `caller` says who makes it, `headers` have their names in lower-case."""
+    """One HTTP request to the simulated lldap.
+
+    `caller` names the client in the request log. The keys of `headers` are in lower case.
+    """
 
     caller: str
     method: str
@@ -81,31 +90,31 @@ class Call:
 
     @property
     def operation(self) -> str:
-        """The first field that GraphQL is asked for, or else the path."""
+        """The first field of a GraphQL request, such as `createUser`, or otherwise the URL path."""
         found = _FIRST_FIELD.search(self.data) if self.path.endswith("/api/graphql") else None
         return found[1].decode() if found else self.path
 
     def body(self) -> Body:
-        """The body; BodyError."""
+        """Parse the request body as a JSON object. Raises BodyError if it is not one."""
         content_type = self.headers.get("content-type", "").partition(";")[0]
         if content_type.strip() != "application/json":
             raise BodyError("Content type error")
         return Body(self.data)
 
     def refresh_token(self) -> str | None:
-        """The refresh token; a cookie counts before the header."""
+        """Return the refresh token from the cookie, otherwise from the header, otherwise None."""
         cookie = SimpleCookie(self.headers.get("cookie", "")).get("refresh_token")
         return unquote(cookie.value) if cookie else self.headers.get("refresh-token")
 
     def bearer(self) -> str | None:
-        """The JWT."""
+        """Return the bearer token from the Authorization header, or None if there is none."""
         scheme, _, token = self.headers.get("authorization", "").partition(" ")
         return (token.strip() if scheme == "Bearer" else "") or None
 
 
 @dataclass(slots=True)
 class Entry:
-    """One call in the log; `status` is None while there is no answer."""
+    """One request in the server's log. `status` is None if no response has been returned."""
 
     call: Call
     status: int | None = None

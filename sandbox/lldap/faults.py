@@ -1,4 +1,4 @@
-"""Faults that a test puts between lldap and its clients."""
+"""Network and proxy faults that a test can inject between the simulated lldap and its clients."""
 
 import itertools
 from collections.abc import Callable
@@ -7,12 +7,16 @@ from typing import Protocol
 from sandbox.lldap.exchange import Call, Response
 
 Forward = Callable[[Call], Response]
-# Called for every call; it forwards the call, or not, and gives back an answer of its choice.
+# A hook intercepts requests to the simulated lldap. It can call the `Forward` function to pass the
+# request on, or return a response of its own.
 Hook = Callable[[Call, Forward], Response]
 
 
 class ConnectionLostError(Exception):
-    """The connection ends without an answer; the call was `sent` before that, or surely not."""
+    """Raised by a hook to simulate a connection that ends without a response.
+
+    `sent` is True if the client had already sent the request, and False if it certainly had not.
+    """
 
     def __init__(self, *, sent: bool) -> None:
         super().__init__("sent" if sent else "not sent")
@@ -20,14 +24,17 @@ class ConnectionLostError(Exception):
 
 
 class MovableClock(Protocol):
-    """A clock of a test."""
+    """A fake clock that a test can move forward."""
 
     def advance(self, seconds: float) -> None:
-        """Move on by `seconds`."""
+        """Move the clock forward by `seconds`."""
 
 
 def on(operation: str, fault: Hook, *, times: int = 1) -> Hook:
-    """Put a fault on the first `times` calls of an operation (a GraphQL field or a path)."""
+    """Return a hook that applies `fault` to the first `times` requests for `operation`.
+
+    `operation` is a top-level GraphQL field, such as `createUser`, or the path of another endpoint.
+    """
     count = itertools.count()
 
     def hook(call: Call, forward: Forward) -> Response:
@@ -38,23 +45,27 @@ def on(operation: str, fault: Hook, *, times: int = 1) -> Hook:
 
 
 def refuse(_call: Call, _forward: Forward) -> Response:
-    """Refuse the connection."""
+    """Simulate a refused connection, so that the request is never sent."""
     raise ConnectionLostError(sent=False)
 
 
 def lose_request(_call: Call, _forward: Forward) -> Response:
-    """Lose the connection after the call was sent and before it took effect."""
+    """Drop the connection after the client has sent the request, without executing the request."""
     raise ConnectionLostError(sent=True)
 
 
 def lose_answer(call: Call, forward: Forward) -> Response:
-    """Lose the connection after the call took effect."""
+    """Let lldap execute the request, then drop the connection instead of responding."""
     forward(call)
     raise ConnectionLostError(sent=True)
 
 
 def postpone(held: list[Callable[[], Response]]) -> Hook:
-    """Lose the connection; the call takes effect when the test calls what is in `held`."""
+    """Return a hook that drops the connection and saves the request for later execution.
+
+    The hook appends a function to `held`. lldap executes the request when the test calls that
+    function.
+    """
 
     def hook(call: Call, forward: Forward) -> Response:
         held.append(lambda: forward(call))
@@ -64,7 +75,7 @@ def postpone(held: list[Callable[[], Response]]) -> Hook:
 
 
 def delay(clock: MovableClock, seconds: float) -> Hook:
-    """Let time pass before the call takes effect."""
+    """Return a hook that advances `clock` by `seconds` before lldap executes the request."""
 
     def hook(call: Call, forward: Forward) -> Response:
         clock.advance(seconds)
@@ -74,12 +85,12 @@ def delay(clock: MovableClock, seconds: float) -> Hook:
 
 
 def answer(response: Response) -> Hook:
-    """Answer in lldap's stead, as a proxy in trouble does."""
+    """Return a hook that sends `response` without calling lldap, as a failing proxy would."""
     return lambda _call, _forward: response
 
 
 def garble(change: Callable[[bytes], bytes]) -> Hook:
-    """Change the body of the answer after the call took effect."""
+    """Return a hook that lets lldap execute the request, then alters the body of the response."""
 
     def hook(call: Call, forward: Forward) -> Response:
         response = forward(call)
@@ -89,7 +100,10 @@ def garble(change: Callable[[bytes], bytes]) -> Hook:
 
 
 def drip(seconds_per_byte: float) -> Hook:
-    """Send the answer byte by byte; only a real socket can show it."""
+    """Return a hook that makes the server send the response body slowly, one byte at a time.
+
+    This affects only `LldapServer`, which uses a real socket. `InProcessTransport` ignores it.
+    """
 
     def hook(call: Call, forward: Forward) -> Response:
         return forward(call)._replace(seconds_per_byte=seconds_per_byte)

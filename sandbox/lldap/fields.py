@@ -1,6 +1,7 @@
-"""The fields of the objects that lldap's GraphQL returns: plain functions of what they show.
+"""Resolvers for the fields of lldap's GraphQL output types, such as `User` and `Group`.
 
-None of them fails, except a group's `users` for a caller who may not read everybody.
+Each resolver is a plain function of the parent object and the request. The only resolver that can
+fail is `Group.users`, when the caller lacks the privilege to read all users.
 """
 
 from collections.abc import Callable
@@ -44,7 +45,7 @@ def _sees(attribute: Attribute, request: Request) -> bool:
 def _groups(user: Row, request: Request) -> list[Row]:
     groups = [request.state.groups.rows[group_id] for group_id in user.links]
     groups.sort(key=lambda group: group.columns["display_name"])
-    # lldap does not load their custom attributes here.
+    # A real lldap omits the groups' custom attributes when it lists the groups of a user.
     return [Row(group.columns, {}, group.links) for group in groups]
 
 

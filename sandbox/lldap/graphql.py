@@ -1,4 +1,8 @@
-"""lldap's GraphQL: the recorded introspection, executed by graphql-core."""
+"""The GraphQL API of the simulated lldap.
+
+The schema comes from `introspection.json`, which was recorded from a real lldap. The graphql-core
+library executes the requests.
+"""
 
 import functools
 import json
@@ -60,14 +64,19 @@ def _users(request: Request, arguments: Arguments) -> list[Row]:
 
 
 def _selected(wanted: Arguments, users: Table) -> set[Key]:
-    """The ids that a RequestFilter selects; it may name thousands. Only what the operator asks."""
+    """Return the user IDs that match the GraphQL `RequestFilter` in `wanted`.
+
+    Only the filters that the operator sends are supported. A filter can list thousands of users, so
+    IDs and email addresses are looked up directly instead of being compared with every row.
+    """
     match wanted:
         case {"any": list(filters)}:
             return set[Key]().union(*(_selected(each, users) for each in filters))
         case {"all": [first, *others]}:
             return _selected(first, users).intersection(*(_selected(f, users) for f in others))
         case {"eq": {"field": "password_modified_date" as column, "value": str(date)}}:
-            # SQLite compares the text that it stores, which has no T and no time zone.
+            # On SQLite, lldap compares the filter value with the stored date as text. The stored
+            # text has a space instead of the "T", and no time zone.
             dates = {key: str(row.columns.get(column)) for key, row in users.rows.items()}
             return {key for key, each in dates.items() if each.replace("T", " ") == f"{date}+00:00"}
         case {"not": dict(negated)}:
@@ -108,10 +117,11 @@ _QUERIES: dict[str, Callable[[Request, Arguments], Any]] = {
 
 
 def answer(request: Request, body: Body) -> Answer:
-    """Return the status and the value of the answer. Caller holds lldap's lock.
+    """Execute a GraphQL request, and return the HTTP status and the JSON value of the response.
 
-    The first field that fails ends the request: what its later aliases asked for is not done.
-    BodyError: it is no request.
+    The caller must hold the lock of the `Lldap` server. Execution stops at the first field that
+    fails, so later mutations in the same request are not run. Raises BodyError if the body has no
+    query.
     """
     query, variables = body.text_of("query"), body.fields.get("variables")
     try:
@@ -131,7 +141,7 @@ def answer(request: Request, body: Body) -> Answer:
 
 
 class _InvalidError(Exception):
-    """The document is not valid for the schema."""
+    """The GraphQL query has a syntax error or does not match the schema."""
 
     def __init__(self, errors: list[GraphQLError]) -> None:
         super().__init__()
@@ -150,20 +160,23 @@ def _valid(query: str) -> DocumentNode:
 
 
 def _failed(errors: list[GraphQLError]) -> Answer:
-    """The answer of a request that was not begun, or of which a field failed."""
+    """Return the error response for a request that could not start or in which a field failed."""
     error = errors[0]
     if error.path is None:
         return 400, {"errors": [each.formatted for each in errors]}
     if not isinstance(error.original_error, RefusedError):
         raise error.original_error or error
-    # lldap's paths leave out the positions in lists.
+    # A real lldap omits list indexes from the `path` of a GraphQL error.
     path = [name for name in error.path if isinstance(name, str)]
     return 200, {"data": None, "errors": [{**error.formatted, "path": path}]}
 
 
 @functools.cache
 def _executable_schema() -> GraphQLSchema:
-    """What every lldap executes requests with. Shared: nobody changes it."""
+    """Build the GraphQL schema and attach its resolvers.
+
+    All simulated servers share the cached result, so callers must not modify it.
+    """
     text = resources.files(__package__).joinpath("introspection.json").read_bytes()
     schema = build_client_schema(json.loads(text)["data"])
     for root, functions in (("Query", _QUERIES), ("Mutation", MUTATIONS)):
@@ -190,12 +203,15 @@ def _resolver(field: Callable[[Any, Request], Any]) -> Callable[..., Any]:
 
 
 class _Execution(ExecutionContext):
-    """Shows objects by compiled projections where nothing in them can fail.
+    """A GraphQL executor with a fast path for serializing users, groups and schemas.
 
-    graphql-core takes about 10 µs a field, which is seconds for a list of 10,000 users.
+    graphql-core takes about 10 µs per field, which adds up to seconds for a list of 10,000 users.
+    This class instead compiles the selected fields into a plain function (a `Projection`). That
+    function has no error handling, so it is used only for callers with read access to everything,
+    for whom no field can fail.
     """
 
-    def __init__(self, *arguments: Any) -> None:  # noqa: ANN401 - as graphql-core has it
+    def __init__(self, *arguments: Any) -> None:  # noqa: ANN401 - graphql-core's signature
         super().__init__(*arguments)
         self._projection = functools.cache(self._compiled)
 
@@ -205,9 +221,9 @@ class _Execution(ExecutionContext):
         field_nodes: list[FieldNode],
         info: GraphQLResolveInfo,
         path: Path,
-        result: Any,  # noqa: ANN401 - as graphql-core has it
-    ) -> Any:  # noqa: ANN401 - as graphql-core has it
-        """Show one object."""
+        result: Any,  # noqa: ANN401 - graphql-core's signature
+    ) -> Any:  # noqa: ANN401 - graphql-core's signature
+        """Serialize one object, using the fast path if the caller may read all users and groups."""
         if return_type.name in FIELDS and self.context_value.caller.reads_all:
             return self._projection(return_type, tuple(field_nodes))(result)
         return super().complete_object_value(return_type, field_nodes, info, path, result)

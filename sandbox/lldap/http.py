@@ -1,4 +1,4 @@
-"""An embedded lldap behind a real socket."""
+"""An HTTP server that makes the simulated lldap available on a loopback port."""
 
 import asyncio
 import contextlib
@@ -13,17 +13,19 @@ from sandbox.lldap.faults import ConnectionLostError
 from sandbox.lldap.server import Lldap
 from sandbox.loopback import LoopbackServer
 
-# Closing a socket that lingers for no time resets the connection.
+# This SO_LINGER value (enabled, zero seconds) makes closing the socket send a TCP reset.
 _RESET = struct.pack("ii", 1, 0)
 
 
 class LldapServer(LoopbackServer):
-    """Serves lldap on 127.0.0.1 while the context lasts.
+    """Serves the simulated lldap on 127.0.0.1 for the duration of a `with` block.
 
-    Calls run in worker threads, since checking a password takes its time.
+    Requests run in worker threads, because verifying a password is slow and would block the event
+    loop.
     """
 
-    idle_seconds = 5.0  # as lldap
+    # A real lldap also closes idle connections after five seconds.
+    idle_seconds = 5.0
 
     def __init__(self, lldap: Lldap, port: int = 0) -> None:
         super().__init__("lldap-server", port)

@@ -1,4 +1,8 @@
-"""The mutations of lldap's GraphQL: permission, values, then one transaction of the store."""
+"""The GraphQL mutations of the simulated lldap.
+
+A mutation checks the caller's privileges, validates the values, and then makes one atomic change to
+the database.
+"""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -52,7 +56,11 @@ def _update_user(request: Request, arguments: Arguments) -> bool:
 
 
 def _consolidated(given: Arguments, key: str) -> Values:
-    """The attributes by name, with the fields that are attributes too; an attribute wins."""
+    """Return the attribute values in `given[key]`, by lower-case name.
+
+    The input fields `firstName`, `lastName` and `avatar` are added as attributes, unless
+    `given[key]` already has the corresponding attribute.
+    """
     values = {lower_ascii(each["name"]): each["value"] for each in given.get(key) or ()}
     for name, field in _ATTRIBUTES_WITH_FIELDS:
         if given.get(field) is not None:
@@ -61,7 +69,10 @@ def _consolidated(given: Arguments, key: str) -> Values:
 
 
 def _columns(given: Arguments, values: Values) -> dict[str, str]:
-    """Take e-mail and display name out of the attributes; the fields of those names win."""
+    """Remove `mail` and `display_name` from `values`, and return them as column values.
+
+    The input fields `email` and `displayName` take precedence over these two attributes.
+    """
     columns = {name: values.pop(name)[0] for name in _COLUMNS if name in values}
     for name, field in (("mail", "email"), ("display_name", "displayName")):
         if given.get(field) is not None:
@@ -70,7 +81,10 @@ def _columns(given: Arguments, values: Values) -> dict[str, str]:
 
 
 def _parsed(request: Request, table: Table, values: Values) -> Values:
-    """Parse the values of all attributes; the first that is wrong is named as it came."""
+    """Validate and normalize attribute values, and return them by lower-case name.
+
+    Raises RefusedError for the first invalid attribute, with the name as it is spelled in `values`.
+    """
     return {lower_ascii(name): _value(request, table, name, values[name]) for name in values}
 
 

@@ -1,4 +1,4 @@
-"""An lldap without sockets."""
+"""The simulated lldap server, which routes requests to their handlers without using sockets."""
 
 import contextlib
 import random
@@ -22,14 +22,17 @@ Handler = Callable[[Call], Response]
 
 
 class Lldap:
-    """An lldap 0.6 on SQLite, embedded. It is thread-safe.
+    """A thread-safe, in-memory simulation of lldap 0.6 with an SQLite database.
 
-    It knows the admin `admin` with `admin_password`. Dates have whole seconds with
-    `whole_seconds`, as on MariaDB. `stretch` is the key stretching of OPAQUE 0.7, and must be the
-    clients' too. `prefix` is the path that it is served under.
+    The server starts with one account, `admin`, whose password is `admin_password`.
 
-    Transports and servers `send`: every call goes into `log`, in the order of sending, and then
-    through `hooks`, the first one first. A hook runs in the thread of the call, with no lock held.
+    - `speaks` is the version of the OPAQUE password protocol that the server uses.
+    - `whole_seconds` truncates dates to whole seconds, as lldap does on MariaDB.
+    - `prefix` is the URL path under which the server is served.
+    - `stretch` is the key stretching function for OPAQUE 0.7. Clients must use the same function.
+
+    Clients' requests arrive through `send`, which appends each request to `log` and then passes it
+    through `hooks` in list order. A hook runs in the sender's thread, with no lock held.
     """
 
     def __init__(
@@ -51,11 +54,15 @@ class Lldap:
         self._prefix = prefix
         self._rng = rng or random.SystemRandom()
         self._stretch = stretch or Argon2(permits=2)
-        self._lock = threading.Lock()  # guards the database
+        # This lock guards the database and the login sessions.
+        self._lock = threading.Lock()
         self._install(speaks)
 
     def send(self, call: Call) -> Response:
-        """Answer a call unless a hook does something else. ConnectionLostError: one wants it so."""
+        """Log a request, pass it through the hooks, and return the response.
+
+        Raises ConnectionLostError if a hook simulates a lost connection.
+        """
         entry = Entry(call)
         self.log.append(entry)
         response = self._through(self.hooks, call)
@@ -68,9 +75,10 @@ class Lldap:
         return hooks[0](call, lambda each: self._through(hooks[1:], each))
 
     def handle(self, method: str, path: str, headers: Mapping[str, str], body: bytes) -> Response:
-        """Answer one call, without log and hooks; header names in any case.
+        """Return the response to one request, without logging it or running the hooks.
 
-        Takes tens of milliseconds of a core when a password is checked.
+        Header names are case-insensitive. A request that verifies a password takes tens of
+        milliseconds of CPU time.
         """
         lowered = {name.lower(): value for name, value in headers.items()}
         return self._answer(Call("", method, path, lowered, body))
@@ -89,7 +97,10 @@ class Lldap:
 
     @contextlib.contextmanager
     def database(self) -> Iterator[Store]:
-        """The database, for what happens behind everybody's back. Calls wait meanwhile."""
+        """Yield the database, so that a test can read or edit it without using lldap's API.
+
+        Requests that need the database wait until the `with` block ends.
+        """
         with self._lock:
             yield self._store
 
@@ -99,32 +110,42 @@ class Lldap:
             return self._store.snapshot()
 
     def restore(self, state: State) -> None:
-        """Go back to a copy of the database. The keys stay: tokens made since remain valid."""
+        """Replace the database with a copy that `snapshot` returned.
+
+        The server's keys do not change, so JWTs that were issued after the snapshot remain valid.
+        """
         with self._lock:
             self._store.restore(state)
 
     def restart(self) -> None:
-        """Forget what is only in memory: that the tokens of deleted users were logged out."""
+        """Simulate a restart of lldap, which reloads the list of revoked JWTs from the database.
+
+        The database keeps no tokens of deleted users, so their revoked JWTs are accepted again.
+        """
         with self._lock:
             self._sessions.restart()
 
     def reinstall(self) -> None:
-        """Begin anew at the same address: other keys, other uuids, nobody but the admin."""
+        """Simulate a fresh installation, with new keys, new UUIDs and only the admin account."""
         self._install(self._passwords.speaks)
 
     def change_key(self, seed: bytes | None = None) -> bytes:
-        """Start with another key seed, and return the former one. Only the admin can log in."""
+        """Switch the server to another key seed, and return the previous seed.
+
+        Passwords that were set under a different seed stop working. The admin's password is set
+        again, so the admin can still log in. Without `seed`, a random seed is used.
+        """
         former = self._passwords.seed
         self._passwords.use_seed(seed or self._rng.randbytes(32))
         self.set_password(ADMIN, self._admin_password)
         return former
 
     def upgrade(self) -> None:
-        """Speak OPAQUE 4.0 from now on."""
+        """Simulate an upgrade to an lldap release that uses version 4.0 of OPAQUE."""
         self._passwords.upgrade()
 
     def set_password(self, user_id: str, password: str) -> None:
-        """Register a password as its owner would, in the version that is spoken."""
+        """Set a user's password directly, using the server's current version of OPAQUE."""
         record = self._passwords.register(user_id, password.encode())
         with self._lock:
             self._store.set_password(user_id, record)
@@ -169,5 +190,6 @@ class Lldap:
         if len(call.data) > _LARGEST_BODY:
             return Response.of_text(413, "payload reached size limit")
         with self._lock:
-            # The answer shares the database's values: it is made before the lock is given back.
+            # The GraphQL result refers to lists inside the database, so serialize it to JSON
+            # before releasing the lock.
             return Response.of_json(*graphql.answer(Request(self._store, caller), body))

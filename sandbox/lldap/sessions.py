@@ -1,4 +1,4 @@
-"""Tokens: who is logged in, for how long, and what they may do."""
+"""Login sessions of the simulated lldap: JWTs, refresh tokens and the privileges of a caller."""
 
 import base64
 import hashlib
@@ -19,12 +19,12 @@ REFRESH_SECONDS = 30 * TOKEN_SECONDS
 
 
 class TokenError(Exception):
-    """A bearer token that is not accepted; the text says why."""
+    """A bearer token was rejected. The message gives the cause, such as "Expired JWT"."""
 
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """The owner of a valid token, with the permissions of its groups."""
+    """The authenticated user who sent a request, and that user's privileges in lldap."""
 
     user_id: str
     is_admin: bool
@@ -33,40 +33,48 @@ class Caller:
 
     @classmethod
     def of(cls, user_id: str, groups: Iterable[str]) -> "Caller":
-        """What a member of these groups may do."""
+        """Return a Caller with the privileges that lldap gives to a member of `groups`."""
         names = {group.lower() for group in groups}
         admin = "lldap_admin" in names
         manager = admin or "lldap_password_manager" in names
         return cls(user_id, admin, manager, manager or "lldap_strict_readonly" in names)
 
     def may_set_password(self, user_id: str, *, of_admin: bool) -> bool:
-        """Whether the caller may register a password for `user_id` (an admin's: `of_admin`)."""
+        """Return whether the caller may set the password of `user_id`.
+
+        `of_admin` says whether `user_id` is an admin. A password manager may not set an admin's
+        password.
+        """
         manages = self.manages_passwords and not of_admin
         return self.is_admin or manages or self.user_id == user_id
 
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """The context of every resolver. Caller holds lldap's lock."""
+    """The context that every GraphQL resolver receives: the database and the authenticated user.
+
+    Use it only while holding the lock of the `Lldap` server.
+    """
 
     store: Store
     caller: Caller
 
     @property
     def state(self) -> State:
-        """The whole database."""
+        """The contents of the simulated lldap's database."""
         return self.store.state
 
     def require(self, allowed: bool, what: str) -> None:
-        """Refuse `what` unless it is allowed."""
+        """Raise RefusedError with the message "Unauthorized <what>" unless `allowed` is true."""
         if not allowed:
             raise RefusedError(f"Unauthorized {what}")
 
 
 class Sessions:
-    """Makes and checks JWTs. Caller holds lldap's lock.
+    """Issues and verifies JWTs and refresh tokens. Callers must hold the `Lldap` server's lock.
 
-    The groups are claims inside the JWT, so a change of role shows after the next login only.
+    A JWT contains the user's groups, so a change of privileges takes effect only when the user gets
+    a new JWT.
     """
 
     def __init__(self, store: Store, clock: Clock, rng: random.Random) -> None:
@@ -77,12 +85,15 @@ class Sessions:
         self._logged_out: set[str] = set()
 
     def restart(self) -> None:
-        """Read anew which JWTs were logged out: those of deleted users are forgotten."""
+        """Reload the set of revoked JWTs from the database, as lldap does when it starts.
+
+        The database keeps no tokens of deleted users, so their revoked JWTs are accepted again.
+        """
         records = self._store.state.tokens.values()
         self._logged_out = {token_id for each in records for token_id in each.logged_out}
 
     def token(self, user_id: str) -> str:
-        """Make a JWT for a user that exists."""
+        """Issue a JWT for an existing user."""
         now = int(self._clock.now().timestamp())
         token_id = str(uuid.UUID(bytes=self._rng.randbytes(16), version=4))
         claims = {
@@ -97,14 +108,14 @@ class Sessions:
         return f"{signed}.{self._signature(signed)}"
 
     def refresh_token(self, user_id: str) -> str:
-        """Make a refresh token: a random part and the user's name."""
+        """Issue a refresh token, which consists of a random string, a "+" and the user ID."""
         text = self._rng.randbytes(50).hex()
         tokens = self._store.state.tokens.setdefault(user_id, Tokens())
         tokens.refresh_expiries[text] = self._clock.now().timestamp() + REFRESH_SECONDS
         return f"{text}+{user_id}"
 
     def refresh(self, refresh_token: str | None) -> str:
-        """Make a JWT for the owner of a refresh token."""
+        """Issue a new JWT for the owner of a refresh token."""
         text, user_id = _split(refresh_token)
         tokens = self._store.state.tokens.get(user_id, Tokens())
         if tokens.refresh_expiries.get(text, 0.0) < self._clock.now().timestamp():
@@ -112,7 +123,7 @@ class Sessions:
         return self.token(user_id)
 
     def log_out(self, refresh_token: str | None) -> None:
-        """Revoke every JWT of the user, and this one of its refresh tokens."""
+        """Revoke `refresh_token` and all JWTs of its user. Other refresh tokens stay valid."""
         text, user_id = _split(refresh_token)
         tokens = self._store.state.tokens.get(user_id, Tokens())
         tokens.refresh_expiries.pop(text, None)
@@ -120,7 +131,7 @@ class Sessions:
         self._logged_out |= tokens.issued
 
     def groups(self, user_id: str) -> list[str]:
-        """The names of the groups that a user is in."""
+        """Return the names of the user's groups. Raises DomainError for an unknown user."""
         state = self._store.state
         if user_id not in state.users.rows:
             raise DomainError(Kind.NOT_FOUND, user_id)
@@ -128,7 +139,10 @@ class Sessions:
         return [group.columns["display_name"] for group in groups]
 
     def caller(self, token: str) -> Caller:
-        """Who a JWT says that the caller is. TokenError: it is not accepted."""
+        """Verify a JWT, and return its user and privileges.
+
+        Raises TokenError if the JWT is invalid, expired or revoked.
+        """
         signed, _, signature = token.rpartition(".")
         if not hmac.compare_digest(signature.encode(), self._signature(signed).encode()):
             raise TokenError("Invalid JWT")

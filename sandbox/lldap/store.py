@@ -1,4 +1,4 @@
-"""What lldap keeps in its database."""
+"""The in-memory database of the simulated lldap, with its users, groups and tokens."""
 
 import copy
 import datetime
@@ -18,18 +18,18 @@ _MICROSECOND = datetime.timedelta(microseconds=1)
 
 
 class Clock(Protocol):
-    """Where the time comes from."""
+    """The source of time for the simulated lldap, which a test can replace."""
 
     def now(self) -> datetime.datetime:
-        """The time of day, with a zone."""
+        """Return the current date and time, with a time zone."""
 
     def monotonic(self) -> float:
-        """Seconds on a clock that never goes back."""
+        """Return the seconds on a clock that never goes backwards."""
 
 
 @dataclass(slots=True)
 class Tokens:
-    """What was issued to one user; it is deleted with the user."""
+    """The IDs of one user's JWTs, and that user's refresh tokens. Deleted with the user."""
 
     issued: set[str] = field(default_factory=set)
     logged_out: set[str] = field(default_factory=set)
@@ -38,7 +38,7 @@ class Tokens:
 
 @dataclass(slots=True)
 class State:
-    """A whole database: a plain value that can be copied, compared and pickled."""
+    """The contents of the database, as a plain value that can be copied, compared and pickled."""
 
     users: Table = field(default_factory=tables.users)
     groups: Table = field(default_factory=tables.groups)
@@ -47,11 +47,13 @@ class State:
 
 
 class Store:
-    """The database. Caller holds lldap's lock.
+    """The database of the simulated lldap. Callers must hold the lock of the `Lldap` server.
 
-    Every method checks everything before it changes anything, so each is a transaction. User ids
-    and attribute names come in lower-case. Dates strictly grow, as on a real server, unless
-    `whole_seconds` cuts them as MariaDB does.
+    Each method validates its input before it changes any row, so it behaves like a transaction.
+    Callers must pass user IDs and attribute names in lower case.
+
+    Each change gets a later date than the previous change, as on a real server. With
+    `whole_seconds`, dates are truncated as on MariaDB, so two changes can have the same date.
     """
 
     def __init__(self, clock: Clock, *, whole_seconds: bool = False) -> None:
@@ -67,7 +69,7 @@ class Store:
         return copy.deepcopy(self.state)
 
     def restore(self, state: State) -> None:
-        """Go back to a copy; it can be restored again."""
+        """Replace the database with a copy of `state`, so that `state` can be restored again."""
         self.state = copy.deepcopy(state)
 
     def create_user(
@@ -84,7 +86,7 @@ class Store:
         return self._insert(self.state.users, user_id, user_id, columns, attributes or {})
 
     def create_group(self, display_name: str, attributes: Values | None = None) -> Row:
-        """Add a group; a failed attempt uses up no id."""
+        """Add a group with the next group ID. A failed attempt does not use up an ID."""
         group_id = self.state.last_group_id + 1
         columns = {"group_id": str(group_id), "display_name": display_name}
         row = self._insert(self.state.groups, group_id, display_name, columns, attributes or {})
@@ -100,22 +102,26 @@ class Store:
         remove: list[str],
         insert: Values,
     ) -> None:
-        """Change a user or a group: None unsets a column, removals come before insertions."""
+        """Update a user or a group, and set its `modified_date`.
+
+        A value of None in `columns` unsets that column. The attributes in `remove` are removed
+        before the attributes in `insert` are set.
+        """
         table.update(key, {**columns, "modified_date": self.now()}, remove, insert)
 
     def password(self, user_id: str) -> PasswordRecord | None:
-        """What is stored of a password; None if there is no such user, or it has none."""
+        """Return the user's OPAQUE password record, or None for no password or an unknown user."""
         user = self.state.users.rows.get(user_id)
         return user.password if user else None
 
     def set_password(self, user_id: str, password: PasswordRecord) -> None:
-        """Store what a registration produced."""
+        """Store the user's OPAQUE password record, and update the user's modification dates."""
         user, now = self.state.users.row(user_id), self.now()
         user.password = password
         user.columns |= {"modified_date": now, "password_modified_date": now}
 
     def delete_user(self, user_id: str) -> None:
-        """Remove a user with its memberships and the record of its tokens."""
+        """Delete a user, together with the user's group memberships and stored tokens."""
         self.state.tokens.pop(user_id, None)
         for group_id in self.state.users.delete(user_id).links:
             self.state.groups.rows[group_id].links.discard(user_id)
@@ -126,7 +132,10 @@ class Store:
             self.state.users.rows[user_id].links.discard(group_id)
 
     def add_member(self, user_id: str, group_id: int) -> None:
-        """Put a user into a group; being in it already is an error."""
+        """Add a user to a group.
+
+        Raises DomainError if the user or the group is missing, or if the user is already a member.
+        """
         user = self.state.users.rows.get(user_id)
         group = self.state.groups.rows.get(group_id)
         if user is None or group is None:
@@ -139,7 +148,7 @@ class Store:
         group.columns["modified_date"] = self.now()
 
     def remove_member(self, user_id: str, group_id: int) -> None:
-        """Take a user out of a group."""
+        """Remove a user from a group. Raises DomainError if the user is not a member."""
         group = self.state.groups.rows.get(group_id)
         if group is None or user_id not in group.links:
             raise DomainError(Kind.NOT_FOUND, f"No such membership: '{user_id}' -> {group_id}")
@@ -148,11 +157,15 @@ class Store:
         group.columns["modified_date"] = self.now()
 
     def now(self) -> str:
-        """The date of a change made now."""
+        """Return the timestamp to store for a change that is made now."""
         return self._stored(self._tick())
 
     def _tick(self) -> int:
-        """Nanoseconds since the epoch, over a microsecond more than ever before."""
+        """Return the current time in nanoseconds since the epoch.
+
+        Each result is at least two microseconds later than the previous result, even if the clock
+        stands still.
+        """
         elapsed = (self._clock.now() - _EPOCH) // _MICROSECOND * 1000
         self._last = max(elapsed, self._last + 2001)
         return self._last

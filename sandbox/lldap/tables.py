@@ -1,4 +1,4 @@
-"""The tables of users and of groups, and the schemas of their attributes."""
+"""The simulated lldap's tables of users and groups, and their attribute schemas."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -13,7 +13,7 @@ Values = dict[str, list[str]]
 
 @dataclass(frozen=True, slots=True)
 class Attribute:
-    """One attribute of a schema. `kind` is GraphQL's AttributeType."""
+    """The definition of a user or group attribute. `kind` is a GraphQL `AttributeType` value."""
 
     name: str
     kind: str = "STRING"
@@ -26,7 +26,10 @@ class Attribute:
 
 @dataclass(slots=True)
 class Row:
-    """A user or a group. Dates and values are texts, as they read back."""
+    """One user or group. Dates and attribute values are strings in the format that lldap returns.
+
+    `links` holds the IDs of a user's groups, or the IDs of a group's members.
+    """
 
     columns: dict[str, str]
     attributes: Values
@@ -36,10 +39,14 @@ class Row:
 
 @dataclass(slots=True)
 class Table:
-    """The rows of one entity ("user" or "group") and its schema. Caller holds lldap's lock.
+    """All users or all groups, with their attribute schema.
 
-    `columns` are the table's own; `stored` are rows of the schema table, the only ones that can
-    be set as attributes. A stored attribute may bear a column's name and then comes first.
+    Callers must hold the lock of the `Lldap` server. `entity` is "user" or "group".
+
+    `columns` describes the table's fixed columns, such as `uuid`. `stored` describes the attributes
+    in lldap's schema table, such as `first_name` and custom attributes. Only those can be set in
+    `Row.attributes`. If a stored attribute has the same name as a column, `find` returns the stored
+    attribute.
     """
 
     entity: str
@@ -48,30 +55,31 @@ class Table:
     unique_column: str
     constraint: str
     stored: dict[str, Attribute]
-    added_classes: dict[str, str] = field(default_factory=dict)  # by name in lower case
+    # The LDAP object classes that an admin added. Maps each lower-case name to its original form.
+    added_classes: dict[str, str] = field(default_factory=dict)
     rows: dict[Key, Row] = field(default_factory=dict)
     keys: dict[str, Key] = field(default_factory=dict)
 
     def find(self, name: str) -> Attribute | None:
-        """The attribute that a lower-case name means."""
+        """Return the attribute or column with this lower-case name, or None if there is none."""
         return self.stored.get(name) or next((c for c in self.columns if c.name == name), None)
 
     def listing(self) -> list[Attribute]:
-        """All attributes, by name."""
+        """Return the definitions of all attributes and columns, sorted by name."""
         return sorted([*self.stored.values(), *self.columns], key=lambda a: a.name)
 
     def sorted_rows(self) -> list[Row]:
-        """All rows, by key."""
+        """Return all rows, sorted by user ID or group ID."""
         return [row for _, row in sorted(self.rows.items())]
 
     def insert(self, key: Key, row: Row) -> None:
-        """Add a row."""
+        """Add a row. Raises DomainError for a duplicate or for an unknown attribute."""
         self._check_unique(None, row.columns)
         if key in self.rows:
             raise DomainError(Kind.DATABASE, unique(1555, "users.user_id"))
         for name in row.attributes:
             if name not in self.stored:
-                # The line break is lldap's.
+                # A real lldap's error message also contains this line break and indentation.
                 text = f"Attribute name {name} doesn't exist in the {self.entity} schema,\n{'':36}"
                 raise DomainError(
                     Kind.INTERNAL, f"{text}yet was attempted to be inserted in the database"
@@ -83,7 +91,11 @@ class Table:
     def update(
         self, key: Key, columns: Mapping[str, str | None], remove: Iterable[str], insert: Values
     ) -> None:
-        """Change a row: None unsets a column, removals come before insertions."""
+        """Update the columns and attributes of a row.
+
+        A value of None in `columns` unsets that column. The attributes in `remove` are removed
+        before the attributes in `insert` are set.
+        """
         remove = set(remove)
         self._check_stored(insert, "inserted in")
         self._check_stored(remove, "removed from")
@@ -97,13 +109,13 @@ class Table:
         row.attributes = dict(sorted({**kept, **insert}.items()))
 
     def row(self, key: Key) -> Row:
-        """The row that an update needs."""
+        """Return the row with this key, or raise lldap's error for updating a missing row."""
         if key not in self.rows:
             raise DomainError(Kind.DATABASE, NO_ROW)
         return self.rows[key]
 
     def delete(self, key: Key) -> Row:
-        """Remove a row."""
+        """Remove a row and return it. Raises DomainError if the row does not exist."""
         if key not in self.rows:
             raise DomainError(Kind.NOT_FOUND, f"No such {self.entity}: '{key}'")
         row = self.rows.pop(key)
@@ -111,7 +123,12 @@ class Table:
         return row
 
     def add_attribute(self, attribute: Attribute, other: "Table") -> None:
-        """Add to the schema, unless the `other` one has that name with another type."""
+        """Add an attribute to this table's schema.
+
+        `other` is the group table if this is the user table, and vice versa. Raises DomainError if
+        `other` has an attribute of the same name with a different type, or if this schema already
+        has the attribute.
+        """
         twin = other.stored.get(attribute.name)
         if twin and twin.kind != attribute.kind:
             raise DomainError(
@@ -127,13 +144,17 @@ class Table:
         self.stored[attribute.name] = attribute
 
     def delete_attribute(self, name: str) -> None:
-        """Remove from the schema, and everybody's values."""
+        """Remove an attribute from the schema, and delete its values from all rows."""
         del self.stored[name]
         for row in self.rows.values():
             row.attributes.pop(name, None)
 
     def add_object_class(self, name: str) -> None:
-        """Give every row one more LDAP object class; one of lldap's own may come twice."""
+        """Add an LDAP object class to all users or all groups.
+
+        Adding the same class twice is an error, but a name may repeat one of lldap's built-in
+        classes.
+        """
         if lower_ascii(name) in self.added_classes:
             column = f"{self.entity}_object_classes.lower_object_class"
             raise DomainError(Kind.DATABASE, unique(1555, column))
@@ -155,7 +176,7 @@ class Table:
 
 
 def users() -> Table:
-    """The table of users of a fresh lldap."""
+    """Return an empty user table with the schema of a newly installed lldap."""
     columns = (
         _column("creation_date", "DATE_TIME"),
         _column("display_name", readonly=False),
@@ -176,7 +197,7 @@ def users() -> Table:
 
 
 def groups() -> Table:
-    """The table of groups of a fresh lldap."""
+    """Return an empty group table with the schema of a newly installed lldap."""
     columns = (
         _column("creation_date", "DATE_TIME"),
         _column("display_name", readonly=False),

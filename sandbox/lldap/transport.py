@@ -1,4 +1,4 @@
-"""An lldap.transport.Transport that ends in an embedded lldap."""
+"""An `lldap.transport.Transport` that delivers requests to the simulated lldap in memory."""
 
 from collections.abc import Mapping
 
@@ -10,7 +10,10 @@ from sandbox.lldap.server import Lldap
 
 
 class InProcessTransport:
-    """Sends in the caller's thread, with no socket; `caller` is its name in the log. Any thread."""
+    """A transport that calls the simulated lldap directly in the current thread, with no socket.
+
+    `caller` identifies this client in the server's request log. The transport is thread-safe.
+    """
 
     def __init__(self, lldap: Lldap, *, caller: str = "operator") -> None:
         self._lldap = lldap
@@ -27,7 +30,11 @@ class InProcessTransport:
         max_bytes: int,
         before_send: BeforeSend | None = None,
     ) -> Answer:
-        """Send once. A hook that lets more than `timeout` pass makes the outcome unknown."""
+        """Send one request, without retries, and return the response.
+
+        Raises OutcomeUnknown if the server's clock advances by more than `timeout` seconds during
+        the request, for example because of a `faults.delay` hook.
+        """
         if before_send is not None:
             before_send(timeout)
         monotonic = self._lldap.clock.monotonic

@@ -1,4 +1,4 @@
-"""Attribute values and dates, parsed and printed again as lldap does."""
+"""Parsing and formatting of attribute values and dates, with the same results as in lldap."""
 
 import base64
 import binascii
@@ -23,9 +23,10 @@ def lower_ascii(text: str) -> str:
 
 
 def canonical(values: Sequence[str], kind: str, is_list: bool) -> list[str]:
-    """Return the values as they read back. ValueError: lldap would refuse them.
+    """Return attribute values in the normalized form in which lldap would return them.
 
-    Equal results mean equal values, so lldap's filters can compare them.
+    Different spellings of a value, such as "+01" and "1" for an integer, give the same result.
+    Raises ValueError if lldap would reject the values.
     """
     if not is_list and len(values) != 1:
         raise ValueError("one value needed")
@@ -33,14 +34,14 @@ def canonical(values: Sequence[str], kind: str, is_list: bool) -> list[str]:
 
 
 def timestamp(nanoseconds: int) -> str:
-    """Print a moment (nanoseconds since the epoch) in UTC."""
+    """Format nanoseconds since the epoch as an RFC 3339 timestamp in UTC."""
     seconds, fraction = divmod(nanoseconds, 10**9)
     moment = datetime.fromtimestamp(seconds, UTC)
     return f"{moment:%Y-%m-%dT%H:%M:%S}{_fraction(f'{fraction:09}')}+00:00"
 
 
 def _fraction(digits: str) -> str:
-    """Print nanoseconds with 0, 3, 6 or 9 digits, the fewest that hold them."""
+    """Format the fractional part of a second with 0, 3, 6 or 9 digits, dropping trailing zeros."""
     kept = digits.rstrip("0")
     return f".{kept.ljust(-(-len(kept) // 3) * 3, '0')}" if kept else ""
 
@@ -51,9 +52,10 @@ def _date(text: str) -> str:
         raise ValueError("not a date")
     part = {name: int(value) for name, value in found.groupdict("0").items() if name != "sign"}
     leap = part["second"] == 60
-    # The calendar repeats every 400 years: any year can be computed within Python's range.
+    # Python's datetime supports only the years 1 to 9999. The calendar repeats every 400 years, so
+    # shift the year into 2000-2399 for the calculation, and shift it back afterwards.
     era = part["year"] // 400 * 400 - 2000
-    local = datetime(  # noqa: DTZ001 the offset is taken off below
+    local = datetime(  # noqa: DTZ001 - the UTC offset is applied below
         part["year"] - era, part["month"], part["day"], part["hour"], part["minute"],
         59 if leap else part["second"],
     )  # fmt: skip
@@ -89,7 +91,7 @@ def _photo(text: str) -> str:
 
 
 def _is_jpeg(data: bytes) -> bool:
-    """Whether the segments up to the first scan are there; the scan itself is not decoded."""
+    """Return whether `data` has valid JPEG headers. The compressed image data is not decoded."""
     if data[:2] != b"\xff\xd8":
         return False
     seen: set[int] = set()

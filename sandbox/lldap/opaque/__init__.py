@@ -1,7 +1,15 @@
-"""The server's side of OPAQUE in both versions, for an lldap that is embedded.
+"""The server side of OPAQUE, the password protocol that lldap uses, for the simulated lldap.
 
-`PasswordServer` is what the endpoints use; `ServerV07` answers to the byte what the real crate
-answers, given the same setup and randomness.
+With OPAQUE, a client sets or verifies a password without sending it. The server stores only a
+"record" that the client derives from the password. The versions 0.7 and 4.0 are incompatible
+releases of opaque-ke, the Rust crate that lldap uses.
+
+For example, to set a password, the client sends a blinded password to `registration_start`. It
+computes the record from the response, and uploads the record to `registration_finish`.
+
+Read `password_server.py` first. The /auth endpoints call its `PasswordServer`, which delegates to
+`ServerV07` or `ServerV40`. Given the same keys and random bytes, `ServerV07` returns exactly the
+same bytes as the real crate.
 """
 
 from sandbox.lldap.opaque.messages import LoginStart, setup_from_seed

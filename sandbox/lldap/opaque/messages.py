@@ -1,4 +1,4 @@
-"""What both versions of the server share: secrets, and what a client sends."""
+"""The server keys and message formats that OPAQUE 0.7 and 4.0 have in common."""
 
 import hashlib
 from typing import NamedTuple
@@ -17,28 +17,30 @@ _OPRF_SEED_BYTES = 64
 
 
 class ServerSetup(NamedTuple):
-    """What a server setup holds: the OPRF seed and two private keys."""
+    """The long-term secrets of an OPAQUE server: the OPRF seed and two private keys."""
 
     oprf_seed: bytes
     private_key: bytes
-    fake_private_key: bytes  # stands in for the key of a user without a password
+    # This key replaces the client's key in the fake login response for a user without a password.
+    fake_private_key: bytes
 
     @classmethod
     def from_bytes(cls, setup: bytes) -> "ServerSetup":
-        """The parts of a serialized setup; InvalidMessage when it has another length."""
+        """Split a serialized setup into its parts. Raises InvalidMessage for a wrong length."""
         return cls(*split(setup, "the server setup", _OPRF_SEED_BYTES, 32, 32))
 
 
 def setup_from_seed(seed: bytes) -> bytes:
-    """A serialized setup that depends on `seed` alone."""
+    """Derive a serialized `ServerSetup` from `seed`. The same seed always gives the same keys."""
     wide = [hashlib.sha512(name + seed).digest() for name in (b"oprf", b"server", b"fake")]
     return wide[0] + b"".join(ristretto255.scalar_from_uniform(each) for each in wide[1:])
 
 
 class LoginStart(NamedTuple):
-    """The answer to the start of a login, and what would check the client's last message.
+    """The server's response to the first message of an OPAQUE login, and its login state.
 
-    In 0.7 the state is that message.
+    A server needs `state` to verify the client's final message. In OPAQUE 0.7, `state` is the
+    expected final message itself.
     """
 
     response: bytes
@@ -46,7 +48,7 @@ class LoginStart(NamedTuple):
 
 
 class CredentialRequest(NamedTuple):
-    """The start of a login."""
+    """The first message that a client sends in an OPAQUE login."""
 
     blinded: bytes
     client_nonce: bytes
@@ -54,7 +56,7 @@ class CredentialRequest(NamedTuple):
 
 
 class Record(NamedTuple):
-    """A registration upload, which is also what a server stores of a password."""
+    """The data that a client uploads to set a password. The server stores it to verify logins."""
 
     client_public: bytes
     masking_key: bytes
@@ -62,12 +64,12 @@ class Record(NamedTuple):
 
 
 def check_registration_request(request: bytes) -> None:
-    """Nothing, or InvalidMessage."""
+    """Raise InvalidMessage unless `request` is a valid ristretto255 group element."""
     check_element(request, "the registration request")
 
 
 def read_credential_request(request: bytes) -> CredentialRequest:
-    """The parts, the elements checked."""
+    """Parse the first message of a login. Raises InvalidMessage if it is malformed."""
     parts = CredentialRequest(
         *split(request, "the credential request", ELEMENT_BYTES, NONCE_BYTES, ELEMENT_BYTES)
     )
@@ -77,7 +79,7 @@ def read_credential_request(request: bytes) -> CredentialRequest:
 
 
 def read_record(upload: bytes) -> Record:
-    """The parts, the element checked."""
+    """Parse an uploaded OPAQUE password record. Raises InvalidMessage if it is malformed."""
     record = Record(
         *split(upload, "the registration upload", ELEMENT_BYTES, MASKING_KEY_BYTES, ENVELOPE_BYTES)
     )
@@ -86,5 +88,5 @@ def read_record(upload: bytes) -> Record:
 
 
 def dummy_record(client_public: bytes, masking_key: bytes) -> bytes:
-    """The record of a user that has none: its envelope opens with no password."""
+    """Return a fake OPAQUE record that matches no password, for a user without a password."""
     return client_public + masking_key + bytes(ENVELOPE_BYTES)

@@ -1,4 +1,4 @@
-"""An lldap's passwords: the version it speaks, its records, and its upgrade from 0.7 to 4.0."""
+"""Password handling of the simulated lldap, including the upgrade from OPAQUE 0.7 to 4.0."""
 
 import hashlib
 import threading
@@ -13,23 +13,28 @@ from sandbox.lldap.opaque.v40 import ServerV40
 
 
 class OldRecordError(Exception):
-    """The record still is one of 0.7: 409 `{"error_code": "opaque_v07_version"}`."""
+    """The server uses OPAQUE 4.0, but the user's password is still stored with OPAQUE 0.7.
+
+    lldap reports this with status 409 and the body `{"error_code": "opaque_v07_version"}`.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class PasswordRecord:
-    """What is stored of a user's password, and the version of the server that stored it."""
+    """A user's stored OPAQUE password data, and the OPAQUE version of the server that stored it."""
 
     version: Version
     upload: bytes = field(repr=False)
 
 
 class PasswordServer:
-    """What lies behind the endpoints of /auth/opaque and behind /auth/simple/login. Any thread.
+    """The thread-safe password logic behind /auth/opaque/* and /auth/simple/login.
 
-    It keeps no records: the caller hands in the one that it stores for the user, or None. User
-    ids are as lldap stores them. A server that speaks 0.7 does not know of 4.0: it takes every
-    record for its own.
+    This class stores no password records. The caller passes in the user's record, or None if the
+    user has no password. User IDs must be in lower case, as lldap stores them.
+
+    While `speaks` is OPAQUE 0.7, the server treats every record as a 0.7 record, like an lldap
+    release that predates 4.0.
     """
 
     def __init__(
@@ -46,14 +51,14 @@ class PasswordServer:
         self.use_seed(seed)
 
     def use_seed(self, seed: bytes) -> None:
-        """Derive the keys from `seed`. Records that were made under other keys fit no password."""
+        """Derive the server's keys from `seed`. Passwords set under another seed stop working."""
         setup = setup_from_seed(seed)
         self.seed = seed
         self._v07 = ServerV07(setup, random=self._random, stretch=self._stretch)
         self._v40 = ServerV40(setup, random=self._random)
 
     def upgrade(self) -> None:
-        """Speak 4.0 from now on; the records stay what they are until their owners log in."""
+        """Switch to OPAQUE 4.0. A stored password keeps the 0.7 format until its user logs in."""
         self.speaks = Version.V4_0
 
     @property
@@ -61,20 +66,23 @@ class PasswordServer:
         return self._v07 if self.speaks is Version.V0_7 else self._v40
 
     def registration_start(self, user_id: str, request: bytes) -> bytes:
-        """POST /auth/opaque/register/start: the registration response."""
+        """Return the OPAQUE response for POST /auth/opaque/register/start."""
         return self._server.registration_start(user_id, request)
 
     def registration_finish(self, upload: bytes) -> PasswordRecord:
-        """POST /auth/opaque/register/finish: the record to store.
+        """Return the password record to store for POST /auth/opaque/register/finish.
 
-        A client that speaks the other version gets no error.
+        An upload from a client that uses the other OPAQUE version is accepted without an error.
         """
         return PasswordRecord(self.speaks, self._server.registration_finish(upload))
 
     def login_start(
         self, user_id: str, request: bytes, record: PasswordRecord | None
     ) -> LoginStart:
-        """POST /auth/opaque/login/start: the credential response, or OldRecordError."""
+        """Return the OPAQUE response for POST /auth/opaque/login/start.
+
+        Raises OldRecordError if the server uses OPAQUE 4.0 and `record` was stored with 0.7.
+        """
         if record is not None and self._is_old(record):
             raise OldRecordError
         upload = None if record is None else record.upload
@@ -83,7 +91,11 @@ class PasswordServer:
     def v07_login_start(
         self, user_id: str, request: bytes, record: PasswordRecord | None
     ) -> LoginStart:
-        """POST /auth/opaque/v07/login/start, which a server that speaks 0.7 does not have."""
+        """Return the OPAQUE 0.7 response for POST /auth/opaque/v07/login/start.
+
+        Only a server that was upgraded to 4.0 has this endpoint. A record that was not stored with
+        0.7 is treated as if the user had no password.
+        """
         if record is not None and record.version is Version.V0_7:
             return self._v07.login_start(user_id, request, record.upload)
         return self._v07.login_start(user_id, request, None)
@@ -91,9 +103,11 @@ class PasswordServer:
     def simple_login(
         self, user_id: str, password: bytes, record: PasswordRecord | None
     ) -> PasswordRecord | None:
-        """POST /auth/simple/login: the record to store from now on, or None: refused.
+        """Verify a password for POST /auth/simple/login, and return the record to keep.
 
-        It is `record` itself unless that is an old one, which becomes one of 4.0.
+        Returns None if the password is wrong or the user has none. If the server uses OPAQUE 4.0
+        and `record` was stored with 0.7, the result is a new 4.0 record. Otherwise the result is
+        `record` itself.
         """
         if record is None:
             return None
@@ -106,9 +120,10 @@ class PasswordServer:
         return self.register(user_id, password)
 
     def register(self, user_id: str, password: bytes) -> PasswordRecord:
-        """The record of `password` as this server makes it: both sides in one, one Argon2.
+        """Return the record to store for `password`, acting as both OPAQUE client and server.
 
-        How lldap sets its first administrator's password, and how it re-encodes an old record.
+        This costs one Argon2 run. lldap does the same to set the initial admin password, and to
+        convert a 0.7 record to 4.0.
         """
         return PasswordRecord(self.speaks, self._server.register(user_id, password))
 
@@ -117,20 +132,24 @@ class PasswordServer:
 
 
 class CountedStretching:
-    """Counts how often `stretch` ran. It is thread-safe."""
+    """A thread-safe wrapper that counts the calls to a key stretching function, such as Argon2."""
 
     def __init__(self, stretch: KeyStretching) -> None:
         self._stretch = stretch
-        self._lock = threading.Lock()  # guards runs
+        # This lock guards the `runs` counter.
+        self._lock = threading.Lock()
         self.runs = 0
 
     def __call__(self, message: bytes) -> bytes:
-        """What `stretch` makes of `message`."""
+        """Count the call, and return the result of the wrapped key stretching function."""
         with self._lock:
             self.runs += 1
         return self._stretch(message)
 
 
 def cheap_stretching(message: bytes) -> bytes:
-    """No stretching at all, for test beds where both sides are given it; it protects nothing."""
+    """Hash `message` once with SHA-512, as a fast and insecure replacement for Argon2 in tests.
+
+    The client and the server must both use this function.
+    """
     return hashlib.sha512(message).digest() * 2

@@ -1,4 +1,4 @@
-"""The server's side of version 0.7."""
+"""The server side of the OPAQUE password protocol, as implemented by opaque-ke 0.7."""
 
 import hmac
 from collections.abc import Callable
@@ -16,12 +16,14 @@ _NO_CONTEXT = with_length(b"")
 
 
 class ServerV07:
-    """A server of version 0.7, to the byte what the real one answers. It is thread-safe.
+    """A thread-safe OPAQUE server whose responses match those of opaque-ke 0.7 byte for byte.
 
-    `username` is the user id as lldap stores it; a record is the upload as it was accepted. What
-    is none of the protocol raises InvalidMessage, which lldap answers with 400.
+    `username` is the user ID in lower case, as lldap stores it. `record` is the stored result of
+    `registration_finish`. A malformed message raises InvalidMessage, which lldap reports with
+    status 400.
 
-    `random` gives that many random bytes; `stretch` is the key stretching of `verify`.
+    `random(n)` must return n random bytes. `stretch` is the key stretching function that `verify`
+    and `register` use.
     """
 
     def __init__(
@@ -33,17 +35,20 @@ class ServerV07:
         self._stretch = stretch
 
     def registration_start(self, username: str, request: bytes) -> bytes:
-        """The registration response."""
+        """Return the response to the client's first message when it sets a password."""
         messages.check_registration_request(request)
         return ristretto255.multiply(self._oprf_key(username), request) + self._public_key
 
     def registration_finish(self, upload: bytes) -> bytes:
-        """The record to store."""
+        """Validate the client's upload, and return it as the password record to store."""
         messages.read_record(upload)
         return upload
 
     def login_start(self, username: str, request: bytes, record: bytes | None) -> LoginStart:
-        """The credential response; a well-formed one that fits no password without a record."""
+        """Return the response to the client's first login message.
+
+        If `record` is None, the response is well-formed but matches no password.
+        """
         parts = messages.read_credential_request(request)
         stored = messages.read_record(record or self._dummy_record())
         masking_nonce = self._random(NONCE_BYTES)
@@ -63,7 +68,7 @@ class ServerV07:
         return LoginStart(response + exchange.server_mac, exchange.client_mac)
 
     def verify(self, username: str, password: bytes, record: bytes) -> bool:
-        """Whether `password` is the one that was registered."""
+        """Return whether `password` matches the stored `record`."""
         sealed = messages.read_record(record).envelope
         nonce, tag = sealed[:NONCE_BYTES], sealed[NONCE_BYTES:]
         randomized_password = self._randomized_password(username, password)
@@ -71,7 +76,7 @@ class ServerV07:
         return hmac.compare_digest(expected, tag)
 
     def register(self, username: str, password: bytes) -> bytes:
-        """The record of `password`: both sides in one, one Argon2."""
+        """Return the record to store for `password`, acting as both OPAQUE client and server."""
         randomized_password = self._randomized_password(username, password)
         return v07.seal(randomized_password, self._random(NONCE_BYTES), self._public_key)
 
@@ -89,11 +94,11 @@ class ServerV07:
         return messages.dummy_record(public, self._random(MASKING_KEY_BYTES))
 
 
-# --- 3DH as opaque-ke 0.7 does it ---
+# The rest of this module implements the triple Diffie-Hellman key exchange of opaque-ke 0.7.
 
 
 class Parties(NamedTuple):
-    """The keys that the three products are made of."""
+    """The server's private keys and the client's public keys for the Diffie-Hellman exchange."""
 
     server_private: bytes
     server_ephemeral: bytes
@@ -102,14 +107,18 @@ class Parties(NamedTuple):
 
 
 class KeyExchange(NamedTuple):
-    """The outcome: the server's MAC, and the one that only the right client can answer."""
+    """The MAC that the server sends in a login, and the MAC that it expects from the client."""
 
     server_mac: bytes
     client_mac: bytes
 
 
 def exchange_keys(parties: Parties, request: bytes, response: bytes) -> KeyExchange:
-    """Run 3DH over the client's `request` and the server's `response` without its MAC."""
+    """Run the triple Diffie-Hellman (3DH) key exchange, and return the MACs of both sides.
+
+    `request` is the client's first login message. `response` is the server's response, without the
+    MAC that is appended later.
+    """
     server_public = ristretto255.public_key(parties.server_private)
     transcript = (
         _PROTOCOL
