@@ -1,4 +1,4 @@
-"""The command line: `lldap-operator-sandbox`, an API server and an lldap to try things on."""
+"""The `lldap-operator-sandbox` command, which runs a simulated API server and lldap."""
 
 import argparse
 import random
@@ -25,17 +25,17 @@ from sandbox.lldap.server import ADMIN, Lldap
 
 BOTH, API_SERVER, LLDAP, DEMO = "both", "api-server", "lldap", "demo"
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-PASSWORD_FILE = "lldap-password"  # noqa: S105 - the name of a file
+PASSWORD_FILE = "lldap-password"  # noqa: S105 - this is a file name, not a password
 NOT_STARTED = 1
 WATCH_SECONDS = 1.0
 
 
-class Ended(Exception):  # noqa: N818 - no error: somebody asked for it
-    """SIGTERM or Ctrl-C."""
+class Ended(Exception):  # noqa: N818 - a requested shutdown is not an error
+    """Raised by the signal handler on SIGTERM or Ctrl-C to shut the servers down."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Run the servers until SIGTERM or Ctrl-C, or the demo; the exit code."""
+    """Run the servers until SIGTERM or Ctrl-C, or run the demo, and return the exit code."""
     parser = _parser()
     arguments = parser.parse_args(argv)
     if arguments.what == DEMO:
@@ -47,7 +47,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         with ExitStack() as stack:
             _start(arguments, stack)
-            while True:  # a signal right before a sleep does not end that one
+            # Sleep in short intervals. If a signal arrives just before a sleep begins, Python runs
+            # the signal handler only after that sleep has ended.
+            while True:
                 time.sleep(WATCH_SECONDS)
     except Ended:
         return 0
@@ -102,7 +104,10 @@ def _port(text: str) -> int:
 
 
 def _start(arguments: argparse.Namespace, stack: ExitStack) -> None:
-    """Start what is asked for and say where it is. Raises OSError."""
+    """Start the requested servers, and print their URLs.
+
+    Raises OSError if, for example, a port is already in use.
+    """
     folder = stack.enter_context(_folder(arguments.folder))
     if arguments.what != LLDAP:
         kubeconfig = arguments.kubeconfig or folder / "kubeconfig"
@@ -147,7 +152,7 @@ def _api_server(folder: Path, port: int) -> ApiServerHttp:
 
 
 def _password(folder: Path) -> Path:
-    """The file of the admin's password, made if it is not there."""
+    """Return the path of the file with lldap's admin password, creating the file if necessary."""
     path = folder / PASSWORD_FILE
     if not path.exists():
         path.touch(mode=0o600)

@@ -1,4 +1,4 @@
-"""A real etcd and kube-apiserver of one's own, for tests and demos."""
+"""Starts a real etcd and kube-apiserver on 127.0.0.1 for tests."""
 
 import csv
 import json
@@ -21,14 +21,16 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 from kubernetes.client import ApiClient, Configuration
 
-ASSETS_VARIABLE = "KUBEBUILDER_ASSETS"  # the folder of the two programs, as envtest has it
+# As in envtest, this environment variable names the folder with etcd and kube-apiserver.
+ASSETS_VARIABLE = "KUBEBUILDER_ASSETS"
 OPERATOR_NAMESPACE = "lldap-operator"
 POLL_SECONDS = 0.05
 CALL_SECONDS = 10.0
-# Below Linux's range for outgoing connections, so that none takes a port between its choice
-# and the server's bind.
+# These ports lie below Linux's ephemeral port range. Otherwise an outgoing connection could take
+# a port after `free_ports` has chosen it and before the server binds to it.
 PORTS = range(20000, 32768)
-INSTALLABLE = {  # kinds that `install` can write, all without a namespace
+# The cluster-scoped kinds that `ControlPlane.install` can apply, with their resource names.
+INSTALLABLE = {
     "CustomResourceDefinition": "customresourcedefinitions",
     "ValidatingAdmissionPolicy": "validatingadmissionpolicies",
     "ValidatingAdmissionPolicyBinding": "validatingadmissionpolicybindings",
@@ -38,35 +40,42 @@ INSTALLABLE = {  # kinds that `install` can write, all without a namespace
 
 
 class Watchdog:
-    """Kills processes and removes their folder when this process ends, however it ends."""
+    """A helper process that kills `pids` and removes `folder` when this Python process exits.
 
-    # Reads until its input closes, which is when nobody holds the other end any more.
+    The cleanup also happens if this process is killed with SIGKILL.
+    """
+
+    # `read` blocks until the script's stdin pipe closes, which happens when this process exits.
     SCRIPT = 'read -r _; folder=$1; shift; kill -9 "$@" 2>/dev/null; rm -rf "$folder"'
 
     def __init__(self, folder: Path, *pids: int) -> None:
-        self._process = subprocess.Popen(  # noqa: S603  a constant script, arguments of our own
+        self._process = subprocess.Popen(  # noqa: S603 - a constant script and trusted arguments
             ["/bin/sh", "-c", self.SCRIPT, "watchdog", str(folder), *map(str, pids)],
             stdin=subprocess.PIPE,
-            start_new_session=True,  # Ctrl-C is for this process, which then calls it off
+            # A separate session keeps Ctrl-C in the terminal from killing the watchdog.
+            start_new_session=True,
         )
 
     def call_off(self) -> None:
-        """Nothing is left to watch."""
+        """Stop the watchdog, and leave the watched processes and their folder in place."""
         self._process.kill()
         self._process.communicate()
 
 
 class StartError(RuntimeError):
-    """A server ended or was not ready in time; the text ends with the last lines of its log."""
+    """The control plane could not be started.
+
+    If a server exited or was not ready in time, the message ends with the last lines of its log.
+    """
 
 
 class InstallError(RuntimeError):
-    """A manifest was refused or earned a warning, or a CRD was not served in time."""
+    """The API server rejected or warned about a manifest, or did not serve a CRD in time."""
 
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Who one can be on this server: a static token that stands for a name and groups."""
+    """A user of the API server, who authenticates with a static bearer token."""
 
     name: str
     token: str
@@ -85,7 +94,7 @@ def _documents(file: Path) -> list[dict[str, Any]]:
 
 
 def free_ports(count: int) -> list[int]:
-    """Return ports of 127.0.0.1 that nobody listens on, each another."""
+    """Return `count` distinct ports that are currently free on 127.0.0.1."""
     choice = secrets.SystemRandom().sample(PORTS, k=200)
     found: list[int] = []
     for port in choice:
@@ -102,15 +111,18 @@ def free_ports(count: int) -> list[int]:
 
 
 class ControlPlane:
-    """Runs etcd and kube-apiserver on 127.0.0.1 between `__enter__` and `__exit__`.
+    """Runs etcd and kube-apiserver on 127.0.0.1 for the duration of a `with` block.
 
-    Four users are there: `admin` (system:masters), `operator` (a service account), `tenant` and
-    `user_editor` (plain users); only `admin` may do anything until somebody writes RBAC objects.
-    Nothing else of a cluster runs: no pods, no garbage collector unless it is started, and a
-    deleted namespace stays Terminating.
-    Nothing is left behind, not even when this process is killed.
+    The API server has four users: `admin` (in system:masters), `operator` (a service account), and
+    the ordinary users `tenant` and `user_editor`. All but `admin` need RBAC objects before they can
+    access resources.
 
-    One thread enters and leaves; the rest may be called from any thread in between.
+    No other cluster component runs by default. Pods are not started, and a deleted namespace stays
+    Terminating. Garbage collection needs `start_garbage_collector`. The servers and their files are
+    removed even if this process is killed.
+
+    Enter and leave the `with` block in one thread. In between, any thread may call the other
+    methods.
     """
 
     def __init__(self, assets: Path, *, start_seconds: float = 60.0) -> None:
@@ -124,7 +136,8 @@ class ControlPlane:
         self.user_editor = _new_user("user-editor")
         self.url = ""
         self.folder = Path()
-        self._assets = assets.resolve()  # the programs run in a folder of their own
+        # Make the path absolute, because the servers run in a different working directory.
+        self._assets = assets.resolve()
         self._start_seconds = start_seconds
         self._ports: list[int] = []
         self._servers: dict[str, subprocess.Popen[bytes]] = {}
@@ -132,17 +145,17 @@ class ControlPlane:
 
     @property
     def users(self) -> tuple[User, ...]:
-        """All of them."""
+        """The four users that can authenticate to the API server."""
         return self.admin, self.operator, self.tenant, self.user_editor
 
     @property
     def pids(self) -> list[int]:
-        """Of the programs that run."""
+        """The process IDs of etcd, kube-apiserver and the optional kube-controller-manager."""
         return [server.pid for server in self._servers.values()]
 
     @property
     def ca_file(self) -> Path:
-        """The certificate that the API server signs itself with."""
+        """The path of the API server's self-signed certificate, which clients use as their CA."""
         return self.folder / "certificates" / "apiserver.crt"
 
     def __enter__(self) -> Self:
@@ -163,20 +176,25 @@ class ControlPlane:
         self.stop()
 
     def stop(self) -> None:
-        """Kill both servers (nothing of theirs is kept) and remove their folder."""
+        """Kill the servers, and remove their folder with all of etcd's data."""
         self._kill()
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def restart(self, between: Callable[[Path], object] = lambda _: None) -> None:
-        """Kill both servers and start them again; `between` may change the folder of etcd."""
+        """Kill the servers, and start etcd and kube-apiserver again.
+
+        While they are down, `between` is called with etcd's data directory, which it may modify.
+        """
         self._kill()
         between(self.folder / "etcd")
         self._run_servers()
 
     def start_garbage_collector(self, manager: Path, *others: str) -> None:
-        """Run kube-controller-manager with that controller and the `others`, or run it anew.
+        """Start or restart kube-controller-manager with the garbage collector enabled.
 
-        It looks for new kinds only twice a minute, so call this after installing CRDs.
+        `manager` is the path of the binary, and `others` names additional controllers to enable.
+        The garbage collector discovers new kinds only every 30 seconds, so call this method after
+        installing CRDs.
         """
         if (running := self._servers.pop(manager.name, None)) is not None:
             running.kill()
@@ -202,7 +220,7 @@ class ControlPlane:
         self._servers.clear()
 
     def configuration(self, user: User) -> Configuration:
-        """Return what the kubernetes package needs to act as `user`."""
+        """Return a configuration for the `kubernetes` client that authenticates as `user`."""
         configuration = Configuration()
         configuration.host = self.url
         configuration.ssl_ca_cert = str(self.ca_file)
@@ -212,7 +230,7 @@ class ControlPlane:
 
     @contextmanager
     def client(self, user: User) -> Iterator[ApiClient]:
-        """Give an ApiClient that acts as `user`; its kept-alive connections end with the block."""
+        """Yield an ApiClient that authenticates as `user`, and close its connections afterwards."""
         with ApiClient(self.configuration(user)) as api:
             try:
                 yield api
@@ -221,7 +239,7 @@ class ControlPlane:
 
     @contextmanager
     def session(self, user: User) -> Iterator[requests.Session]:
-        """Give an HTTP session that acts as `user`; its connections end with the block."""
+        """Yield an HTTP session that authenticates as `user`, and close it afterwards."""
         with requests.Session() as session:
             session.trust_env = False
             session.verify = str(self.ca_file)
@@ -229,9 +247,10 @@ class ControlPlane:
             yield session
 
     def install(self, folder: Path, *, serving_seconds: float = 30.0) -> None:
-        """Apply the YAML files of `folder` as `admin`; return when their CRDs are served.
+        """Apply the YAML files in `folder` as `admin`, and wait until their CRDs are served.
 
-        A field that the server does not know, or a warning of it, is an error.
+        Raises InstallError if the API server rejects a manifest, finds an unknown field or returns
+        a warning.
         """
         documents = [d for f in sorted(folder.glob("*.yaml")) for d in _documents(f)]
         with self.session(self.admin) as session:
@@ -243,7 +262,10 @@ class ControlPlane:
                     self._wait_until_served(session, document, deadline)
 
     def write_kubeconfig(self, user: User) -> Path:
-        """Write a kubeconfig of `user`, readable by its owner only; gone with the servers."""
+        """Write a kubeconfig for `user` with mode 0600, and return its path.
+
+        The file is deleted when the control plane stops.
+        """
         path = self.folder / f"{user.name.replace(':', '-')}.kubeconfig"
         path.touch(mode=0o600)
         path.write_text(json.dumps(self._kubeconfig(user), indent=2))
@@ -277,7 +299,11 @@ class ControlPlane:
     def _wait_until_served(
         self, session: requests.Session, crd: dict[str, Any], deadline: float
     ) -> None:
-        """Wait for a list that succeeds: Established may be there two seconds before that."""
+        """Wait until the objects of `crd` can be listed in every version.
+
+        The CRD's Established condition is not enough, because it can become true two seconds before
+        a list request succeeds.
+        """
         spec = crd["spec"]
         for version in spec["versions"]:
             path = f"/apis/{spec['group']}/{version['name']}/{spec['names']['plural']}"
@@ -300,7 +326,7 @@ class ControlPlane:
         self._wait_until_ready()
 
     def _watch(self) -> None:
-        """Have the servers killed when this process is."""
+        """Start a new watchdog, which kills the running servers if this Python process dies."""
         if self._watchdog is not None:
             self._watchdog.call_off()
         self._watchdog = Watchdog(self.folder, *(server.pid for server in self._servers.values()))
@@ -315,7 +341,9 @@ class ControlPlane:
         (self.folder / "service-account.key").write_bytes(pem)
         with (self.folder / "tokens.csv").open("w", newline="") as file:
             for user in self.users:
-                groups = [",".join(user.groups)] if user.groups else []  # an empty one is a group
+                # Omit the groups column for a user without groups. The API server would read an
+                # empty column as a group with an empty name.
+                groups = [",".join(user.groups)] if user.groups else []
                 csv.writer(file).writerow([user.token, user.name, f"uid-of-{user.name}", *groups])
 
     def _etcd_flags(self, port: int, peer_port: int) -> list[str]:
@@ -345,13 +373,14 @@ class ControlPlane:
             f"--service-account-key-file={key}",
             f"--token-auth-file={self.folder / 'tokens.csv'}",
             "--authorization-mode=RBAC",
-            # It would refuse pods and tokens for want of a controller that makes accounts.
+            # No controller creates the default ServiceAccounts here, so this admission plugin would
+            # reject pods.
             "--disable-admission-plugins=ServiceAccount",
         ]
 
     def _run(self, program: str, *flags: str, folder: Path | None = None) -> None:
         with self._log(program).open("wb") as log:
-            self._servers[program] = subprocess.Popen(  # noqa: S603  the servers asked for
+            self._servers[program] = subprocess.Popen(  # noqa: S603 - trusted binaries
                 [str((folder or self._assets) / program), *flags],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -379,7 +408,8 @@ class ControlPlane:
         try:
             with self.session(self.admin) as session:
                 return session.get(f"{self.url}/readyz", timeout=CALL_SECONDS).ok
-        except OSError:  # refused, or a certificate that is half written
+        except OSError:
+            # The API server is not listening yet, or has not finished writing its certificate.
             return False
 
     def _start_error(self, program: str, what: str) -> StartError:

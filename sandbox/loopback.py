@@ -1,4 +1,4 @@
-"""A server on a port of this machine, in a thread of its own."""
+"""The base class of the sandbox's HTTP servers, which run on 127.0.0.1 in a background thread."""
 
 import asyncio
 import threading
@@ -12,23 +12,26 @@ HOST = "127.0.0.1"
 
 
 class LoopbackServer:
-    """Serves plain HTTP/1.1 between `__enter__` and `__exit__`; then its thread is gone.
+    """Serves plain HTTP/1.1 on 127.0.0.1 for the duration of a `with` block.
 
-    The thread has the event loop. `url`: any thread, while it runs.
+    The asyncio event loop runs in a background thread, which ends with the block. Any thread may
+    read `url` while the server runs.
     """
 
-    idle_seconds = 75.0  # after which a connection is closed
+    # The server closes a keep-alive connection after it has been idle for this many seconds.
+    idle_seconds = 75.0
 
     def __init__(self, name: str, port: int) -> None:
-        """`name` is the thread's. Port 0 is any that is free."""
+        """Prepare a server whose thread is called `name`. Port 0 selects a free port."""
         self._port = port
-        # A daemon: Ctrl-C may come between its start and the block whose end would stop it.
+        # Use a daemon thread. If Ctrl-C interrupts `__enter__` after the thread has started,
+        # `__exit__` never runs, and a normal thread would keep the process from exiting.
         self._thread = threading.Thread(target=self._run, name=name, daemon=True)
         self._started: Future[asyncio.AbstractEventLoop] = Future()
         self._stopping = asyncio.Event()
 
     def __enter__(self) -> Self:
-        """Raises OSError when the port is taken."""
+        """Start the server and wait until it listens. Raises OSError if the port is in use."""
         self._thread.start()
         self._started.result()
         return self
@@ -39,13 +42,13 @@ class LoopbackServer:
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        """End all calls, then the thread."""
+        """Stop the server, cancel unfinished requests, and wait for the server's thread to end."""
         self._started.result().call_soon_threadsafe(self._stopping.set)
         self._thread.join()
 
     @property
     def url(self) -> str:
-        """Where it listens."""
+        """The server's base URL, such as `http://127.0.0.1:8080`."""
         return f"http://{HOST}:{self._port}"
 
     def _run(self) -> None:
@@ -67,7 +70,7 @@ class LoopbackServer:
             await runner.cleanup()
 
     async def _work(self) -> None:
-        """Return when it shall end."""
+        """Wait until `__exit__` asks the server to stop."""
         await self._stopping.wait()
 
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:

@@ -1,6 +1,12 @@
-"""From nothing to a person who can log in, in a minute, on loopback.
+"""A demo that shows the operator at work on 127.0.0.1, without a cluster or a real lldap.
 
-An API server, an lldap and the operator, as a process of its own with the rights that deploy/
-gives it; the examples of the docs are applied, and one user's password is proved by a login. All
-of it lives in a temporary folder and is gone at the end, however that comes.
+The demo starts the simulated API server and the simulated lldap. It runs the real operator in a
+subprocess, with the RBAC permissions from deploy/, and applies the manifests in docs/examples/.
+
+For example, the LldapUser `alice` becomes an lldap account, and the demo logs in with the password
+from her Secret. It then sets `spec.disabled`, verifies that she is locked out, and enables her
+again.
+
+All files are kept in a temporary folder, which is removed when the demo ends, fails or is
+interrupted. Read `Demo.run` in `demo.py` first.
 """

@@ -1,4 +1,4 @@
-"""`python -m sandbox.demo` is `lldap-operator-sandbox demo`."""
+"""The entry point of `python -m sandbox.demo`, which equals `lldap-operator-sandbox demo`."""
 
 import sys
 

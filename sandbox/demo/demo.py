@@ -1,4 +1,4 @@
-"""Runs the demo. With KEEP=1 in the environment, everything keeps running until Ctrl-C."""
+"""The steps of the demo. With KEEP=1 in the environment, the servers keep running until Ctrl-C."""
 
 import os
 import secrets
@@ -45,13 +45,15 @@ from sandbox.lldap.server import ADMIN, Lldap
 READY_SECONDS = 60.0
 POLL_SECONDS = 0.1
 INTERRUPTED = 130
-PERSON, PERSON_SECRET = "alice", "alice-password"  # of docs/examples/user.yaml
-NEWCOMER, NEWCOMER_SECRET = "bob", "bob-password"  # of docs/examples/first-password.yaml
+# The names of the LldapUser and its password Secret in docs/examples/user.yaml.
+PERSON, PERSON_SECRET = "alice", "alice-password"
+# The names of the LldapUser and its generated Secret in docs/examples/first-password.yaml.
+NEWCOMER, NEWCOMER_SECRET = "bob", "bob-password"
 GROUPS = ["developers", "family", "media"]
 
 
 class Demo:
-    """Starts the servers and the operator, and stops them in `__exit__`."""
+    """A context manager that runs the demo, and stops its servers and the operator on exit."""
 
     def __init__(self, progress: Progress) -> None:
         self._progress = progress
@@ -70,7 +72,11 @@ class Demo:
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
-        """Stop and remove everything; a second Ctrl-C does not get in the way."""
+        """Stop the operator and the servers, and remove the temporary folder.
+
+        SIGINT and SIGTERM are ignored meanwhile, so that a second Ctrl-C cannot interrupt the
+        cleanup.
+        """
         before = [(number, signal.getsignal(number)) for number in (signal.SIGINT, signal.SIGTERM)]
         for number, _ in before:
             signal.signal(number, signal.SIG_IGN)
@@ -80,10 +86,11 @@ class Demo:
         for number, handler in before:
             signal.signal(number, handler)
 
-    # --- the steps ---------------------------------------------------------------------------
-
     def run(self) -> None:
-        """Create a person who logs in, leaves and comes back. Raises DemoError."""
+        """Start the servers and the operator, apply the examples, and verify that users can log in.
+
+        Then disable one user and enable her again. Raises DemoError if a step fails.
+        """
         self._api = self._start_api_server()
         self._cluster = Cluster(self._folder / ADMIN_CONFIG)
         self._stack.callback(self._cluster.close)
@@ -164,7 +171,7 @@ class Demo:
         self._progress.plain(f"\n{run_command(arguments, self._settings())}")
 
     def _settings(self) -> dict[str, str]:
-        """Return the variables that the commands of lldap-operator need here."""
+        """Return the environment variables that point `lldap-operator` at the demo's servers."""
         return {
             "KUBECONFIG": str(self._folder / ADMIN_CONFIG),
             "LLDAP_URL": self._lldap.url,
@@ -221,10 +228,10 @@ class Demo:
         except ApiFailure:
             return False
 
-    # --- KEEP=1 --------------------------------------------------------------------------------
+    # The remaining methods are used only when KEEP=1 is set in the environment.
 
     def keep(self) -> None:
-        """Say where everything is and what to try; return on Ctrl-C."""
+        """Print the servers' addresses and some commands to try, then wait for Ctrl-C."""
         self._progress.plain(self._directions())
         try:
             while True:
@@ -267,7 +274,7 @@ lldap's built-in groups are in the namespace {OPERATOR_NAMESPACE}.
 
 
 def main() -> int:
-    """Run the demo: 0 when it went well, 1 with the reason when it did not."""
+    """Run the demo, and return the exit code: 0 on success, 1 on failure, 130 if interrupted."""
     signal.signal(signal.SIGTERM, _interrupt)
     progress = Progress(sys.stdout)
     try:

@@ -14,7 +14,8 @@ from informers import ApiFailure, PatchType, RestClient
 
 Document = dict[str, Any]
 
-FILES = Path(__file__).parent / "files"  # links into deploy/ and docs/, files in a wheel
+# In a Git checkout, this folder holds symlinks into deploy/ and docs/. In a wheel, it holds copies.
+FILES = Path(__file__).parent / "files"
 CRDS, POLICIES, OPERATOR = FILES / "crds", FILES / "policies", FILES / "operator"
 GENERATED_PASSWORDS = FILES / "generated-passwords"
 EXAMPLES = FILES / "examples"
@@ -36,7 +37,7 @@ _COLLECTIONS = {
 
 
 class DemoError(Exception):
-    """Something did not work; the text is for the person who looks on."""
+    """A step of the demo failed. The message is printed for the person who runs the demo."""
 
 
 def documents(folder: Path) -> Iterator[Document]:
@@ -56,7 +57,7 @@ def roles() -> Iterator[Document]:
 
 
 def key_of(document: Document) -> str:
-    """Name an object in a message by its kind, namespace and name."""
+    """Return a name for an object in messages, such as "LldapUser default/alice"."""
     metadata = document["metadata"]
     return f"{document['kind']} {metadata.get('namespace', '')}/{metadata['name']}".replace(
         " /", " "
@@ -64,14 +65,14 @@ def key_of(document: Document) -> str:
 
 
 class Cluster:
-    """Calls an API server as the user of a kubeconfig."""
+    """The demo's client for the API server, configured by a kubeconfig file."""
 
     def __init__(self, kubeconfig: Path) -> None:
         self._transport = connect(str(kubeconfig), user_agent=MANAGER)
         self._rest = RestClient(self._transport, call_seconds=CALL_SECONDS)
 
     def close(self) -> None:
-        """Close the connections."""
+        """Close the connections to the API server."""
         self._transport.close()
 
     def apply(self, document: Document) -> None:
@@ -92,7 +93,10 @@ class Cluster:
             raise DemoError(msg) from None
 
     def serves(self, kind: Kind) -> bool:
-        """Tell whether a kind can be listed, which takes two seconds after its CRD is made."""
+        """Return whether the API server can list `kind` yet.
+
+        After a CRD is created, it can take two seconds until its objects can be listed.
+        """
         try:
             self.list(kind)
         except ApiFailure:
@@ -110,5 +114,5 @@ class Cluster:
         return base64.b64decode(found["data"]["password"]).decode()
 
     def table(self, kind: Kind) -> Document:
-        """List all objects of a kind as a Table. Raises ApiFailure."""
+        """List all objects of a kind in the Table format that kubectl prints. Raises ApiFailure."""
         return self._rest.get(f"/apis/{API_VERSION}/{kind.plural}", accept=TABLE)

@@ -1,4 +1,4 @@
-"""Uses lldap as a person does in its web UI."""
+"""A minimal lldap client with which the demo checks that an end user can log in."""
 
 from typing import Any
 
@@ -9,7 +9,7 @@ _GROUPS = "query($id: String!) {user(userId: $id) {groups {displayName}}}"
 
 
 class Person:
-    """Keeps the session of the last login that worked."""
+    """An end user of lldap. Keeps the token from the last successful login for later requests."""
 
     def __init__(self, url: str, name: str) -> None:
         self._url = url
@@ -17,7 +17,7 @@ class Person:
         self._token = ""
 
     def log_in(self, password: str) -> bool:
-        """Log in, and tell whether lldap accepted the password."""
+        """Log in, and return whether lldap accepted the password."""
         body = {"username": self._name, "password": password}
         answer = self._post("/auth/simple/login", body)
         if answer.ok:
@@ -25,7 +25,7 @@ class Person:
         return answer.ok
 
     def groups(self) -> list[str] | None:
-        """Return the person's groups, or None if lldap refuses the session."""
+        """Return the user's sorted group names, or None if lldap rejects the user's token."""
         answer = self._post("/api/graphql", {"query": _GROUPS, "variables": {"id": self._name}})
         if not answer.ok:
             return None

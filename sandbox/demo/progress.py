@@ -7,22 +7,23 @@ from typing import Any, TextIO
 from controller.api import KINDS, READY, UNTOUCHED
 from sandbox.demo.manifests import Cluster, Document, key_of
 
-_GAP = 3  # blanks between columns, as kubectl has them
+# The number of spaces between table columns, which is the same as in kubectl's output.
+_GAP = 3
 
 
 class Progress:
-    """Writes the lines of the demo."""
+    """Prints the demo's progress messages to `out`."""
 
     def __init__(self, out: TextIO) -> None:
         self._out = out
         self._began = time.monotonic()
 
     def say(self, text: str) -> None:
-        """Print one step with its time."""
+        """Print one step of the demo, prefixed with the seconds since the demo started."""
         self._write(f"{time.monotonic() - self._began:5.1f} s  {text}")
 
     def plain(self, text: str = "") -> None:
-        """Print lines without a time."""
+        """Print `text` without the elapsed time in front."""
         self._write(text)
 
     def fail(self, text: str) -> None:
@@ -35,7 +36,7 @@ class Progress:
 
 
 class Watching:
-    """Polls the objects and prints each change of their state."""
+    """Polls the operator's custom resources, and prints each change of their Ready condition."""
 
     def __init__(
         self, cluster: Cluster, wanted: Iterable[Document], say: Callable[[str], None]
@@ -48,7 +49,7 @@ class Watching:
         }
 
     def step(self) -> bool:
-        """Poll once, and tell whether all objects are Ready. Raises ApiFailure."""
+        """Poll once, and return whether all objects are Ready. Raises ApiFailure."""
         for kind in KINDS:
             for obj in self._cluster.list(kind):
                 self._see(key_of({**obj, "kind": kind.kind}), _state(obj))
@@ -63,7 +64,9 @@ class Watching:
         )
 
     def _see(self, key: str, state: str) -> None:
-        before = self._known.setdefault(key, "")  # the operator makes some for the examples
+        # The key may be new, because the operator creates objects of its own, such as the
+        # LldapMemberships for an LldapUser's `spec.groups`.
+        before = self._known.setdefault(key, "")
         if state not in {"", before}:
             self._known[key] = state
             self._say(f"  {key}: {state}")

@@ -30,12 +30,17 @@ ADMIN_CONFIG, OPERATOR_CONFIG = "admin.kubeconfig", "operator.kubeconfig"
 PACKAGES = Path(__file__).parents[2]
 STOP_SECONDS = 10.0
 TAIL_LINES = 25
-_KEPT = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")  # nothing that configures an operator
+# Subprocesses inherit only these environment variables, so that variables such as KUBECONFIG or
+# LLDAP_URL in the user's shell cannot affect the demo's operator.
+_KEPT = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
 
 
 @contextmanager
 def api_server(folder: Path) -> Iterator[ApiServerHttp]:
-    """Run an API server while the block lasts, and write its two kubeconfigs into `folder`."""
+    """Run a simulated API server for the duration of a `with` block.
+
+    A kubeconfig for the admin and a kubeconfig for the operator are written into `folder`.
+    """
     token = secrets.token_urlsafe(24)
     server = ApiServer(
         SystemClock(),
@@ -50,9 +55,9 @@ def api_server(folder: Path) -> Iterator[ApiServerHttp]:
 
 
 def rules_of(documents: Iterable[Document]) -> list[Rule]:
-    """Return what ClusterRoles allow everywhere, and Roles in their namespace.
+    """Convert ClusterRoles into cluster-wide rules, and Roles into rules for their namespace.
 
-    Who is bound to them is not looked at: all of deploy/ are one account's.
+    Role bindings are ignored, because all of these roles belong to the operator's service account.
     """
     return [
         _rule(rule, None if role["kind"] == "ClusterRole" else (role["metadata"]["namespace"],))
@@ -73,7 +78,7 @@ def _rule(rule: Document, namespaces: tuple[str, ...] | None) -> Rule:
 
 def run_command(arguments: Sequence[str], settings: Mapping[str, str]) -> str:
     """Run a command of lldap-operator, and return its output. Raises DemoError."""
-    done = subprocess.run(  # noqa: S603 - the operator, by arguments of our own
+    done = subprocess.run(  # noqa: S603 - runs the operator with trusted arguments
         [sys.executable, "-m", "controller", *arguments],
         stdin=subprocess.DEVNULL,
         capture_output=True,
@@ -93,7 +98,10 @@ def _inherited_environment() -> dict[str, str]:
 
 
 class OperatorProcess:
-    """Runs between `__enter__` and `__exit__`; killed, and `folder` removed, if this process is."""
+    """Runs the operator in a subprocess for the duration of a `with` block.
+
+    If the demo's own process is killed, a watchdog kills the operator and removes `folder`.
+    """
 
     def __init__(self, folder: Path, flags: Mapping[str, str]) -> None:
         self.log = folder / "operator.log"
@@ -113,7 +121,7 @@ class OperatorProcess:
     def __enter__(self) -> Self:
         flags = [f"--{name}={value}" for name, value in self._flags.items()]
         with self.log.open("wb") as log:
-            self._process = subprocess.Popen(  # noqa: S603 - the operator, by arguments of our own
+            self._process = subprocess.Popen(  # noqa: S603 - the arguments are trusted
                 [sys.executable, "-m", "controller", "run", *flags],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -133,7 +141,7 @@ class OperatorProcess:
         self.stop()
 
     def stop(self) -> None:
-        """Send SIGTERM, and SIGKILL if that does not help."""
+        """Send SIGTERM to the operator, and SIGKILL if it has not exited after `STOP_SECONDS`."""
         if self._process is not None:
             self._process.terminate()
             try:
@@ -145,7 +153,7 @@ class OperatorProcess:
             self._watchdog.call_off()
 
     def check(self) -> None:
-        """Raise DemoError if the operator has ended."""
+        """Raise DemoError if the operator's process has exited."""
         assert self._process is not None
         code = self._process.poll()
         if code is not None:
