@@ -3,7 +3,7 @@
 import enum
 from typing import Final, NamedTuple
 
-from controller.api import PasswordPolicy
+from controller.api import PasswordPolicy, webui
 from controller.api.commands import user_command
 from controller.api.names import PasswordState
 from controller.login.facts import WITHOUT_PASSWORD, LoginFacts
@@ -161,7 +161,8 @@ def _how_to_get_password(facts: LoginFacts) -> str:
     if facts.policy in SETTING_ONCE:
         return f"run {facts.reset_command()}"
     return (
-        f'use "Forgot password" in lldap, have an lldap admin set it, or {how_to_generate(facts)}'
+        f'{webui.FORGOT_PASSWORD}, have an admin click "Modify password" on the user\'s page, '
+        f"or {how_to_generate(facts)}"
     )
 
 

@@ -3,7 +3,7 @@
 import enum
 from collections.abc import Callable
 
-from controller.api import LLDAP_GROUP, DeletionPolicy
+from controller.api import LLDAP_GROUP, MARK_ATTRIBUTE, DeletionPolicy, webui
 from controller.api.commands import invite_command
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
@@ -21,6 +21,7 @@ from controller.ownership.entries import (
     is_reserved,
     kind_of,
     name_of,
+    page_of,
 )
 from controller.ownership.formerowner import former_owner, noted_owner, was_of_namespace
 from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
@@ -164,8 +165,8 @@ class AdoptionRules:
                 raise fail(
                     Reason.CONFLICT,
                     f"{describe_entry(entry)} has an owner that this operator does not know "
-                    f'("{mark}"): {resource.key} changes nothing. If it has none, ask an lldap '
-                    "administrator to remove the attribute kubernetes-owner",
+                    f'("{mark}"): {resource.key} changes nothing. If it has none, '
+                    + webui.clear_field(page_of(entry), "it", MARK_ATTRIBUTE),
                 )
 
     def _owned_error(self, resource: Resource, entry: Entry, mark: Mark) -> ReasonedError:
@@ -210,7 +211,8 @@ class AdoptionRules:
         if self._ownership.namesake_in_bin(resource, entry):
             refusal += (
                 "The recycle bin has the former group of that name: to restore it with its "
-                "members, delete the new group in lldap's web UI. To adopt the new group instead, "
+                f"members, {webui.delete_entry('Groups', 'the new group')}. To adopt the new group "
+                "instead, "
             )
         else:
             refusal += "To allow it for this object, "

@@ -1,6 +1,6 @@
 """Users and groups, the entries of lldap's directory, and what they are called."""
 
-from controller.api import LLDAP_GROUP, LLDAP_USER, Kind
+from controller.api import LLDAP_GROUP, LLDAP_USER, Kind, webui
 from controller.api.names import RESERVED_GROUP_PREFIX
 from controller.configuration.rules import Rules
 from controller.harness import Resource, bounded
@@ -77,3 +77,8 @@ def is_built_in(group: str) -> bool:
 def is_disabled_address(email: str) -> bool:
     """Tell whether it is an address that the operator gives to a disabled account."""
     return email.endswith(DISABLED_DOMAIN) and email.count("@") == 1
+
+
+def page_of(entry: Entry) -> webui.Page:
+    """Return the page of lldap's web UI that lists the account or group."""
+    return "Users" if isinstance(entry, User) else "Groups"

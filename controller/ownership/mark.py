@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from controller.api import MARK_ATTRIBUTE
+from controller.api import MARK_ATTRIBUTE, webui
 from controller.api.reasons import Reason
 from controller.harness import fail
 from lldap import AttributeSchema, AttributeType, Client, LldapError, Mirror, Target
@@ -153,7 +153,7 @@ class OperatorAttribute:
                 Reason.UNSUPPORTED_SERVER,
                 f"lldap has an attribute {live.name} of {target.name.lower()}s that is not a "
                 f"{values}, neither visible nor editable: the operator cannot note what it "
-                "manages. Delete that attribute in lldap",
+                f"manages. To fix that, {webui.delete_from_schema(target.name, live.name)}",
             )
         return live is not None
 

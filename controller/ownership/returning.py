@@ -6,7 +6,7 @@ tells a person who returns from a new one with the same username.
 
 from collections.abc import Sequence
 
-from controller.api import LLDAP_USER, Kind
+from controller.api import LLDAP_USER, Kind, webui
 from controller.api.commands import command_line
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
@@ -69,7 +69,7 @@ def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
     where, remove = (
         (describe_stay(user, state), f"delete the account for good: {purge_command(user, state)}")
         if state
-        else (f"user {user.id} was retained by {former.key}", "delete the account in lldap")
+        else (f"user {user.id} was retained by {former.key}", webui.delete_entry("Users", "it"))
     )
     return fail(
         Reason.CONFLICT,
@@ -122,7 +122,7 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
         where, after = describe_delay(entry, "its name"), NAME_FREED_SECONDS
         other = "For a new group, wait"
     elif not isinstance(entry, User):
-        other = "For a new group, rename that one in lldap"
+        other = f"For a new group, {webui.open_entry('Groups', 'that one')}, and rename it"
     elif state.is_of(rules) and not (state.is_locked_out or state.held):
         loss = describe_loss(entry, 0, f"at {format_time(state.lock_out_at)}")
         where = f"user {entry.id} is in the recycle bin of namespace {mark.namespace}, and {loss}"

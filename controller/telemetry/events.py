@@ -35,7 +35,10 @@ class EventReason(enum.StrEnum):
     )
     CHANGE_UNDONE = (
         "ChangeUndone",
-        "The operator gave a group back, set an e-mail address back, or locked an account again.",
+        (
+            "The operator gave a group back, set an e-mail address back, locked an account again, "
+            "or created a deleted attribute again."
+        ),
         "Warning",
     )
     CLUSTER_ID_SHARED = (

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Callable
 
+from controller.api import webui
 from controller.dispatch.connection import Connection
 from controller.process.clock import Clock
 
@@ -13,7 +14,10 @@ PHOTO_BYTES_A_SECOND = 8_000  # That is 0.7 GB a day.
 
 # Commands say this of a disabled account that is checked outside that budget.
 PHOTO_COST = "the operator downloads its photo every minute, to see whether a password was set"
-PHOTO_FIX = "remove the photo in lldap's web UI"
+PHOTO_FIX = (
+    f"to remove the photo, {webui.open_entry('Users', 'the account')}, click Clear beside Avatar, "
+    'and click "Save changes"'
+)
 
 
 def poll_interval(

@@ -142,7 +142,7 @@ def test_doctor_does_not_advise_keeping_what_a_disabled_account_was_given(admin)
 def test_deleting_the_new_group_restores_the_one_in_the_bin_as_not_adopted_says(admin):
     take(admin, table.NAMESAKE_OF_BINNED_GROUP)
     assert admin.bed.ready(GROUP, "chess", "team-b") == ("False", "NotAdopted")
-    assert "delete the new group" in admin.bed.message(GROUP, "chess", "team-b")
+    assert "Delete beside the new group under Groups" in admin.bed.message(GROUP, "chess", "team-b")
     take(admin, [steps.web_ui("delete_group", "chess"), steps.wait(60)])
     assert admin.web_ui.members("chess") == {"tom"}
 

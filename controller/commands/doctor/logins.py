@@ -6,7 +6,7 @@ from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK
 from controller.access.grants import parse_record, stored_values
 from controller.access.privileges import gives_rights
 from controller.access.specs import has_disabled_address, is_blank, named_groups
-from controller.api import LLDAP_GROUP, Origin, PasswordPolicy
+from controller.api import LLDAP_GROUP, Origin, PasswordPolicy, webui
 from controller.api.commands import folder_command
 from controller.api.shared import parse_expiry
 from controller.commands.appliers.applied import how_to_settle, is_unapplied_lock_out
@@ -19,8 +19,7 @@ from controller.commands.refusals import command_for
 from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.configuration.rules import Rules
 from controller.harness import Resource
-from controller.kubernetes.resource import is_suspended
-from controller.login.disabled import disabled_reason, inherited_lock_out
+from controller.login.disabled import inherited_lock_out
 from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
 from controller.login.status import PasswordStatus
 from controller.ownership.entries import claim_of, name_of, virtual_groups
@@ -32,7 +31,7 @@ _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)  # A later first password has 
 
 def check_logins(site: Inventory, findings: Findings) -> None:
     """Check the admins, the lock-outs, the applications' groups and the people's passwords."""
-    directory, rules, now = site.directory, site.rules, site.now
+    directory, rules = site.directory, site.rules
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = admins_of(directory)
     if not admins.intersection(enabled) - {rules.own_user}:
@@ -44,9 +43,6 @@ def check_logins(site: Inventory, findings: Findings) -> None:
             f"add {LLDAP_ADMIN} to a person's spec.groups, or see {WAY_BACK}",
         )
     accounts = [(user, site.owner(user)) for _, user in sorted(enabled.items())]
-    if held_up := [u.id for u, o in accounts if o and is_suspended(o) and disabled_reason(o, now)]:
-        found = f"these are disabled or expired, but can still log in: {list_names(held_up)}"
-        findings.attention("lock-outs", found, "remove their annotation paused or dry-run")
     _check_unapplied_lock_outs(site, findings)
     _check_applications(directory, accounts, findings)
     _check_guarded_members(site, findings)
@@ -147,7 +143,7 @@ def _check_passwords(
             "destroyed passwords",
             "a lock-out took them from accounts that are enabled again: "
             + list_names([each.id for each in lost]),
-            'set new ones in lldap\'s web UI, or let the people use "Forgot password"',
+            f"{webui.set_password('each account')}. The people can also {webui.FORGOT_PASSWORD}",
         )
     if names := [*map(claim_of, replaced)]:
         disable = folder_command("disable", name_or_placeholder(names), instance=rules.instance)

@@ -1,5 +1,7 @@
 """Lists the objects, checks that the operator can serve them, and compares them with lldap."""
 
+from collections import defaultdict
+
 from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_USER, Kind
 from controller.api.address import describe_undeliverable
@@ -11,14 +13,24 @@ from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.connections import is_forbidden, listed
 from controller.commands.cluster.installers import how_to_allow_secrets
 from controller.commands.cluster.rights import may_create_secrets
-from controller.commands.doctor import clusterid, conditions, logins, owners, recyclebin, undone
+from controller.commands.doctor import (
+    attributes,
+    clusterid,
+    conditions,
+    inclusions,
+    lockouts,
+    logins,
+    owners,
+    recyclebin,
+    undone,
+)
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.servers import Servers
 from controller.commands.terminal.words import list_names
 from controller.configuration.rules import Rules
-from controller.harness import Resource, Service
+from controller.harness import Resource, Service, ready_of
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
 from controller.ownership.binned import binned
@@ -66,14 +78,38 @@ class ObjectChecks:
         for each in users:
             if not each.spec.get("disabled") and (found := describe_undeliverable(each.spec)):
                 self._findings.attention(f"{each.kind} {each.key}", found)
+        lockouts.check_unserved_lock_outs(
+            [each for _, each in objects], rules, self._servers.clock.now(), self._findings
+        )
         conditions.check_conditions(served, rules, self._findings)
+        self._deletions_waiting_for_lldap(served, rules)
+
+    def _deletions_waiting_for_lldap(self, objects: list[Resource], rules: Rules) -> None:
+        """Advise `release` for deleted objects that wait for lldap, as their own status does.
+
+        If lldap ran in the namespace that is being deleted, it will never answer again.
+        """
+        waiting = defaultdict(list)
+        for each in objects:
+            if each.deleting and ready_of(each.recorded).get("reason") == Reason.LLDAP_UNAVAILABLE:
+                waiting[each.namespace].append(f"{each.kind} {each.name}")
+        for namespace, names in sorted(waiting.items()):
+            self._findings.attention(
+                f"namespace {namespace}",
+                f"the deletion of these objects waits for lldap: {list_names(names)}",
+                "if this namespace is Terminating and lldap ran in it, run "
+                + _release_command(namespace, rules),
+            )
 
     def _compare(self, site: Inventory) -> None:
         findings, is_pinned = self._findings, bool(self._servers.config.lldap_cluster_id)
         is_rebuilt = clusterid.check_cluster_id(site, findings, is_pinned=is_pinned)
         recyclebin.check_recycle_bin(site, findings)
         recyclebin.check_deletion_policies(site, findings)
+        lockouts.check_lock_outs(site, findings)
         logins.check_logins(site, findings)
+        inclusions.check_retained_inclusions(site, findings)
+        attributes.check_deleted_attributes(self._rest, site, findings)
         returned = undone.check_undone_changes(site, findings)
         if not is_rebuilt:
             owners.check_owners(site, findings, reported=returned)

@@ -4,16 +4,17 @@ from collections import defaultdict
 
 from controller.access.lockout import seems_locked_out
 from controller.access.privileges import gives_rights
-from controller.api import MARK_ATTRIBUTE
+from controller.api import MARK_ATTRIBUTE, webui
 from controller.api.commands import command_line, folder_command
-from controller.api.names import FORMER_OWNER_ATTRIBUTE
+from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.commands.checks.marks import invited, words_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.terminal.words import list_names, name_or_placeholder
 from controller.ownership.adoption import last_owner
 from controller.ownership.binned import binned
-from controller.ownership.entries import name_of
+from controller.ownership.entries import Entry, name_of
+from controller.ownership.mark import Invitation, mark_of
 from controller.ownership.ownerstate import OwnerState
 from lldap import User
 
@@ -25,11 +26,14 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
     """Name each entry once, unless another check has `reported` it."""
     built_in = [each for each in site.directory.groups if gives_rights(each)]
     left, dead, privileged, instance = {}, [], {}, site.rules.instance
+    dropped: list[Entry] = []
     for entry in (each for each in site.entries if not binned(each) and each not in reported):
         state, former = site.state(entry), last_owner(entry)
         rights = sorted(each.display_name for each in built_in if entry.id in each.members)
         is_open = isinstance(entry, User) and not seems_locked_out(entry)
-        if former and is_open and state is OwnerState.NAMED:
+        if state in _WITHOUT_OBJECT and _has_lost_owner_in_bin(entry):
+            dropped.append(entry)
+        elif former and is_open and state is OwnerState.NAMED:
             fix = "see what the new object for that name says: `disable` needs one that is Ready"
             findings.attention(
                 _DELETED, f"this one can still log in: {entry.id} ({former.key})", fix
@@ -40,26 +44,61 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
             dead.append(f"{words_of(entry)} ({former.key})")
         elif rights and state in _WITHOUT_OBJECT and entry.id != site.rules.own_user:
             privileged[name_of(entry)] = f"{entry.id} ({', '.join(rights)})"
+    _report_dropped_from_bin(site, findings, dropped)
     if left:
         disable = folder_command("disable", name_or_placeholder([*left]), instance=instance)
         findings.attention(
             _DELETED,
             f"they can still log in: {list_names([*left.values()])}",
             f"apply their files, or lock one out with {disable}. To keep one without an "
-            f"object, remove its attribute {FORMER_OWNER_ATTRIBUTE} or {MARK_ATTRIBUTE} in lldap",
+            f"object, {webui.remove_rows('Users', 'it', FORMER_OWNER_ATTRIBUTE)}. If its field "
+            f"{MARK_ATTRIBUTE.capitalize()} has a value, empty that field too",
         )
     if dead:
-        fix = f"apply their files. Otherwise remove the attribute {MARK_ATTRIBUTE} in lldap"
+        clear = webui.clear_field("Users or Groups", "each", MARK_ATTRIBUTE)
+        fix = f"apply their files. To keep them without objects, {clear}"
         findings.note("marks", f"owned by objects that no longer exist: {list_names(dead)}", fix)
     if privileged:
         findings.note(
             "privileged accounts",
             f"no object for {list_names([*privileged.values()])}",
-            f"run {folder_command('adopt', *privileged, instance=instance)} and apply the files, "
-            "or remove in lldap a right that an account should lack",
+            f"run {folder_command('adopt', *privileged, instance=instance)} and apply the files. "
+            f"If an account should not be in the group, {webui.remove_from_group('the account')}",
         )
     else:
         findings.ok("privileged accounts", "no further one lacks an object")
+
+
+def _has_lost_owner_in_bin(entry: Entry) -> bool:
+    """Return whether the entry left the recycle bin only because its owner attribute is gone.
+
+    That happens to every entry in the bin when an admin deletes the owner attribute from lldap's
+    schema. The operator cannot put the owner back, because `release` leaves the same state behind,
+    and a released entry must never be deleted.
+    """
+    return (
+        RECYCLE_BIN_ATTRIBUTE in entry.attributes
+        and last_owner(entry) is None
+        and not isinstance(mark_of(entry.attributes), Invitation)
+    )
+
+
+def _report_dropped_from_bin(site: Inventory, findings: Findings, entries: list[Entry]) -> None:
+    fix = (
+        f"to delete one, {webui.delete_entry('Users or Groups', 'it')}. To keep one, "
+        f"{webui.remove_rows('Users or Groups', 'it', RECYCLE_BIN_ATTRIBUTE)}"
+    )
+    members = {each.uuid: each.members for each in site.directory.groups}
+    for entry in entries:
+        found = (
+            f"{words_of(entry)} was in the recycle bin and has lost its {MARK_ATTRIBUTE}, so the "
+            "operator will never delete it"
+        )
+        if isinstance(entry, User) and not seems_locked_out(entry):
+            found += ". It can still log in"
+        elif members.get(entry.uuid):
+            found += ". It still has members"
+        findings.attention("recycle bin", found, fix)
 
 
 def check_invitations(site: Inventory, findings: Findings) -> None:

@@ -27,6 +27,10 @@ from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
 from lldap import User
 
 _SUBJECT = "recycle bin"
+_GUARDS = (
+    "to hold mass deletions until you confirm them, set LLDAP_MASS_DELETION_THRESHOLD, "
+    "LLDAP_DELETION_DELAY_SECONDS and LLDAP_RECYCLE_BIN_SECONDS: see docs/guides/recycle-bin.md"
+)
 _ONE_PRUNE = datetime.timedelta(days=1)
 
 
@@ -60,6 +64,8 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         words = "disabled" if isinstance(entry, User) else "emptied"
         if not has_lost_access(entry, state):
             words = describe_coming_loss(entry, state)
+        elif isinstance(entry, User) and not is_locked_out(entry):
+            words = "not locked out"  # `check_lock_outs` gives the advice.
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
             f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
@@ -121,8 +127,11 @@ def check_deletion_policies(site: Inventory, findings: Findings) -> None:
             harm = harm if rules.recycle_bin_seconds else "delete for good"
             found += f", so a mistaken prune would {harm} {list_names(doomed)}"
         # `adopt` writes Delete only while the guard is on, so these files have lost it.
-        report = findings.attention if risks_adopted else findings.note
-        report("setup", found, f"for the guards, {how_to_get_guards(site.operator)}")
+        if risks_adopted:
+            fix = f"{_GUARDS}. If an upgrade has dropped the setup for one admin, "
+            findings.attention("setup", found, fix + how_to_get_guards(site.operator))
+        else:
+            findings.note("setup", found, _GUARDS)
     elif silent:
         words = "--add-policies", *FOLDER
         findings.note(

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from controller.access.grants import GRANTS_SHAPE
+from controller.api import webui
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.commands.cluster.connections import (
     OperatorDeployment,
@@ -16,6 +17,7 @@ from controller.login.record import PASSWORD_SHAPE
 from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
 from controller.ownership.mark import SHAPE
+from controller.watching.polling import PHOTO_FIX
 from lldap import (
     AnswerTooLarge,
     BadAnswer,
@@ -46,7 +48,7 @@ _MISTAKES: Mapping[type[Exception], tuple[str, str]] = {
     CredentialsError: ("login", _AGREE),
     LoginRefused: ("login", _CORRECT_LOGIN),
     Forbidden: ("rights", f"put the account into {LLDAP_ADMIN}"),
-    AnswerTooLarge: ("lldap", "remove large values, such as pictures, from accounts in lldap"),
+    AnswerTooLarge: ("lldap", f"remove large values from accounts; {PHOTO_FIX}"),
     BadAnswer: (
         "LLDAP_URL",
         (
@@ -131,11 +133,16 @@ def _check_contents(directory: Directory, findings: Findings) -> None:
                     subject,
                     f"{shape.name} of {target.name.lower()}s has another type or other flags than "
                     "the operator needs",
-                    "delete that attribute in lldap; the operator creates it again",
+                    f"{webui.delete_from_schema(target.name, shape.name)}. The operator creates "
+                    "the attribute again",
                     explains=f"UnsupportedServer: .*{shape.name}",
                 )
     missing = BUILT_IN_GROUPS - {group.display_name for group in directory.groups}
     if missing:
         found = f"lldap has no group {', '.join(sorted(missing))}"
-        fix = "restart lldap, which makes it; a renamed one gets its name back by hand"
+        fix = (
+            "restart lldap, which creates the group. If the group was renamed, "
+            f"{webui.open_entry('Groups', 'it')} instead, correct its Display name, and click "
+            '"Save changes"'
+        )
         findings.wrong("built-in groups", found, fix)

@@ -18,7 +18,11 @@ from controller.login.record import ResetResult, password_date, read_record
 from controller.ownership.binned import binned, format_time
 from controller.ownership.entries import claim_of, name_of
 from controller.ownership.ownerstate import OwnerState
-from controller.reconcilers.common.drift import SESSION_ADVICE, SHARED_ID_COUNT, describe_undone
+from controller.reconcilers.common.drift import (
+    SHARED_ID_COUNT,
+    advise_on_reopened_account,
+    describe_undone,
+)
 from lldap import User
 from lldap.names import group_key
 
@@ -80,7 +84,8 @@ def _report_session(item: _Undone, site: Inventory, findings: Findings) -> None:
     name = claim_of(item.resource)
     if disabled_reason(item.resource, site.now) and any(e.id == name for e in site.directory.users):
         found = f"somebody set the {item.change[1]} of {name} in lldap; {_describe_undoing(item)}"
-        findings.attention("disabled accounts", found, SESSION_ADVICE)
+        advice = advise_on_reopened_account(item.resource, site.now)
+        findings.attention("disabled accounts", found, advice)
 
 
 def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_settled: bool) -> None:

@@ -4,7 +4,7 @@ import glob
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 
-from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind
+from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind, webui
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.exporting.export import why_absent
 from controller.commands.terminal.words import counted, list_names, quoted
@@ -103,7 +103,10 @@ class Inviter:
         schema = self._client.schema()
         shapes = {target: schema.of(target).get(MARK_ATTRIBUTE) for target in Target}
         if any(shape not in {None, SHAPE} for shape in shapes.values()):
-            why = f"the attribute {MARK_ATTRIBUTE} has another type or flags: delete it in lldap"
+            why = (
+                f"the attribute {MARK_ATTRIBUTE} has another type or flags: delete it under "
+                '"User schema" or "Group schema" in lldap\'s web UI'
+            )
             self._report.left_out("all invitations", why)
             return False
         for target, shape in shapes.items():
@@ -139,7 +142,8 @@ class Inviter:
                     self._owned += 1
                 case _:
                     why = f"its {MARK_ATTRIBUTE} is {quoted(str(mark))}: to invite {invitation.key}"
-                    self._report.left_out(what, f"{why} instead, remove that value in lldap")
+                    clear = webui.clear_field("Users or Groups", "it", MARK_ATTRIBUTE)
+                    self._report.left_out(what, f"{why} instead, {clear}")
         except NotFound:
             self._report.left_out(what, "it was deleted meanwhile: remove its manifest")
 

@@ -3,7 +3,7 @@
 import argparse
 from functools import partial
 
-from controller.api import PasswordPolicy
+from controller.api import PasswordPolicy, webui
 from controller.api.names import GROUPS_READY, PasswordState
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
@@ -128,12 +128,14 @@ def _describe_groups(user: Resource) -> list[str]:
     ]
     if lost := user.recorded.get(LOST_GROUPS):
         lines.append(
-            f"The account lost {list_names(lost)}, which no file gives: add it again in the web UI."
+            f"The account lost {list_names(lost)}, which no file gives. To give a group back, "
+            f"{webui.add_to_group('the account')}."
         )
     else:
         lines.append(
             "No lost group is on record. If the object or the account was created anew, check "
-            "its spec.groups, and the groups that you had given in the web UI."
+            "its spec.groups, and "
+            f'{webui.open_entry("Users", "the account")} to check its "Group memberships".'
         )
     return lines
 

@@ -4,7 +4,7 @@ import base64
 import datetime
 from typing import Final
 
-from controller.api import PasswordPolicy
+from controller.api import PasswordPolicy, webui
 from controller.api.names import RESET_PASSWORD_ANNOTATION, Origin, PasswordState
 from controller.api.passwordsecret import DEFAULT_KEY, password_secret_ref
 from controller.api.reasons import Reason
@@ -72,7 +72,8 @@ def describe_policy(user: Resource) -> str:
     match policy:
         case PasswordPolicy.IGNORE:
             advice = (
-                "Set a password in lldap's web UI. Or apply passwordPolicy: GenerateOnce, which "
+                f"To set a password, {webui.set_password('the account')}. "
+                "Or apply passwordPolicy: GenerateOnce, which "
                 f"keeps the present password, and run {command_for('reset-password', user)}"
             )
         case PasswordPolicy.GENERATE:

@@ -160,6 +160,15 @@ class AttributeSchemaReconciler:
         drift.repaired()
         reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
         self.publisher.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
+        # A newly installed lldap lacks the attribute too, but nobody has deleted it there.
+        if drift.is_found and resource.recorded.get("server") == self.directory.mirror.server_uuid:
+            self.publisher.events.warning(
+                resource,
+                EventReason.CHANGE_UNDONE,
+                f"{resource.key}: the {_words(spec)} was deleted in lldap, and the operator has "
+                "created it again. Its values are lost, except those that objects declare. To make "
+                "the deletion stay, delete the object and its file first",
+            )
         return wanted
 
     # --- dry run and deletion ----------------------------------------------------------------

@@ -1,13 +1,17 @@
 """Counts the changes in lldap that the operator undoes, and keeps the last ones in the status."""
 
+import datetime
 import threading
 from dataclasses import dataclass, field
 
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE
+from controller.api.commands import folder_command
 from controller.api.names import UndoneType
 from controller.api.reasons import Reason
 from controller.api.shared import MAX_UNDONE, UNDONE_CHANGES
 from controller.harness import Object, Resource, ready_of
+from controller.kubernetes.resource import instance_of
+from controller.login.disabled import disabled_reason
 from controller.ownership.binned import format_time
 from controller.ownership.entries import claim_of
 from controller.process.clock import Clock
@@ -16,11 +20,24 @@ from controller.telemetry.metrics import Metrics
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 
 SHARED_ID_COUNT = 3  # A restore of an older database brings a former owner back once.
-# lldap forgets the revoked tokens of a deleted account when it restarts. A token lasts a day.
-SESSION_ADVICE = (
-    "If no admin did that, the person still has a session: to end it, delete the account in "
-    "lldap's web UI. For a former admin, first wait until the lock-out is a day old"
-)
+
+
+def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
+    """Say what to do after the password or address of a locked-out account was set in lldap.
+
+    Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
+    change came from a browser that is still logged in to the account.
+    """
+    name = claim_of(user)
+    if disabled_reason(user, now) is Reason.EXPIRED:
+        way_back = "set a later spec.expiresAt"
+    else:
+        way_back = f"run {folder_command('enable', name, instance=instance_of(user.raw))}"
+    return (
+        f"To let {name} back in, {way_back}. If no admin made the change, a browser is still "
+        'logged in to the account: follow "Somebody else has used an account" in '
+        "docs/guides/joining-and-leaving.md"
+    )
 
 
 def was_as_declared(resource: Resource) -> bool:
@@ -107,7 +124,8 @@ class UndoneChanges:
         elif what is UndoneType.ENABLED and name:
             note = (
                 f"{resource.key}: somebody set the {name} of the disabled account in lldap, and "
-                f"the operator has undone that. {SESSION_ADVICE}"
+                f"the operator has undone that. "
+                f"{advise_on_reopened_account(resource, self.clock.now())}"
             )
             self.events.warning(resource, EventReason.CHANGE_UNDONE, note)
         elif name == MARK_ATTRIBUTE and count >= SHARED_ID_COUNT:

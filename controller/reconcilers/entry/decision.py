@@ -3,6 +3,7 @@
 import enum
 from dataclasses import dataclass
 
+from controller.api import webui
 from controller.api.reasons import Reason
 from controller.harness import Resource
 from controller.ownership.binned import binned
@@ -72,7 +73,7 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
     if facts.protecting_groups:
         why = (
             f"it is in a built-in group of lldap ({', '.join(facts.protecting_groups)}), and this "
-            "namespace may not change it. To end its login, delete it in lldap"
+            f"namespace may not change it. To end its login, {webui.delete_entry('Users', 'it')}"
         )
         refusal, waits_for = (Reason.PROTECTED_ACCOUNT, why), facts.suspended_groups
         words = _waiting(waits_for) or leave

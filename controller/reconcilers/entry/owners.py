@@ -3,7 +3,7 @@
 import datetime
 from dataclasses import dataclass
 
-from controller.api import MARK_ATTRIBUTE
+from controller.api import MARK_ATTRIBUTE, webui
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.harness import Resource
 from controller.ownership.adoption import Standing
@@ -117,7 +117,7 @@ class Owners:
                 EventReason.NOT_RESTORED,
                 f"{resource.key} has adopted a new {describe_entry(group)}. The former "
                 f"{describe_stay(*original)}. To restore the former group with its members, "
-                "delete the new group in lldap's web UI",
+                + webui.delete_entry("Groups", "the new group"),
             )
 
     def _report_adoption(

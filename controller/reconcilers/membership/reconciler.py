@@ -11,7 +11,7 @@ from controller.access.plan import AccessPlan, decide_one, plan_access
 from controller.access.privileges import is_protected
 from controller.access.specs import group_name_of, named_groups, says_retain, user_id_of
 from controller.access.verdict import Cause, Decision, Verdict
-from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec
+from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MembershipSpec, webui
 from controller.api.names import PENDING
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
@@ -253,7 +253,7 @@ class MembershipReconciler:
                 resource,
                 EventReason.RETAINED,
                 f"{_words(resource)} is retained, so it no longer expires at {expiry}. To end the "
-                "membership, remove the user from the group in lldap",
+                f"membership, {webui.remove_from_group('the user')}",
             )
 
     def _report_staying(self, resource: Resource, decision: Decision) -> None:

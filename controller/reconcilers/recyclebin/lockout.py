@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from controller.access.declarations import Declarations
 from controller.access.lockout import is_locked_out
 from controller.access.specs import user_id_of
-from controller.api import LLDAP_GROUP, LLDAP_USER
+from controller.api import LLDAP_GROUP, LLDAP_USER, webui
 from controller.ownership.binned import (
     RENAMED_PREFIX,
     Binned,
@@ -18,7 +18,7 @@ from controller.ownership.binned import (
     describe_stay,
     format_time,
 )
-from controller.ownership.entries import Entry
+from controller.ownership.entries import Entry, page_of
 from controller.ownership.returning import real_addresses
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
@@ -194,8 +194,8 @@ class BinLockOut:
             deleted_object(entry, state),
             EventReason.NOT_REMEMBERED,
             f"{describe_binned(entry, state)} has more {what} without a manifest than the recycle "
-            f"bin can remember. After a restore, add these {len(lost)} again in lldap: "
-            f"{list_names(names, 20)}",
+            f"bin can remember. After a restore, {webui.open_entry(page_of(entry), 'it')}, and "
+            f'add these {len(lost)} again with "Add to group": {list_names(names, 20)}',
         )
 
     def _report(self, entry: Entry, state: Binned, reason: EventReason, what: str) -> None:

@@ -10,7 +10,7 @@ from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
 from controller.access.privileges import may_write
 from controller.access.specs import group_name_of, has_disabled_address, named_groups
-from controller.api import DeletionPolicy
+from controller.api import DeletionPolicy, webui
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
@@ -197,7 +197,7 @@ class UserDeletion:
             resource,
             EventReason.RETAINED,
             f"user {user.id} stays in lldap, but {cause} has replaced its password. For a new "
-            'one, use "Forgot password" in lldap, or have an admin set it',
+            f"one, {webui.FORGOT_PASSWORD}. An admin can also {webui.set_password(user.id)}",
         )
 
     def _apply_last_spec(self, resource: Resource, user: User, *, retaining: bool) -> None:

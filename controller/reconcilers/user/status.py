@@ -6,6 +6,7 @@ from controller.access.grants import Source
 from controller.access.privileges import protecting_groups, refuse_protected
 from controller.access.specs import named_groups
 from controller.access.verdict import Cause
+from controller.api import webui
 from controller.api.commands import folder_command
 from controller.api.ignored import find_ignored_user_fields
 from controller.api.names import GROUPS_READY
@@ -40,7 +41,8 @@ def refuse_protected_differences(task: UserPass, differences: UserDifferences) -
         raise fail(
             Reason.PROTECTED_ACCOUNT,
             f"{task.words} is still in {list_names(differences.protected_groups)}, which this "
-            "namespace may no longer change: remove the user from that group in lldap, or add "
+            "namespace may no longer change. Either "
+            f"{webui.remove_from_group('the user')}, or add "
             f"{task.resource.namespace} to spec.allowedNamespaces of the built-in group's object",
         )
     if task.disabled and differences.not_ready:
@@ -170,7 +172,8 @@ def warn_of_kept_profile(task: UserPass, events: EventRecorder) -> str:
         return ""
     text = (
         f"With profilePolicy InitialOnly the spec has no effect on {list_names(names)}, for which "
-        "lldap has another value. Edit that in lldap's web UI, and remove it from the spec"
+        "lldap has another value. Remove the field from the spec. To change the value, "
+        f'{webui.open_entry("Users", "the user")}, edit it, and click "Save changes"'
     )
     if task.is_edited:
         events.warning(task.resource, EventReason.FIELD_IGNORED, f"{task.resource.key}: {text}")

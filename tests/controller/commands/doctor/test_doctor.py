@@ -60,7 +60,8 @@ def test_nothing_is_wrong_and_nothing_is_changed(ward):
 
 def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(ward):
     code, said = ward.doctor(["--strict"])
-    assert (code, said.count("\nok "), said.count("setup: one-admin")) == (0, 1, 1)
+    assert (code, said.count("\nok "), said.count("set LLDAP_MASS_DELETION_THRESHOLD")) == (0, 1, 1)
+    assert "one-admin" not in said
     ward.user("unserved")
     assert [ward.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
     assert ward.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")

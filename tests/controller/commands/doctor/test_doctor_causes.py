@@ -164,6 +164,8 @@ def test_a_password_on_a_disabled_account_needs_attention_and_a_repaired_name_do
     wait(bed)
     session, repairs = doctor(bed)
     assert session.startswith("ACTION  disabled accounts: somebody set the password of ann")
+    assert "-> To let ann back in, run `kubectl lldap enable ann" in session
+    assert '"Somebody else has used an account" in docs/guides/joining-and-leaving.md' in session
     assert (repairs[:4], repairs.count("undid"), repairs.count("change stay")) == ("note", 2, 1)
     assert "expiresAt" not in session + repairs
 

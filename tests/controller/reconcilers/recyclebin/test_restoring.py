@@ -197,7 +197,9 @@ def test_another_address_does_not_get_the_account_and_the_old_one_does(bed, how)
     assert (bed.ready(USER, "dana"), directory.kept()) == (CONFLICT, before)
     said = bed.message(USER, "dana")
     assert "For the same person, apply the old address (dana@example.org) first" in said
-    assert said.endswith("in lldap" if "retained" in how else "`kubectl lldap purge --user dana`")
+    assert said.endswith(
+        "in lldap's web UI" if "retained" in how else "`kubectl lldap purge --user dana`"
+    )
     for email in ("Dana@example.org", NEW):
         bed.user("dana", email=email)
         bed.run(2)

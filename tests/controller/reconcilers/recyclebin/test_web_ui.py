@@ -76,7 +76,7 @@ def test_a_revert_after_first_aid_says_how_to_get_the_original_group(bed):
     wait(bed)
     bed.group("staff")
     wait(bed)
-    assert "delete the new group" in warnings(bed, "NotRestored")[0]
+    assert "Delete beside the new group under Groups" in warnings(bed, "NotRestored")[0]
     lldap.delete_group("staff")
     wait(bed)
     assert lldap.members("staff") == {"eve"}

@@ -1,0 +1,82 @@
+"""Finds the accounts that must be locked out and are not.
+
+These checks compare each spec with lldap, and do not trust the status. An operator that hangs, or
+whose clock is wrong, leaves an object Ready although its account should be locked out by now.
+"""
+
+import datetime
+
+from controller.access.lockout import is_locked_out
+from controller.api import LLDAP_USER, webui
+from controller.commands.doctor.conditions import trouble_of
+from controller.commands.doctor.findings import Findings
+from controller.commands.doctor.inventory import Inventory
+from controller.commands.terminal.words import list_names
+from controller.configuration.rules import Rules
+from controller.harness import Resource
+from controller.kubernetes.resource import instance_of, is_suspended
+from controller.login.disabled import disabled_reason
+from controller.ownership.binned import binned
+from lldap import User
+
+_SUBJECT = "lock-outs"
+_RESUME = "remove their annotation paused or dry-run"
+_FIND_CAUSE = (
+    "fix the other findings first. If there are none and this one stays for a minute, check the "
+    "clock of the operator's node, and restart the operator. If you cannot wait, "
+    f"{webui.open_entry('Users', 'the account')}, click the red X beside each group, change its "
+    'Mail and click "Save changes", and then click "Modify password"'
+)
+
+
+def check_lock_outs(site: Inventory, findings: Findings) -> None:
+    """Report each disabled, expired or deleted account that can log in or is in a group."""
+    members = {member for group in site.directory.groups for member in group.members}
+    names: dict[tuple[str, str], list[str]] = {}
+    for user in sorted(site.directory.users, key=lambda each: each.id):
+        if is_locked_out(user) and user.id not in members:
+            continue
+        access = "are still in a group" if is_locked_out(user) else "can still log in"
+        state, owner = binned(user), _object_of(site, user)
+        if state:
+            if state.is_of(site.rules) and (state.is_locked_out or state.lock_out_at <= site.now):
+                found = f"these are past their delay in the recycle bin, but {access}"
+                names.setdefault((found, _FIND_CAUSE), []).append(user.id)
+        elif owner and disabled_reason(owner, site.now, user):
+            found = f"these are disabled or expired, but {access}"
+            fix = _RESUME if is_suspended(owner) else _FIND_CAUSE
+            names.setdefault((found, fix), []).append(user.id)
+    for (found, fix), accounts in names.items():
+        findings.attention(_SUBJECT, f"{found}: {list_names(accounts)}", fix)
+
+
+def _object_of(site: Inventory, user: User) -> Resource | None:
+    """Return the LldapUser that owns the account, or else a Ready one with its username.
+
+    The second case is an account that was replaced in lldap without the operator noticing. An
+    LldapUser that is not Ready, for example with Conflict, has a finding of its own.
+    """
+    ready = (each for each in site.rivals(LLDAP_USER, user.id) if not trouble_of(each))
+    return site.owner(user) or next(ready, None)
+
+
+def check_unserved_lock_outs(
+    objects: list[Resource], rules: Rules, now: datetime.datetime, findings: Findings
+) -> None:
+    """Report the disabled or expired LldapUsers that no operator has ever reconciled.
+
+    Such an object has a mistyped instance label, or is in a namespace that is not watched.
+    """
+    keys = [
+        each.key
+        for each in objects
+        if each.kind == LLDAP_USER.kind and not each.recorded and disabled_reason(each, now)
+        if instance_of(each.raw) != rules.instance or not rules.watches(each.namespace)
+    ]
+    if keys:
+        findings.attention(
+            _SUBJECT,
+            "these LldapUsers are disabled or expired, but no operator serves them, so they lock "
+            f"nobody out: {list_names(keys)}",
+            "correct their namespace or instance label, or run an operator for them",
+        )

@@ -1,0 +1,163 @@
+"""`doctor` reports access that stays and values that are lost, although every object is Ready."""
+
+import datetime
+import re
+
+import pytest
+
+from controller.api import INSTANCE_LABEL, MARK_ATTRIBUTE
+from controller.api.names import RECYCLE_BIN_ATTRIBUTE
+from controller.ownership.binned import format_time
+from lldap import Target
+from tests.controller.commands.staff import person, run_doctor, staffed_bed
+from tests.support import planning
+from tests.support.directory import Directory
+from tests.support.manifestfiles import group
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, has_own_password, wait
+
+HEALTHY = (0, "nothing is wrong")
+
+
+@pytest.fixture
+def bed():
+    return staffed_bed()
+
+
+def strict_doctor(bed):
+    """Run `doctor --strict` without letting the operator work."""
+    return run_doctor(bed, "--strict")
+
+
+def in_seconds(bed, seconds):
+    return format_time(bed.clock.now() + datetime.timedelta(seconds=seconds))
+
+
+def test_doctor_reports_expired_account_until_operator_notices_the_time(bed):
+    """The operator's timer has not fired, as after a forward step of the node's clock."""
+    planning.apply(bed, [person("ann", expiresAt=in_seconds(bed, 300))])
+    assert strict_doctor(bed) == HEALTHY
+    bed.clock.advance(301)
+    code, said = strict_doctor(bed)
+    assert bed.ready(USER, "ann")[1] == "Verified"
+    assert (code, "disabled or expired, but can still log in: ann\n" in said) == (1, True)
+    wait(bed)
+    assert strict_doctor(bed) == HEALTHY
+
+
+@pytest.mark.parametrize("why", ["disabled", "deleted"])
+def test_doctor_reports_locked_out_account_that_was_reopened_unnoticed(bed, why):
+    if why == "disabled":
+        planning.apply(bed, [person("ann", disabled=True)])
+    else:
+        bed.delete(USER, "ann")
+        wait(bed)
+    wait(bed, PAST_THE_DELAY)
+    assert strict_doctor(bed)[0] == 0
+    Directory(bed).add("ann", "staff")
+    code, said = strict_doctor(bed)
+    assert (code, "but are still in a group: ann\n" in said) == (1, True)
+    Directory(bed).remove("ann", "staff")
+    bed.lldap.set_password("ann", "set in an open browser")
+    code, said = strict_doctor(bed)
+    assert (code, "but can still log in: ann\n" in said) == (1, True)
+
+
+def test_doctor_reports_disabled_account_that_was_replaced_unnoticed(bed):
+    planning.apply(bed, [person("ann", disabled=True)])
+    wait(bed)
+    Directory(bed).delete_user("ann")
+    Directory(bed).make_user("ann")
+    assert "but can still log in: ann\n" in strict_doctor(bed)[1]
+
+
+def test_doctor_reports_account_whose_delay_in_the_bin_has_passed_unnoticed(bed):
+    bed.delete(USER, "ann")
+    wait(bed)
+    assert "lock-outs" not in strict_doctor(bed)[1]
+    bed.clock.advance(PAST_THE_DELAY)
+    assert "delay in the recycle bin, but can still log in: ann\n" in strict_doctor(bed)[1]
+
+
+def test_doctor_reports_disabled_user_with_mistyped_instance_label(bed):
+    Directory(bed).make_user("dan")
+    manifest = person("dan", disabled=True)
+    manifest["metadata"]["labels"] = {INSTANCE_LABEL: "defualt"}
+    planning.apply(bed, [manifest])
+    code, said = strict_doctor(bed)
+    assert has_own_password(bed, "dan")
+    assert (code, "lock nobody out: people/dan\n" in said) == (1, True)
+
+
+@pytest.mark.parametrize("remedy", ["apply the file", "remove the member"])
+def test_doctor_reports_member_of_retained_group_who_left_the_included_group(bed, remedy):
+    media = group("media", includeGroups=["staff"], deletionPolicy="Retain")
+    planning.apply(bed, [media])
+    wait(bed)
+    bed.delete(GROUP, "media")
+    wait(bed)
+    assert strict_doctor(bed) == HEALTHY
+    planning.apply(bed, [person("ben", groups=[])])
+    wait(bed)
+    code, said = strict_doctor(bed)
+    assert code == 1
+    assert re.match("ACTION  group media: .* have left staff: ben\n", said)
+
+    if remedy == "apply the file":
+        planning.apply(bed, [media])
+    else:
+        Directory(bed).remove("ben", "media")
+    wait(bed, 100)
+    assert Directory(bed).members("media") == {"ann", "cem"}
+    assert strict_doctor(bed) == HEALTHY
+
+
+def test_doctor_reports_bin_entries_after_owner_attribute_is_deleted_from_schema(bed):
+    planning.apply(bed, [group("club", deletionPolicy="Delete")])
+    Directory(bed).add("ben", "club")
+    bed.delete(USER, "ann")
+    wait(bed)
+    wait(bed, PAST_THE_DELAY)
+    bed.delete(GROUP, "club")
+    wait(bed)
+    client = bed.operator.directory.client
+    for target in Target:
+        client.delete_attribute(target, MARK_ATTRIBUTE)
+    wait(bed, 100)
+    code, said = strict_doctor(bed)
+    assert code == 1
+    assert re.search("user ann was in the recycle bin .* never delete it\n", said)
+    assert re.search("group club was in the recycle bin .* It still has members\n", said)
+
+    Directory(bed).delete_group("club")
+    with bed.lldap.database() as store:
+        users = store.state.users
+        store.update(users, "ann", columns={}, remove=[RECYCLE_BIN_ATTRIBUTE], insert={})
+    assert "recycle bin" not in strict_doctor(bed)[1]
+
+
+def test_attribute_deleted_in_lldap_brings_a_warning_that_doctor_repeats(bed):
+    schema = bed.schema("department", "User")
+    wait(bed)
+    assert strict_doctor(bed) == HEALTHY
+    bed.operator.directory.client.delete_attribute(Target.USER, "department")
+    bed.run(1300, step=100)
+    ((_, kind, reason, note),) = (each for each in bed.events.seen if each[2] == "ChangeUndone")
+    assert (kind, "Its values are lost" in note) == ("Warning", True)
+
+    # The bed keeps events in memory, so send this one to the API server as the operator would.
+    event = {
+        "apiVersion": "events.k8s.io/v1",
+        "kind": "Event",
+        "metadata": {"name": "undone"},
+        "regarding": {"namespace": bed.home, "uid": schema["metadata"]["uid"]},
+        "eventTime": bed.clock.now().strftime("%Y-%m-%dT%H:%M:%S.%fZ"),
+        "reportingController": "example.org/test",
+        "reportingInstance": "test",
+        "action": "Reconcile",
+        "type": kind,
+        "reason": reason,
+    }
+    bed.admin.post(f"/apis/events.k8s.io/v1/namespaces/{bed.home}/events", event)
+    code, said = strict_doctor(bed)
+    assert code == 1
+    assert re.match("ACTION  undone changes: LldapAttributeSchema .*department: .* deleted", said)
