@@ -21,7 +21,8 @@ def check_retained_inclusions(site: Inventory, findings: Findings) -> None:
     for group in sorted(site.directory.groups, key=lambda each: each.display_name):
         if binned(group) or site.state(group) not in {OwnerState.FREE, OwnerState.ABANDONED}:
             continue
-        kept, included = [], set()
+        kept: list[str] = []
+        included: set[str] = set()
         for name in sorted(group.members & users.keys()):
             reasons = parse_record(stored_values(users[name])).reasons_for(group)
             if reasons and all(
