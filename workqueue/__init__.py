@@ -1,16 +1,20 @@
-"""A work queue with priorities, delays and exponential back-off for controllers.
+"""A work queue for controllers, with priorities, delays and exponential back-off.
 
-- Each class extends the one before: Queue, DelayingQueue, RateLimitingQueue.
-- A key is queued once, however often it is added, and only one worker has it at a time.
-- A key that is added while a worker has it runs exactly once more afterwards.
-- The highest priority comes first; keys of the same priority keep their order.
-- If a key is delayed several times, the earliest time counts. An `add` replaces the delay.
-- Each failure of a key doubles its delay, up to a limit, until `forget`.
-- After `shut_down`, new and delayed keys are dropped; queued ones can still be taken.
-  `shut_down_with_drain` waits until they are done.
-- Nothing refers to a key that is done (and, if it failed, forgotten).
-- Clock and metrics are passed in; no thread is started.
-- All methods are thread-safe, and no callback runs under a lock.
+An object can change faster than it is reconciled, and two workers must never reconcile it at the
+same time. Like client-go's work queue, this queue therefore holds keys, such as "default/alice",
+and merges repeated adds of one key. A key is *ready* when a worker can take it, *delayed* while it
+waits for its due time, and *being processed* between `get` and `done`.
+
+For example, an event handler calls `add("default/alice")` three times, and one worker gets the key
+once. If the key is added again during that reconcile, it becomes ready when the worker calls
+`done`. If the reconcile fails, the worker calls `add_rate_limited`. With ItemExponential, each
+failure doubles the delay, up to a limit, until the worker calls `forget`.
+
+The queues are thread-safe and start no thread. The caller passes in the clock and the metrics. A
+queue keeps no reference to a key that is done, unless the rate limiter still counts its failures.
+
+Read queue.py first. In delaying.py, DelayingQueue extends Queue with delays, and RateLimitingQueue
+extends DelayingQueue with back-off.
 """
 
 from workqueue.delaying import DelayingQueue, ItemExponential, RateLimiter, RateLimitingQueue

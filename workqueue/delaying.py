@@ -1,4 +1,4 @@
-"""Queues with delays and back-off."""
+"""Work queues that can add a key after a delay, and retry a failed key with back-off."""
 
 import math
 import threading
@@ -10,32 +10,39 @@ from workqueue.queue import NOOP, Clock, MetricsProvider, Queue
 K = TypeVar("K", bound=Hashable)
 K_contra = TypeVar("K_contra", bound=Hashable, contravariant=True)
 
-# Seconds; some ten years. Locks refuse waits of more than 292 years.
+# Delays are capped at this many seconds (about ten years), because Python's locks reject timeouts
+# of more than 292 years.
 _LONGEST_DELAY = 3e8
 
-# Failures are counted up to here: the delay has long reached its cap, and 2.0**1024 overflows.
+# The failure count of a key stops at this number, because 2.0**1024 overflows a float. The back-off
+# reaches its cap long before that.
 _MAX_FAILURES = 1_000
 
 
 class DelayingQueue(Queue[K]):
-    """A Queue with `add_after`.
+    """A Queue that can also add a key after a delay, with `add_after`.
 
-    - A key is either ready or delayed. The earliest time and the highest priority of all calls
-      count.
-    - No thread is needed: `get`, `try_get`, `head`, `stats` and `len` move due keys to the ready
-      ones, in the order of their times. A blocked `get` wakes up for the next one.
-    - `shut_down` drops delayed keys.
+    - If a key is delayed several times, it gets the earliest due time and the highest priority of
+      those calls.
+    - There is no timer thread. Instead, `get`, `try_get`, `head`, `stats` and `len` first make all
+      due keys ready, in the order of their due times. A blocked `get` wakes up at the next due
+      time.
+    - `shut_down` drops the delayed keys.
 
-    A key runs once for several requests: an `add` replaces the delay, and `add_after` does not
-    delay a key that is ready (as in controller-runtime; client-go would run it twice). A worker
-    that still wants to run the key later asks again at the end of this run.
+    A key is never both ready and delayed. `add` cancels the delay of a key, and `add_after` sets no
+    delay for a key that is already ready. The key is therefore processed once, as in
+    controller-runtime, whereas client-go would process it twice. If the key is still needed later,
+    the worker must call `add_after` again when it has processed the key.
 
-    `wake` is also called when the next due time becomes earlier, for pools that wait for
-    `next_due`.
+    The `wake` callback is also called when the next due time moves earlier, so that a worker pool
+    that sleeps for `next_due()` seconds can shorten its sleep.
     """
 
     def add_after(self, key: K, seconds: float, priority: int = 0) -> None:
-        """Add `key` in `seconds`; 0 or less: now. Dropped once the queue is shut down."""
+        """Add `key` after `seconds`, or immediately if `seconds` is zero or negative.
+
+        The call does nothing once the queue is shut down.
+        """
         with self._lock:
             if self._shutting_down:
                 return
@@ -48,7 +55,7 @@ class DelayingQueue(Queue[K]):
             self._call_wake(1)
 
     def end_delays(self) -> None:
-        """Add all delayed keys now, in the order of their times and with their priorities."""
+        """Add all delayed keys now, in the order of their due times. Each keeps its priority."""
         moved = 0
         with self._lock:
             while (key := self._delayed.first()) is not None:
@@ -56,13 +63,16 @@ class DelayingQueue(Queue[K]):
         self._call_wake(moved)
 
     def next_due(self) -> float | None:
-        """Seconds until the next delayed key is ready (0: now); None if no key is delayed."""
+        """Return the seconds until the next delayed key is due, or None if no key is delayed.
+
+        The result is 0 if a key is already due.
+        """
         with self._lock:
             due = self._next_due_locked()
             return None if due is None else max(0.0, due - self._clock.monotonic())
 
     def _delay_locked(self, key: K, seconds: float, priority: int) -> bool:
-        """Delay `key`; returns whether the next due time became earlier."""
+        """Delay `key`, and return whether this made the queue's next due time earlier."""
         next_due = self._next_due_locked()
         due = self._clock.monotonic() + seconds
         before, earlier = self._wanted.get(key, (priority, math.inf))
@@ -71,29 +81,33 @@ class DelayingQueue(Queue[K]):
             self._delayed.put(key, due)
         if next_due is not None and next_due <= due:
             return False
-        # All waiting getters need the new time: a single one could reach its own timeout before.
+        # Wake every thread that is blocked in `get`, so that each sees the new due time. If only
+        # one thread were woken, its own timeout could expire before the key is due, and the other
+        # threads would sleep past the due time.
         self._condition.notify_all()
         return True
 
 
 class RateLimiter(Protocol[K_contra]):
-    """Determines the delay of each retry. Thread-safe."""
+    """A policy for how long a failed key waits before its retry. It must be thread-safe."""
 
     def when(self, key: K_contra) -> float:
-        """Record a failure of `key`; returns the seconds until the next try."""
+        """Record a failure of `key`, and return the seconds to wait before the retry."""
 
     def forget(self, key: K_contra) -> None:
-        """Reset `key`, which succeeded or was deleted."""
+        """Reset the failure count of `key`, after a success or the deletion of its object."""
 
     def num_requeues(self, key: K_contra) -> int:
-        """The number of failures of `key` since the last `forget`."""
+        """Return the number of failures of `key` since the last `forget`."""
 
 
 class ItemExponential(Generic[K]):
-    """`base` seconds after the first failure of a key, twice as long after each, at most `cap`.
+    """A rate limiter with exponential back-off for each key, without jitter.
 
-    Every key counts alone, without jitter. A key that failed is kept until it is forgotten;
-    failures beyond 1000 are not counted. Raises ValueError unless 0 < base <= cap < infinity.
+    A key waits `base` seconds after its first failure. Each further failure doubles the delay, up
+    to `cap` seconds. The failure count of a key stops at 1000, and stays in memory until `forget`.
+
+    The constructor raises ValueError unless 0 < base <= cap < infinity.
     """
 
     def __init__(self, base: float = 0.005, cap: float = 300.0) -> None:
@@ -101,32 +115,34 @@ class ItemExponential(Generic[K]):
             raise ValueError(f"back-off needs 0 < base <= cap, got base {base} and cap {cap}")
         self._base = base
         self._cap = cap
-        self._lock = threading.Lock()  # guards _failures
+        # This lock guards `_failures`.
+        self._lock = threading.Lock()
         self._failures: dict[K, int] = {}
 
     def when(self, key: K) -> float:
-        """Record a failure of `key`; returns the seconds until the next try."""
+        """Record a failure of `key`, and return the seconds to wait before the retry."""
         with self._lock:
             failures = self._failures.get(key, 0)
             self._failures[key] = min(failures + 1, _MAX_FAILURES)
         return min(self._base * 2.0**failures, self._cap)
 
     def forget(self, key: K) -> None:
-        """Reset `key`, which succeeded or was deleted."""
+        """Reset the failure count of `key`, after a success or the deletion of its object."""
         with self._lock:
             self._failures.pop(key, None)
 
     def num_requeues(self, key: K) -> int:
-        """The number of failures of `key` since the last `forget`."""
+        """Return the number of failures of `key` since the last `forget`."""
         with self._lock:
             return self._failures.get(key, 0)
 
 
 class RateLimitingQueue(DelayingQueue[K]):
-    """A DelayingQueue with a RateLimiter for retries.
+    """A DelayingQueue that uses a RateLimiter to delay the retries of failed keys.
 
-    Call `add_rate_limited` when a key failed and `forget` when it succeeded or was deleted;
-    otherwise its delay stays high and the limiter keeps the key. Call `done` in both cases.
+    Call `add_rate_limited` when processing a key has failed. Call `forget` when it has succeeded or
+    the object was deleted. Without `forget`, the key's back-off stays long and the limiter keeps
+    the key in memory. In both cases, the worker must also call `done`.
     """
 
     def __init__(
@@ -145,13 +161,13 @@ class RateLimitingQueue(DelayingQueue[K]):
         self._limiter = limiter
 
     def add_rate_limited(self, key: K, priority: int = 0) -> None:
-        """Record a failure of `key` and add it after its back-off."""
+        """Record a failure of `key`, and add the key again after its back-off delay."""
         self.add_after(key, self._limiter.when(key), priority)
 
     def forget(self, key: K) -> None:
-        """Reset the back-off of `key`. It stays in the queue."""
+        """Reset the back-off of `key`. This does not remove the key from the queue."""
         self._limiter.forget(key)
 
     def num_requeues(self, key: K) -> int:
-        """The number of failures of `key` since the last `forget`."""
+        """Return the number of failures of `key` since the last `forget`."""
         return self._limiter.num_requeues(key)

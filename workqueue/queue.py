@@ -1,4 +1,4 @@
-"""The basic queue."""
+"""The basic work queue, which merges repeated adds of a key and orders keys by priority."""
 
 import threading
 from collections import Counter
@@ -12,45 +12,50 @@ from typing import Final, Generic, Protocol, TypeVar
 K = TypeVar("K", bound=Hashable)
 
 
-_SLACK: Final = 64  # so many invalid entries of a heap are always accepted
+# A KeyHeap removes entries lazily. It is rebuilt when its stale entries outnumber the live entries
+# by more than this number, which keeps a small heap from being rebuilt constantly.
+_SLACK: Final = 64
 
 
-class ShutDown(Exception):  # noqa: N818 - expected, as queue.Empty
-    """The queue is shut down and empty."""
+class ShutDown(Exception):  # noqa: N818 - This is an expected signal, like queue.Empty.
+    """Raised by `get` when the queue is shut down and no key is ready."""
 
 
-class NotProcessing(Exception):  # noqa: N818 - named as ShutDown
-    """`done` was called for a key that no worker has, which is an error of the caller."""
+class NotProcessing(Exception):  # noqa: N818 - The name follows the style of ShutDown.
+    """Raised when `done` is called for a key that is not being processed: a bug in the caller."""
 
 
 class Clock(Protocol):
-    """The time, passed in so that tests can control it. Thread-safe.
+    """The queue's source of time, which is injected so that tests can control it.
 
-    It is called under the queue's lock and must not call the queue.
+    An implementation must be thread-safe. It must not call the queue, because the queue holds its
+    lock while it calls the clock.
     """
 
     def monotonic(self) -> float:
-        """Seconds since any fixed moment."""
+        """Return the monotonic time in seconds, like `time.monotonic`."""
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, which the caller holds, for `timeout` seconds or without limit.
+        """Wait on `condition` for up to `timeout` seconds, or without a limit if that is None.
 
-        It may return early.
+        The caller holds the condition's lock. The method may return early.
         """
 
 
 @dataclass(frozen=True, slots=True)
 class QueueStats:
-    """A consistent snapshot of a queue, taken for each scrape.
+    """A consistent snapshot of a queue's statistics, taken for each scrape of the metrics.
 
-    depth: keys that wait for a worker, by priority: ready ones and those that were added while
-        they are processed, not delayed ones (workqueue_depth). A priority without keys is
-        absent; whoever exports it keeps the series at 0.
-    adds: adds so far that were not merged with an earlier one (workqueue_adds_total). A
-        delayed add counts when it is due.
-    retries: calls of `add_after` and `add_rate_limited` so far (workqueue_retries_total).
-    unfinished_seconds: ages of all keys in process, summed (workqueue_unfinished_work_seconds).
-    longest_running_seconds: the oldest of them (workqueue_longest_running_processor_seconds).
+    - `depth` is the number of keys that wait for a worker, by priority (workqueue_depth). It counts
+      ready keys, and keys that were added again while being processed, but not delayed keys. A
+      priority without keys is left out, so the exporter has to set that series to 0.
+    - `adds` counts the adds that were not merged with an earlier add (workqueue_adds_total). A
+      delayed add is counted when it becomes due.
+    - `retries` counts the calls of `add_after` and `add_rate_limited` (workqueue_retries_total).
+    - `unfinished_seconds` is the total time that workers have spent on the keys that they are still
+      processing (workqueue_unfinished_work_seconds).
+    - `longest_running_seconds` is the longest such time of a single key
+      (workqueue_longest_running_processor_seconds).
     """
 
     depth: Mapping[int, int]
@@ -61,31 +66,33 @@ class QueueStats:
 
 
 class QueueObserver(Protocol):
-    """Receives the durations of one queue, from any thread and without the queue's lock.
+    """A receiver of metrics on how long the keys of one queue wait and are processed.
 
-    It must neither block for long nor raise: a worker is waiting for its key.
+    The methods are called in the workers' threads, without the queue's lock. They must not raise or
+    block for long, because they run inside a worker's call of `get` or `done`.
     """
 
     def queue_duration(self, seconds: float) -> None:
-        """From the first add of a key to its get (workqueue_queue_duration_seconds)."""
+        """Record how long a key waited for a worker (workqueue_queue_duration_seconds)."""
 
     def work_duration(self, seconds: float) -> None:
-        """From the get of a key to its done (workqueue_work_duration_seconds)."""
+        """Record the time from `get` to `done` for a key (workqueue_work_duration_seconds)."""
 
 
 class MetricsProvider(Protocol):
-    """Receives the metrics of all queues that have a name."""
+    """A metrics backend with which each queue that has a name registers itself."""
 
     def register(self, name: str, stats: Callable[[], QueueStats]) -> QueueObserver | None:
-        """Called once for each named queue, when it is made; None: durations are not wanted.
+        """Register a new queue, and return its observer, or None if durations are not needed.
 
-        `stats` may be called by any thread, from now on.
+        Each named queue calls this once, in its constructor. From then on, any thread may call
+        `stats` to read the queue's statistics.
         """
 
 
 class _NoMetrics:
     def register(self, name: str, stats: Callable[[], QueueStats]) -> None:
-        """Ignore the queue."""
+        """Register nothing, so that the queue reports no metrics."""
 
 
 NOOP: Final[MetricsProvider] = _NoMetrics()
@@ -93,19 +100,26 @@ NOOP: Final[MetricsProvider] = _NoMetrics()
 
 @dataclass(frozen=True, slots=True)
 class Item(Generic[K]):
-    """A key for a worker. No other worker gets it until `done(key)`."""
+    """A key that was handed to a worker. No other worker gets the key until `done(key)`."""
 
     key: K
     priority: int
 
 
 class KeyHeap(Generic[K]):
-    """Keys by rank: the lowest first, and the oldest within a rank. Not thread-safe."""
+    """A heap of unique keys, ordered by a numeric rank. It is not thread-safe.
+
+    The lowest rank comes first. Keys of equal rank keep the order in which they were put.
+    """
 
     def __init__(self) -> None:
-        self._entries: dict[K, tuple[float, int]] = {}  # rank and sequence number
-        self._keys: dict[int, K] = {}  # by sequence number: an invalid entry keeps no key alive
-        self._heap: list[tuple[float, int]] = []  # entries, and some that are no longer valid
+        # This maps each key to its heap entry, which is a rank and a sequence number.
+        self._entries: dict[K, tuple[float, int]] = {}
+        # This maps sequence numbers to keys. The heap holds numbers instead of keys, so that a
+        # stale heap entry does not keep a removed key in memory.
+        self._keys: dict[int, K] = {}
+        # The heap also holds stale entries, because `remove` does not search it.
+        self._heap: list[tuple[float, int]] = []
         self._sequence = count()
 
     def __len__(self) -> int:
@@ -115,7 +129,7 @@ class KeyHeap(Generic[K]):
         return key in self._entries
 
     def put(self, key: K, rank: float) -> None:
-        """Add `key`, or move it to the end of its new rank."""
+        """Insert `key`, or move it, so that it comes after all other keys of the same `rank`."""
         self.remove(key)
         self._entries[key] = entry = (rank, next(self._sequence))
         self._keys[entry[1]] = key
@@ -129,7 +143,7 @@ class KeyHeap(Generic[K]):
             del self._keys[entry[1]]
 
     def first(self) -> K | None:
-        """The oldest key of the lowest rank."""
+        """Return the oldest key of the lowest rank without removing it, or None if empty."""
         while self._heap:
             if (key := self._keys.get(self._heap[0][1])) is not None:
                 return key
@@ -138,24 +152,26 @@ class KeyHeap(Generic[K]):
 
 
 class Queue(Generic[K]):
-    """A set of keys for workers, ordered by priority.
+    """A queue of unique keys for worker threads, ordered by priority.
 
-    It behaves as client-go's work queue, with the priorities of controller-runtime's:
-    - Only one worker has a key at a time. Each `add` is followed by a run; several adds before that
-      run are merged.
-    - A key that is added while a worker has it becomes ready after `done`.
-    - The highest priority comes first, and the oldest key within a priority. Merged adds get the
-      highest priority of all. If it rises, the key moves to the end of its new priority.
-    - After `shut_down` new keys are dropped; queued ones can still be taken.
+    It behaves like client-go's work queue, with priorities as in controller-runtime:
 
-    Low priorities can wait forever while there are higher ones.
+    - Only one worker processes a key at a time. Repeated adds of a waiting key are merged.
+    - A key that is added while it is being processed becomes ready again after `done`.
+    - The highest priority comes first, and the oldest key comes first within a priority. Keys of a
+      low priority can starve while keys of a higher priority keep arriving.
+    - A key that is added several times gets the highest of those priorities. When its priority
+      rises, the key moves behind the keys that already have the new priority.
+    - After `shut_down`, new keys are dropped, but workers can still take the queued keys.
 
-    All methods are thread-safe; only `get` and `shut_down_with_drain` block. Call `done` once for
-    each item. Signal handlers must not use the queue: they may interrupt a thread with the lock.
+    All methods are thread-safe, and only `get` and `shut_down_with_drain` block. Call `done` once
+    for each item. Do not use the queue in a signal handler, because the handler would deadlock if
+    it interrupted a thread that holds the queue's lock.
 
-    `wake` is called once for each key that becomes ready, so that a pool can wait for several
-    queues; with `wake_on_rise` also when the priority of a ready key rises. It runs without the
-    lock, in the thread that called the queue, and must not block or raise.
+    The `wake` callback is called once for each key that becomes ready, so that one worker pool can
+    wait for several queues. With `wake_on_rise`, it is also called when the priority of a ready key
+    rises. It runs in the thread that called the queue, without the queue's lock, and must not block
+    or raise.
     """
 
     def __init__(
@@ -171,13 +187,20 @@ class Queue(Generic[K]):
         self._name = name
         self._wake = wake
         self._wake_on_rise = wake_on_rise
-        # Guards all fields below. A key of _wanted is delayed, ready or with a worker.
+        # This lock guards all fields below.
         self._lock = threading.Lock()
-        self._condition = threading.Condition(self._lock)  # getters wait on it
-        self._wanted: dict[K, tuple[int, float]] = {}  # keys to run: priority, since or from when
-        self._delayed: KeyHeap[K] = KeyHeap()  # by due time
-        self._ready: KeyHeap[K] = KeyHeap()  # by negative priority
-        self._processing: dict[K, float] = {}  # keys of workers: since when
+        # `get` and `shut_down_with_drain` wait on this condition.
+        self._condition = threading.Condition(self._lock)
+        # This maps each key that still has to be processed to its priority and a time. The time is
+        # when the key was queued or, for a delayed key, when it is due. Each of these keys is also
+        # in `_delayed`, `_ready` or `_processing`.
+        self._wanted: dict[K, tuple[int, float]] = {}
+        # The delayed keys are ranked by their due time.
+        self._delayed: KeyHeap[K] = KeyHeap()
+        # The ready keys are ranked by their negated priority, so the highest priority is first.
+        self._ready: KeyHeap[K] = KeyHeap()
+        # This maps each key that is being processed to the time when a worker took it.
+        self._processing: dict[K, float] = {}
         self._adds = 0
         self._retries = 0
         self._shutting_down = False
@@ -185,9 +208,10 @@ class Queue(Generic[K]):
         self._observer = metrics.register(name, self.stats) if name else None
 
     def add(self, key: K, priority: int = 0, *, overtake: bool = True) -> None:
-        """Queue `key`, unless the queue is shut down.
+        """Enqueue `key`, unless the queue is shut down.
 
-        Without `overtake` a key that is queued already keeps its priority and its place.
+        If the key is already queued with a lower priority, its priority is raised. With
+        `overtake=False`, an already queued key keeps its priority and its position instead.
         """
         with self._lock:
             if self._shutting_down or (not overtake and self._is_queued_locked(key)):
@@ -197,8 +221,9 @@ class Queue(Generic[K]):
             self._call_wake(1)
 
     def try_get(self) -> Item[K] | None:
-        """Take the next key without waiting; None if no key is ready."""
-        if not self._wanted:  # a pool asks many queues that are empty
+        """Take the next key without waiting, or return None if no key is ready."""
+        # Skip the lock if the queue is empty, because a worker pool polls many empty queues.
+        if not self._wanted:
             return None
         with self._due_made_ready() as now:
             key = self._ready.first()
@@ -212,14 +237,15 @@ class Queue(Generic[K]):
         return Item(key, priority)
 
     def get(self, timeout: float | None = None) -> Item[K] | None:
-        """Wait for the next key, at most `timeout` seconds; None after that time.
+        """Wait for the next key and take it, or return None after `timeout` seconds.
 
-        Raises ShutDown when the queue is shut down and empty.
+        Raises ShutDown when the queue is shut down and no key is ready.
         """
         deadline = None if timeout is None else self._clock.monotonic() + timeout
         while (item := self.try_get()) is None:
             with self._lock:
-                if self._ready:  # it was added since
+                # Another thread may have made a key ready since `try_get` returned None.
+                if self._ready:
                     continue
                 if self._shutting_down:
                     raise ShutDown(f"work queue {self._name!r} is shut down and empty")
@@ -231,9 +257,9 @@ class Queue(Generic[K]):
         return item
 
     def done(self, key: K) -> None:
-        """Finish `key`. If it was added meanwhile, it is ready again.
+        """Mark `key` as processed, and make it ready if it was added again in the meantime.
 
-        Raises NotProcessing if no worker has the key.
+        Raises NotProcessing if no worker is processing the key.
         """
         with self._lock:
             since = self._processing.pop(key, None)
@@ -254,15 +280,18 @@ class Queue(Generic[K]):
             self._call_wake(1)
 
     def shut_down(self) -> None:
-        """Drop delayed keys and new ones, and end waiting calls of `get` and of a drain."""
+        """Stop accepting keys, and drop the delayed keys.
+
+        Threads that are blocked in `get` or `shut_down_with_drain` stop waiting.
+        """
         with self._lock:
             self._shut_down_locked(draining=False)
 
     def shut_down_with_drain(self, timeout: float) -> bool:
-        """Shut down and wait up to `timeout` seconds until all queued keys are done.
+        """Shut down, and wait up to `timeout` seconds until all queued keys are processed.
 
-        False if the time ran out first, or another thread called `shut_down`. Workers must go on
-        taking keys.
+        The workers must keep taking keys during the wait. Returns False if keys are still
+        unfinished when the timeout expires or another thread calls `shut_down`.
         """
         with self._lock:
             self._shut_down_locked(draining=True)
@@ -281,7 +310,7 @@ class Queue(Generic[K]):
             return self._shutting_down
 
     def head(self) -> int | None:
-        """The priority of the next key; None if no key is ready."""
+        """Return the priority of the next ready key, or None if no key is ready."""
         if not self._wanted:
             return None
         with self._due_made_ready():
@@ -289,17 +318,17 @@ class Queue(Generic[K]):
             return None if key is None else self._wanted[key][0]
 
     def __len__(self) -> int:
-        """The number of ready keys."""
+        """Return the number of keys that are ready for a worker."""
         with self._due_made_ready():
             return len(self._ready)
 
     def idle(self) -> bool:
-        """Whether no key is queued, delayed or with a worker."""
+        """Return whether no key is queued, delayed or being processed."""
         with self._lock:
             return self._idle_locked()
 
     def stats(self) -> QueueStats:
-        """A snapshot for metrics."""
+        """Return a snapshot of the queue's statistics, for metrics."""
         with self._due_made_ready() as now:
             ages = [now - since for since in self._processing.values()]
             return QueueStats(
@@ -314,7 +343,7 @@ class Queue(Generic[K]):
 
     @contextmanager
     def _due_made_ready(self) -> Iterator[float]:
-        """Take the lock, move the due keys to the ready ones, and return the time."""
+        """Hold the lock, enqueue the delayed keys that are due, and yield the current time."""
         moved = 0
         with self._lock:
             now = self._clock.monotonic()
@@ -334,7 +363,7 @@ class Queue(Generic[K]):
         return not self._wanted and not self._processing
 
     def _is_queued_locked(self, key: K) -> bool:
-        """Whether `key` is to run now, or as soon as its worker is done."""
+        """Return whether `key` is ready, or will be ready as soon as its worker calls `done`."""
         return key in self._wanted and key not in self._delayed
 
     def _next_due_locked(self) -> float | None:
@@ -342,14 +371,15 @@ class Queue(Generic[K]):
         return None if key is None else self._wanted[key][1]
 
     def _add_locked(self, key: K, priority: int) -> bool:
-        """Queue `key`, also if it is delayed; returns whether a worker should look for it."""
+        """Enqueue `key`, cancelling any delay, and return whether to call the `wake` callback."""
         queued = self._is_queued_locked(key)
         now = self._clock.monotonic()
         before, since = self._wanted.get(key, (priority, now))
         if queued and priority <= before:
             return False
         self._delayed.remove(key)
-        # A delayed key waits since its due time, also if no worker has called the queue since then.
+        # Keep the earlier time, so that the queue duration of an overdue key is measured from its
+        # due time, and not from the later call that noticed that the key was due.
         self._wanted[key] = max(priority, before), min(since, now)
         self._adds += not queued
         if key in self._processing:
@@ -362,7 +392,7 @@ class Queue(Generic[K]):
         self._condition.notify()
 
     def _call_wake(self, times: int) -> None:
-        """Call `wake` so many times, without the lock."""
+        """Call the `wake` callback `times` times. The caller must not hold the lock."""
         if self._wake is not None:
             for _ in range(times):
                 self._wake()
