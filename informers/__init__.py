@@ -1,19 +1,23 @@
-"""Informers: REST list and watch → reflector → store and indexer → shared informer → lister.
+"""An in-memory cache of Kubernetes objects that follows the API server, as in client-go.
 
-- A store is replaced by whole lists only and changed by watch events in the server's order; what
-  was missed between two watches is found by the next list and told as one deletion with an unknown
-  final state, one update or one addition.
-- The store and its indexes change before a handler is told. Calls to one handler are sequential; a
-  handler that is slow or raises holds up no other.
-- Nothing that a server does ends a reflector: every failure is kept in `last_error`, waited for
-  (backoff, Retry-After) and tried again.
-- A call ends within its time, whatever the server does; a watch and a call in progress can be
-  ended from another thread.
-- Only the errors of informers.errors come out. A refusal's meaning is decided in one table there.
-- Objects are plain JSON, shared and read-only by contract. Nothing logs one.
-- No thread is started, no clock, randomness or network taken that was not handed in. What repeats
-  has a `step()` that returns the seconds until the next.
-- Nothing is known here of any kind but Status.
+A controller reads objects far more often than they change, and must learn of every change. A
+*reflector* lists and then watches the objects of one kind. The *store* caches and indexes them. A
+*shared informer* joins the two, and notifies its *handlers* after it has updated the store.
+
+For example, a person edits the LldapUser default/alice. The reflector reads the MODIFIED event from
+its watch. The informer replaces the object in the store and queues an `on_update` call for each
+handler. A handler enqueues the key, and a worker later reads the object through the Lister. If a
+watch fails, the reflector waits and retries. If it cannot resume the watch, it lists again, and the
+informer reports the differences from the store as additions, updates and deletions.
+
+- Objects are plain dicts of parsed JSON. They are shared, so callers must not modify them.
+- The package starts no thread. The caller runs the `step()` methods, which return the seconds until
+  the next step. Clocks, randomness and the transport are injected.
+- Requests have timeouts, and another thread can abort a request or a watch. A failed request raises
+  a subclass of ApiFailure (see errors.py).
+
+Read informer.py first, then reflector.py. The layers below them are listwatch.py, rest.py (JSON
+requests) and apiclient.py (HTTP).
 """
 
 from informers.apiclient import ApiClientTransport

@@ -1,4 +1,4 @@
-"""Requests to an API server over HTTP."""
+"""The HTTP transport that sends authenticated requests to the Kubernetes API server."""
 
 import contextlib
 import functools
@@ -24,10 +24,10 @@ if TYPE_CHECKING:
     from kubernetes.client import ApiClient
 
 MAX_BYTES: Final = 512 * 1024 * 1024
-"""The largest accepted answer: a list of 100,000 large objects stays below it."""
+"""The default size limit of a response body. A list of 100,000 large objects stays below it."""
 
 MAX_TOKEN_CHARACTERS: Final = 2**20
-"""An API server takes no more headers than that."""
+"""The longest token that is sent. The API server accepts at most 1 MiB of request headers."""
 
 _PIECE_BYTES: Final = 64 * 1024
 
@@ -35,11 +35,14 @@ _T = TypeVar("_T")
 
 
 class ApiClientTransport:
-    """Sends requests with an ApiClient's address, certificates, proxy, credentials and headers.
+    """An HTTP transport that is configured from an ApiClient of the `kubernetes` package.
 
-    The token is read for each call. If the server refuses the credentials (401), `renew` loads all
-    of them again, and the call is repeated once over a new connection. `close` also ends calls in
-    progress. SOCKS proxies are not supported. Thread-safe.
+    It uses that client's address, certificates, proxy, credentials and headers. SOCKS proxies are
+    not supported. The transport is thread-safe, and `close` also aborts requests in progress.
+
+    The token is read again for each request. If the server responds with 401 and a `renew` callback
+    was given, the callback reloads all credentials, and the request is repeated once over a new
+    connection.
     """
 
     def __init__(
@@ -52,21 +55,27 @@ class ApiClientTransport:
         monotonic: Callable[[], float] = time.monotonic,
         renew: "Callable[[], ApiClient | Server] | None" = None,
     ) -> None:
-        """Keep up to `pool_size` connections alive. Raises ValueError for a SOCKS proxy."""
+        """Create a pool that keeps up to `pool_size` connections alive.
+
+        Raises ValueError if the client is configured with a SOCKS proxy.
+        """
         self._user_agent = user_agent
         self._pool_size = pool_size
         self._max_bytes = max_bytes
         self._monotonic = monotonic
         self._renew = renew
-        self._loading = threading.Lock()  # held for seconds if a plugin gives the credentials
+        # This lock is held while credentials are loaded, which can take seconds with an exec
+        # plugin.
+        self._loading = threading.Lock()
         self._endpoint = Endpoint(Server.of(api_client), pool_size)
-        self._lock = threading.Lock()  # guards the two below
+        # This lock guards `_calls` and `_closed`.
+        self._lock = threading.Lock()
         self._calls: weakref.WeakSet[Call] = weakref.WeakSet()
         self._closed = False
 
     @property
     def host(self) -> str:
-        """Return the server's host and port, as a label for metrics."""
+        """The API server's host and port, for use as a metrics label."""
         return self._endpoint.server.url.netloc or ""
 
     def request(
@@ -80,7 +89,7 @@ class ApiClientTransport:
         timeout: float,
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
-        """Send a request and read the whole answer within `timeout` seconds."""
+        """Send a request and read the whole response within `timeout` seconds."""
         call = Call(f"{method} {path}", timeout, self._monotonic, before_send)
         answer = self._open(call, method, _target(path, query), headers, body)
         with contextlib.closing(answer):
@@ -95,7 +104,11 @@ class ApiClientTransport:
         timeout: float,
         read_timeout: float,
     ) -> "HTTPStream":
-        """Send a GET. An answer other than 200 must come whole within `timeout`."""
+        """Send a GET request, and return the response as a stream.
+
+        The headers must arrive within `timeout` seconds. If the status is 200, each read may then
+        take `read_timeout` seconds. For any other status, `timeout` also covers the body.
+        """
         call = Call(f"GET {path}", timeout, self._monotonic)
         answer = self._open(call, "GET", _target(path, query), headers, None)
         if answer.status == http.HTTPStatus.OK:
@@ -103,7 +116,7 @@ class ApiClientTransport:
         return answer
 
     def close(self) -> None:
-        """Refuse new calls and end those in progress."""
+        """Abort the requests in progress, and make all later requests fail."""
         with self._lock:
             self._closed = True
             for call in self._calls:
@@ -113,7 +126,7 @@ class ApiClientTransport:
     def _open(
         self, call: Call, method: str, target: str, headers: Mapping[str, str], body: bytes | None
     ) -> "HTTPStream":
-        """Send a request and read the head of its answer."""
+        """Send a request, and read the status and headers of its response."""
         with self._lock:
             self._calls.add(call)
             if self._closed:
@@ -127,7 +140,9 @@ class ApiClientTransport:
             try:
                 call.require_open()
                 response = endpoint.send(call, method, target, self._headers(server, headers), body)
-            except ClosedPoolError:  # another thread has just renewed or closed
+            # Another thread has closed this pool, because it renewed the credentials or closed the
+            # transport. The next iteration uses the new pool, or fails if the transport is closed.
+            except ClosedPoolError:
                 continue
             except NETWORK_ERRORS as error:
                 address = (server.proxy or server.url).netloc or ""
@@ -138,12 +153,15 @@ class ApiClientTransport:
             response.close()
             may_renew = False
             self._renew_credentials(endpoint)
-        raise failure  # outside of the handler, whose context may quote a header
+        # Raise outside the `except` block, so that the original exception is not chained. Its
+        # message could quote a header, such as the token.
+        raise failure
 
     def _headers(self, server: Server, own: Mapping[str, str]) -> Mapping[str, str]:
         headers = {"Accept-Encoding": "identity", "User-Agent": self._user_agent, **own}
         with self._loading:
-            token = (_loaded(server.authorization) or "").strip()  # files end with a newline
+            # Strip the token, because a token that was read from a file may end with a newline.
+            token = (_loaded(server.authorization) or "").strip()
         if len(token) > MAX_TOKEN_CHARACTERS:
             raise ConnectionFailed("the token is longer than an API server takes", sent=False)
         if not (token.isascii() and token.isprintable()):
@@ -153,7 +171,7 @@ class ApiClientTransport:
         return _with_defaults(headers, server) if server.headers else headers
 
     def _renew_credentials(self, old: Endpoint) -> None:
-        """Load the credentials again, unless another thread has done so meanwhile."""
+        """Reload the credentials, unless another thread has already replaced the endpoint `old`."""
         with self._loading:
             if self._endpoint is old and (renew := self._renew):
                 self._endpoint = _loaded(lambda: Endpoint(Server.of(renew()), self._pool_size))
@@ -161,7 +179,7 @@ class ApiClientTransport:
 
 
 class HTTPStream:
-    """Reads an answer piece by piece. Only `close` is thread-safe."""
+    """An HTTP response whose body is read in chunks. Only `close` is thread-safe."""
 
     def __init__(self, call: Call, response: BaseHTTPResponse) -> None:
         self.status = response.status
@@ -169,10 +187,11 @@ class HTTPStream:
         self._call = call
         self._response = response
         self._closed = False
-        self._lock = threading.Lock()  # held while reading and closing
+        # This lock keeps `close` from closing the response while another thread reads from it.
+        self._lock = threading.Lock()
 
     def read(self) -> bytes:
-        """Wait for the next bytes of the body. They are empty at its end."""
+        """Wait for the next chunk of the body, and return it. Return b"" at the end of the body."""
         try:
             with self._lock:
                 if not self._closed:
@@ -183,17 +202,22 @@ class HTTPStream:
         raise StreamClosed(self._call.name)
 
     def read_all(self, max_bytes: int) -> bytes:
-        """Read the whole body. Raises AnswerTooLarge, and what `read` raises."""
-        body = io.BytesIO()  # gives its buffer away without a copy
+        """Read and return the whole body.
+
+        Raises AnswerTooLarge if the body exceeds `max_bytes`. Errors from `read` propagate.
+        """
+        # BytesIO saves memory here, because `getvalue` returns its buffer without copying it.
+        body = io.BytesIO()
         while body.tell() + (self._response.length_remaining or 0) <= max_bytes:
             if not body.write(self.read()) or self._response.length_remaining == 0:
                 return body.getvalue()
         raise AnswerTooLarge(f"{self._call.name}: the answer is longer than {max_bytes} bytes")
 
     def close(self) -> None:
-        """Close the connection, which also ends a `read` in another thread."""
+        """Close the connection, which also interrupts a `read` in another thread."""
         self._closed = True
-        self._call.abort()  # a read that waits ends and releases the lock
+        # Abort first, so that a `read` that is blocked in another thread releases the lock.
+        self._call.abort()
         with self._lock:
             self._response.close()
 
@@ -211,18 +235,23 @@ def _target(path: str, query: Query) -> str:
     return f"{path}?{_encoded(tuple(query))}" if query else path
 
 
-@functools.lru_cache(maxsize=64)  # all writes have the same few queries
+# Caching pays off because the writes use the same few query strings again and again.
+@functools.lru_cache(maxsize=64)
 def _encoded(query: tuple[tuple[str, str], ...]) -> str:
     return urllib.parse.urlencode(query)
 
 
 def _loaded(load: Callable[[], _T]) -> _T:
-    """Return the result of `load`, which runs code of plugins and reads files."""
+    """Call `load` to get credentials, and turn unexpected exceptions into ConnectionFailed.
+
+    `load` may read files and run credential plugins, so it can raise any exception.
+    """
     try:
         return load()
     except ApiFailure:
         raise
-    except Exception as error:  # noqa: BLE001 - anything can fail there
+    except Exception as error:  # noqa: BLE001 - A credential plugin can raise anything.
         failed = type(error).__name__
-    # Outside of the handler, without context: a plugin's error may quote a token.
+    # Raise outside the `except` block, so that the original exception is not chained. The error
+    # message of a credential plugin could quote a token.
     raise ConnectionFailed(f"the credentials cannot be loaded: {failed}", sent=False)

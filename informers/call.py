@@ -1,4 +1,4 @@
-"""One HTTP call: its deadline, how another thread ends it, and why it failed."""
+"""The state of one HTTP request: its deadline, its cancellation, and the reason for a failure."""
 
 import contextlib
 import socket
@@ -14,14 +14,19 @@ from informers.transport import BeforeSend
 
 NETWORK_ERRORS: Final = (HTTPError, OSError, ValueError)
 
-# http.client says this if a proxy refuses CONNECT.
+# The error message of http.client starts with this text when a proxy refuses a CONNECT request.
 _NO_TUNNEL: Final = "Tunnel connection failed: "
-_OUT_OF_DATE: Final = {9, 10}  # X509_V_ERR_CERT_NOT_YET_VALID, X509_V_ERR_CERT_HAS_EXPIRED
-_OTHER_NAME: Final = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH
+# These are OpenSSL's codes X509_V_ERR_CERT_NOT_YET_VALID and X509_V_ERR_CERT_HAS_EXPIRED.
+_OUT_OF_DATE: Final = {9, 10}
+# These are OpenSSL's codes X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
+_OTHER_NAME: Final = {62, 64}
 
 
 class Call:
-    """Tracks the limits of a call, and how far it got. Only `abort` is thread-safe."""
+    """The deadline and socket of one HTTP request, and whether sending it has begun.
+
+    Only `abort` may be called from another thread.
+    """
 
     def __init__(
         self,
@@ -31,18 +36,26 @@ class Call:
         before_send: BeforeSend | None = None,
     ) -> None:
         self.name = name
-        self.read_timeout: float | None = None  # replaces the deadline of a watch that stands
+        # Once a watch is established, this timeout for each read replaces the overall deadline.
+        self.read_timeout: float | None = None
         self.sent = False
-        self.stopped: Exception | None = None  # what before_send raised; urllib3 would wrap it
+        # This is the exception that `before_send` raised, if any. It is kept here so that the
+        # caller can re-raise it unchanged, because urllib3 would wrap it in another exception.
+        self.stopped: Exception | None = None
         self._monotonic = monotonic
         self._ends = monotonic() + timeout
         self._before_send = before_send
-        self._lock = threading.RLock()  # guards the two below; a finalizer may call `end`
+        # This lock guards `_aborted` and `_sock`. It is reentrant because garbage collection of a
+        # response can call `end` in a thread that already holds the lock.
+        self._lock = threading.RLock()
         self._aborted = False
         self._sock: socket.socket | None = None
 
     def left(self) -> float:
-        """Return the seconds that the next step may take. Raises OSError if the call is over."""
+        """Return the timeout in seconds for the next socket operation.
+
+        Raises OSError if the request was aborted, and TimeoutError if its deadline has passed.
+        """
         self.require_open()
         left = self.read_timeout or self._ends - self._monotonic()
         if left <= 0:
@@ -50,12 +63,16 @@ class Call:
         return left
 
     def require_open(self) -> None:
-        """Raise OSError after `abort`."""
+        """Raise OSError if the request was aborted."""
         if self._aborted:
             raise OSError("the transport is closed")
 
     def begin(self, sock: socket.socket) -> None:
-        """Take the socket, right before the first byte. Raises OSError to send nothing."""
+        """Remember the socket and run `before_send`, just before the first byte is sent.
+
+        Raises OSError, which stops the request from being sent, if the request was aborted, its
+        deadline has passed, or `before_send` raises.
+        """
         with self._lock:
             self._sock = sock
         seconds = self.left()
@@ -68,20 +85,22 @@ class Call:
         self.sent = True
 
     def end(self) -> None:
-        """Give the socket up, before another call can get it."""
+        """Forget the socket, so that a late `abort` cannot break another request that reuses it."""
         with self._lock:
             self._sock = None
 
     def abort(self) -> None:
-        """End the call, also while another thread waits in it."""
-        with self._lock, contextlib.suppress(OSError):  # closed already
+        """Cancel the request, and interrupt a thread that is blocked on its socket."""
+        # `shutdown` raises OSError if the socket is already closed, which is harmless.
+        with self._lock, contextlib.suppress(OSError):
             self._aborted = True
             if self._sock:
-                # After SSLSocket.shutdown the reader would get undecrypted bytes.
+                # Call the method of the plain socket class. SSLSocket.shutdown would also drop the
+                # TLS layer, and the reading thread could then receive encrypted bytes.
                 socket.socket.shutdown(self._sock, socket.SHUT_RDWR)
 
     def failure(self, error: Exception, address: str = "") -> ApiFailure:
-        """Turn one of NETWORK_ERRORS into an ApiFailure that quotes no header."""
+        """Convert a network error into an ApiFailure whose message quotes no request header."""
         what = self.name if self.sent else f"no connection to {address}"
         cause = _cause(error)
         if isinstance(cause, TimeoutError):
@@ -96,7 +115,7 @@ class Call:
 
 
 def _cause(error: BaseException) -> BaseException:
-    """Return the error that urllib3 has wrapped."""
+    """Return the innermost exception that urllib3 has wrapped, or `error` if there is none."""
     for inner in (error.__cause__, *error.args):
         if isinstance(inner, BaseException):
             return _cause(inner)

@@ -1,6 +1,6 @@
-"""A pool of urllib3 whose connections keep to the limits of a Call."""
+"""A urllib3 connection pool that enforces each request's deadline and lets it be aborted."""
 
-# ruff: noqa: ANN401 - arguments are passed on to urllib3 and http.client
+# ruff: noqa: ANN401 - Arguments typed as Any are passed through to urllib3 and http.client.
 
 import http.client
 import io
@@ -19,12 +19,16 @@ from informers.call import Call
 from informers.server import Server, tls_context
 
 CONNECT_SECONDS: Final = 10.0
-"""Time to connect, and again for TLS, if the call has that much."""
+"""The timeout for the TCP connect, and separately for the TLS handshake.
+
+A shorter timeout is used if the request has less time left.
+"""
 
 _TLS_RECORD_BYTES: Final = 2**14
 _NO_RETRIES: Final = urllib3.Retry(total=False)
 
-# Keep-alive finds a dead peer after a minute. macOS has TCP_KEEPALIVE for TCP_KEEPIDLE.
+# With these options, TCP keep-alive detects a dead peer after a minute (30 s + 3 * 10 s). On macOS,
+# TCP_KEEPIDLE is called TCP_KEEPALIVE.
 _TCP: Final = {"NODELAY": 1, "KEEPIDLE": 30, "KEEPALIVE": 30, "KEEPINTVL": 10, "KEEPCNT": 3}
 _SOCKET_OPTIONS: Final = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)] + [
     (socket.IPPROTO_TCP, option, value)
@@ -33,27 +37,37 @@ _SOCKET_OPTIONS: Final = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)] + [
 ]
 
 _CALL: Final[ContextVar[Call]] = ContextVar("call")
-"""The call of this thread: urllib3 passes no arguments on to a connection."""
+"""The request that the current thread is sending.
+
+It is a context variable because urllib3 cannot pass per-request arguments to a connection.
+"""
 
 
 class Endpoint:
-    """Sends requests to one server with one set of credentials. Thread-safe."""
+    """A thread-safe connection pool for one API server and one set of credentials."""
 
     def __init__(self, server: Server, pool_size: int) -> None:
         self.server = server
-        self.epoch = object()  # replaced to retire the connections that stand
+        # Each connection remembers the epoch in which it was opened. Replacing this object keeps
+        # all existing connections from being reused.
+        self.epoch = object()
         self._tls: ssl.SSLContext | None = None
         self._pool = _pool_manager(server, pool_size).connection_from_url(server.url.url)
         self._pool.ConnectionCls = _TLSConnection if self._pool.scheme == "https" else _Connection
         self._pool.conn_kw["endpoint"] = self
         self._prefix = (server.url.path or "").rstrip("/")
-        if server.proxy and server.url.scheme == "http":  # no tunnel
+        # Plain HTTP goes through a proxy without a CONNECT tunnel, so the request line needs the
+        # absolute URL.
+        if server.proxy and server.url.scheme == "http":
             self._prefix = f"http://{server.url.netloc}{self._prefix}"
 
     def send(
         self, call: Call, method: str, target: str, headers: Mapping[str, str], body: bytes | None
     ) -> urllib3.BaseHTTPResponse:
-        """Send once, and read the head of the answer. Raises NETWORK_ERRORS."""
+        """Send a request without retries, and read the status and headers of the response.
+
+        Raises one of the NETWORK_ERRORS on failure.
+        """
         previous = _CALL.set(call)
         try:
             response = self._pool.urlopen(
@@ -70,21 +84,29 @@ class Endpoint:
             )
         except urllib3.exceptions.HTTPError:
             if call.sent:
-                self.epoch = object()  # the idle ones are older, and probably no better
+                # This connection broke, so the idle connections are probably broken too. Start a
+                # new epoch, which keeps them from being reused.
+                self.epoch = object()
             raise
         finally:
             _CALL.reset(previous)
-        if response.status < http.HTTPStatus.OK:  # http.client takes a hint for the answer
+        # http.client treats an informational response, such as 103 Early Hints, as the final
+        # response. The real response would stay unread, so close the connection and fail.
+        if response.status < http.HTTPStatus.OK:
             response.close()
             raise OSError(f"an answer {response.status} whose end cannot be told")
         return response
 
     def close(self) -> None:
-        """Close idle connections; `send` then raises ClosedPoolError."""
+        """Close the idle connections. After that, `send` raises ClosedPoolError."""
         self._pool.close()
 
     def load_tls(self) -> ssl.SSLContext:
-        """Return the context for a new connection. If its files are broken, the last one stays."""
+        """Return the TLS context for a new connection.
+
+        If the certificate files cannot be loaded, return the last context that did load. Raises
+        OSError if there is no such context.
+        """
         try:
             self._tls = self.server.tls()
         except OSError:
@@ -106,7 +128,11 @@ def _pool_manager(server: Server, size: int) -> urllib3.PoolManager:
 
 
 class _TimedReader(io.RawIOBase):
-    """Keeps to the call's deadline, which a server that drips bytes would escape otherwise."""
+    """A socket reader that applies the request's remaining time to every read.
+
+    With a fixed socket timeout, a server that sends one byte at a time could keep the request open
+    past its deadline.
+    """
 
     def __init__(self, raw: io.RawIOBase, sock: socket.socket) -> None:
         self._raw = raw
@@ -119,7 +145,9 @@ class _TimedReader(io.RawIOBase):
     def readinto(self, buffer: Any) -> int | None:
         self._sock.settimeout(self._call.left())
         count = self._raw.readinto(buffer)
-        self._call.require_open()  # an abort looks like the end of the answer
+        # A read from an aborted socket looks like the normal end of the response, so check whether
+        # the request was aborted.
+        self._call.require_open()
         return count
 
     def close(self) -> None:
@@ -137,7 +165,11 @@ class _TimedResponse(http.client.HTTPResponse):
 
 class _TimedTLSSocket(ssl.SSLSocket):
     def settimeout(self, value: float | None) -> None:
-        """Round long ones down to tenths, so that few differ: setting one switches threads."""
+        """Set the timeout, rounded down to a tenth of a second if it is above one second.
+
+        Setting a timeout releases the GIL, which costs a thread switch. After rounding, the new
+        timeout often equals the current timeout, and the call can be skipped.
+        """
         rounded = int(value * 10) / 10 if value and value > 1 else value
         if rounded != self.gettimeout():
             super().settimeout(rounded)
@@ -152,7 +184,9 @@ class _Connection(HTTPConnection):
 
     def __init__(self, host: str, port: int, *, endpoint: Endpoint, **options: Any) -> None:
         super().__init__(host, port, **options)
-        self._name = host.strip("[]")  # self.host drops a last dot, which the resolver needs
+        # Keep the host name for DNS lookups, because `self.host` drops a trailing dot that the
+        # resolver needs.
+        self._name = host.strip("[]")
         self._endpoint = endpoint
         self._epoch = endpoint.epoch
         self._unsent: list[bytes] | None = None
@@ -160,11 +194,13 @@ class _Connection(HTTPConnection):
     @property
     def is_connected(self) -> bool:
         if isinstance(self.sock, ssl.SSLSocket) and self.sock.pending():
-            return False  # something came after the end of the last answer
+            # The server sent extra bytes after its last response, so do not reuse the connection.
+            return False
         return self._epoch is self._endpoint.epoch and super().is_connected
 
     def connect(self) -> None:
-        # urllib3 gives each address the whole timeout, and the first may be a dead node.
+        # Divide the connect timeout among the host's addresses. urllib3 applies the full timeout to
+        # each address, so a dead first address could otherwise use up all of the request's time.
         addresses = socket.getaddrinfo(self._name, self.port, type=socket.SOCK_STREAM)
         self.timeout = min(_CALL.get().left(), CONNECT_SECONDS) / len(addresses)
         self._epoch = self._endpoint.epoch
@@ -174,7 +210,9 @@ class _Connection(HTTPConnection):
         if self.is_closed:
             self.connect()
         _CALL.get().begin(self.sock.socket if isinstance(self.sock, SSLTransport) else self.sock)
-        pieces = self._unsent = []  # head and body in one write wake the server once
+        # Collect the headers and the body, and send them together. Separate writes would wake the
+        # server twice.
+        pieces = self._unsent = []
         try:
             super().request(*args, **kwargs)
         finally:
@@ -185,7 +223,9 @@ class _Connection(HTTPConnection):
         if self._unsent is not None:
             self._unsent.append(data)
             return
-        for start in range(0, len(data), _TLS_RECORD_BYTES):  # a timeout starts anew with each
+        # The socket's timeout restarts for each TLS record. Send one record at a time with the
+        # request's remaining time, so that a slow server cannot extend the deadline.
+        for start in range(0, len(data), _TLS_RECORD_BYTES):
             self.sock.settimeout(_CALL.get().left())
             super().send(data[start : start + _TLS_RECORD_BYTES])
 

@@ -1,16 +1,17 @@
-"""The errors of requests to an API server.
+"""The exceptions that requests to the Kubernetes API server can raise.
 
     ApiFailure
-    ├── ConnectionFailed     no answer or an incomplete one
-    ├── DeadlineExceeded     no answer in time
-    ├── AnswerTooLarge       more bytes than the transport accepts
-    ├── UnexpectedAnswer     a successful status with an invalid body
-    ├── StatusError          the server refused; `kind` tells why
+    ├── ConnectionFailed     there was no response, or an incomplete response
+    ├── DeadlineExceeded     the response did not arrive in time
+    ├── AnswerTooLarge       the response exceeds the transport's size limit
+    ├── UnexpectedAnswer     the status means success, but the body is invalid
+    ├── StatusError          the status means failure, and `kind` classifies it
     ├── EndOfStream          the server ended the watch
-    ├── StreamClosed         the watch was closed on our side
-    └── GarbledStream        an invalid line in a watch
+    ├── StreamClosed         this process closed the watch
+    └── GarbledStream        the watch contains an invalid line
 
-The first two have `sent`: if it is False, the server did not get the request.
+ConnectionFailed and DeadlineExceeded have a `sent` attribute. If it is False, the server did not
+receive the request.
 """
 
 import datetime
@@ -25,16 +26,16 @@ import orjson
 from informers.objects import Object
 
 SHOWN_MESSAGE: Final = 300
-"""Characters of a server's message that are logged."""
+"""The maximum number of characters of the server's error message that appear in logs."""
 
 
-class ApiFailure(Exception):  # noqa: N818 - the root of names such as EndOfStream, which is no error
-    """Base class of all errors of this package about a server or the connection to it."""
+class ApiFailure(Exception):  # noqa: N818 - Some subclasses, like EndOfStream, are not errors.
+    """The base class of all errors that come from the API server or the connection to it."""
 
     intercepted = False
-    """Whether something in front of the API server, such as a proxy, has answered instead of it.
+    """Whether the response came from an intermediary, such as a proxy, instead of the API server.
 
-    ``str()`` then says so, and says what to do.
+    If so, the exception's message says this and advises the user to check the proxy.
     """
 
 
@@ -49,15 +50,15 @@ class ConnectionFailed(_CallFailure):
 
 
 class DeadlineExceeded(_CallFailure):
-    """The answer or the next part of a stream did not arrive in time."""
+    """The response, or the next chunk of a stream, did not arrive in time."""
 
 
 class AnswerTooLarge(ApiFailure):
-    """The body exceeds the transport's limit. The server may have executed the request."""
+    """The response exceeds the transport's size limit. The request may still have taken effect."""
 
 
 class UnexpectedAnswer(ApiFailure):
-    """The server answered with success, but not with what was requested."""
+    """The response has a success status, but its body is not what the request should return."""
 
 
 class EndOfStream(ApiFailure):
@@ -65,15 +66,15 @@ class EndOfStream(ApiFailure):
 
 
 class StreamClosed(ApiFailure):
-    """The stream was closed on our side."""
+    """The client closed the response stream, so the stream can no longer be read."""
 
 
 class GarbledStream(ApiFailure):
-    """A line of the watch is not an event, or too long."""
+    """A line in the watch response is not a valid event, or is too long."""
 
 
 class StatusKind(enum.Enum):
-    """The meaning of a refusal, decided only by the table below."""
+    """The categories of error responses. `StatusError.kind` assigns a response to one of them."""
 
     EXPIRED = "the resourceVersion or continue token is too old"
     RESOURCE_VERSION_TOO_LARGE = "the server has not yet reached the resourceVersion"
@@ -93,10 +94,13 @@ class StatusKind(enum.Enum):
 
 
 class StatusError(ApiFailure):
-    """An answer other than success. Its body may be a Status, text, HTML or empty.
+    """An error response, or an ERROR event in a watch.
 
-    `retry_after` is in seconds. `message` comes from the server and may quote the object that was
-    sent; in this case ``str()`` only names the fields.
+    The response's body may be a Kubernetes Status, plain text, HTML or empty. `retry_after` is the
+    delay in seconds that the server asked for, or None.
+
+    `message` comes from the server. For the codes 400 and 422 it may quote the object that was
+    sent, so ``str()`` leaves the message out and only names the invalid fields.
     """
 
     def __init__(
@@ -117,19 +121,20 @@ class StatusError(ApiFailure):
         self.retry_after = retry_after
         self.body_is_status = body_is_status
         self.request = ""
-        """Method and path, for logs; empty for an event of a watch."""
+        """The failed request's method and path, for logs. Empty for an ERROR event in a watch."""
 
     @property
     def causes(self) -> list[Mapping[str, Any]]:
-        """Return `details.causes`, each with the `reason`, `message` and `field` that was sent."""
+        """The Status's `details.causes`. Each may have a `reason`, a `message` and a `field`."""
         causes = self.details.get("causes")
         return [c for c in causes if isinstance(c, dict)] if isinstance(causes, list) else []
 
     @property
     def kind(self) -> StatusKind:
-        """Classify the error by its code, and by the causes and the reason of a Status."""
+        """The error's category, derived from the HTTP code and the contents of the Status."""
         if self.intercepted and self.code < 500 and self.code != 429:
-            return StatusKind.INTERCEPTED  # It says nothing about permissions or objects.
+            # A proxy's 403 or 404 does not mean that a permission or an object is missing.
+            return StatusKind.INTERCEPTED
         if self.code == 500 and _FIELD_UNKNOWN in self.message:
             return StatusKind.SCHEMA_MISMATCH
         causes = (str(cause.get("reason")) for cause in self.causes)
@@ -151,11 +156,11 @@ class StatusError(ApiFailure):
 
 
 _QUOTING = frozenset({400, 422})
-"""Codes whose messages may quote the object that was sent."""
+"""The HTTP codes for which the API server's message may quote the object that was sent."""
 
 
 _FIELD_UNKNOWN = "field not declared in schema"
-"""In the answer to a server-side apply with a field that the CRD lacks."""
+"""Part of the API server's message when a server-side apply sets a field that the CRD lacks."""
 
 _KINDS = {
     (401, ""): StatusKind.UNAUTHORIZED,
@@ -170,22 +175,26 @@ _KINDS = {
     (429, ""): StatusKind.TOO_MANY_REQUESTS,
     (504, "ResourceVersionTooLarge"): StatusKind.RESOURCE_VERSION_TOO_LARGE,
 }
-"""By code and reason; "" stands for any other reason."""
+"""The StatusKind for each HTTP code and Status reason. The reason "" matches any other reason."""
 
 
 _OF_PROXIES = frozenset({*range(300, 400), 401, 403, 407, 413, 502, 503, 504})
-"""The API server sends these codes only with a Status, or with a text in which it names itself."""
+"""The HTTP codes that suggest that a proxy responded instead of the API server.
+
+When the API server itself sends one of these codes, the body is a Status or contains the word
+"apiserver". A response with any other body is attributed to a proxy.
+"""
 
 _HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
 
 
 def is_web_page(body: bytes) -> bool:
-    """Return whether the body is HTML, which the API server does not send for a resource."""
+    """Return whether `body` is HTML, which the API server does not send for API resources."""
     return bool(_HTML.match(body))
 
 
 def describe_interception(response: str) -> str:
-    """Say that an intermediary has answered with `response`, and what to do."""
+    """Return a message that says that a proxy sent `response`, and how the user can fix that."""
     return (
         "something in front of the API server, such as a proxy or a login portal, has answered "
         f"with {response}. Check that proxy, or bypass it with the kubeconfig's server or NO_PROXY"
@@ -195,9 +204,10 @@ def describe_interception(response: str) -> str:
 def status_error(
     code: int, headers: Mapping[str, str], body: bytes, now: Callable[[], datetime.datetime]
 ) -> StatusError:
-    """Return the StatusError for an answer with any body.
+    """Build the StatusError for an HTTP error response, whether or not its body is a Status.
 
-    `now` is the wall clock. It is needed if Retry-After is a date and the answer has no Date.
+    `now` returns the wall-clock time. It is used only if the Retry-After header is a date and the
+    response has no valid Date header.
     """
     status = _status_in(body)
     if status is None:
@@ -213,7 +223,7 @@ def status_error(
 
 
 def status_error_of(status: Object) -> StatusError:
-    """Return the StatusError for a Status object; the code is 0 if `status` is something else."""
+    """Build a StatusError from a Status object. The error's code is 0 if `status` has no code."""
     details = status.get("details")
     details = details if isinstance(details, dict) else {}
     seconds = details.get("retryAfterSeconds")
@@ -244,14 +254,18 @@ def _text(value: object) -> str:
 
 
 def _retry_after(headers: Mapping[str, str], now: Callable[[], datetime.datetime]) -> float | None:
-    """Return the seconds in Retry-After, a number or an HTTP date (RFC 9110, 10.2.3)."""
+    """Return the delay in seconds from the Retry-After header, or None if it is absent or invalid.
+
+    The header holds either a number of seconds or an HTTP date (RFC 9110, 10.2.3).
+    """
     value = (headers.get("Retry-After") or "").strip()
     if value.isascii() and value.isdigit():
         return float(value[:9])
     until = _http_date(value)
     if until is None:
         return None
-    # Prefer the server's Date, as its clock may differ from ours.
+    # Measure from the response's Date header if there is one, because the server's clock may differ
+    # from the local clock.
     since = _http_date(headers.get("Date") or "") or now()
     return max(0.0, (until - since).total_seconds())
 

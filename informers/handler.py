@@ -1,4 +1,4 @@
-"""The handlers of an informer and what waits for them."""
+"""The interface of an informer's event handlers, and the queue of notifications for each."""
 
 import logging
 import math
@@ -17,29 +17,36 @@ from informers.reflector import InformerMetrics
 
 
 class Handler(Protocol):
-    """Receives the changes of an informer's objects.
+    """An event handler that an informer calls when objects are added, updated or deleted.
 
-    Calls to one handler are sequential; those about one object come in the order of its changes.
-    The store is updated before the call, so in `on_delete` it no longer has the object (but may
-    have a new one of the same name). Handlers should only enqueue keys: notifications for a slow
-    handler pile up in memory. Objects are shared and read-only.
+    Calls to one handler never overlap. Calls about one object arrive in the order of its changes.
+    The store is updated before the call, so during `on_delete` the store no longer has the object,
+    although it may have a new object of the same name.
+
+    A handler should do little more than enqueue keys, because the notifications for a slow handler
+    pile up in memory. It must not modify the objects, which are shared with the store.
     """
 
     def on_add(self, obj: Object, initial: bool) -> None:
-        """Handle a new object. If `initial`, it existed before the informer or handler started."""
+        """Handle an object that is new to this handler.
+
+        `initial` is True if the object came from the informer's first list, or was already cached
+        when the handler was added.
+        """
 
     def on_update(self, old: Object, new: Object) -> None:
-        """Handle a change of an object. Both states have the same uid."""
+        """Handle a change of an object. `old` and `new` have the same uid."""
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
-        """Handle a deletion.
+        """Handle the deletion of an object.
 
-        If `final_state_unknown`, its event was missed and `obj` may be old.
+        `final_state_unknown` is True if the informer missed the DELETED event. `obj` is then the
+        last cached state, which may be out of date.
         """
 
 
 class Notification(NamedTuple):
-    """Holds one call to a handler."""
+    """One pending call to a handler: the name of the method, and its two arguments."""
 
     call: str
     obj: Object
@@ -47,9 +54,10 @@ class Notification(NamedTuple):
 
 
 def notifications(old: Object | None, new: Object, *, initial: bool = False) -> list[Notification]:
-    """Return the calls that tell of `new` replacing `old`. There are none without a change.
+    """Return the handler calls that report the change from `old` to `new`.
 
-    If the uid differs, the old object was deleted and another one created with its name.
+    The list is empty if nothing changed. If the uid differs, the object was deleted and recreated
+    under the same name, so the list has a deletion followed by an addition.
     """
     added = Notification("on_add", new, initial)
     if old is None:
@@ -62,13 +70,14 @@ def notifications(old: Object | None, new: Object, *, initial: bool = False) -> 
 
 
 class Registration:
-    """Queues the notifications of one handler of an informer, and delivers them.
+    """The queue of notifications for one handler of an informer.
 
-    Each notification is delivered once and in order, also after the handler raised. A slow handler
-    delays no other one. The queue is not bounded.
+    `step` delivers each notification once and in order, even if the handler raised on an earlier
+    notification. Each handler has its own unbounded queue, so a slow handler does not delay
+    handlers that are run in other threads.
 
-    Call `step` in one thread at a time, and `*_locked` under the informer's lock. The rest is
-    thread-safe.
+    Only one thread at a time may call `step`. The `*_locked` methods require the informer's lock.
+    The other methods are thread-safe.
     """
 
     def __init__(
@@ -78,7 +87,8 @@ class Registration:
         self._handler = handler
         self._metrics = metrics
         self._logger = logger
-        # Its own operations are atomic. None stands behind the first list.
+        # The deque needs no lock, because its operations are atomic. A None entry marks the end of
+        # the notifications from the informer's first list.
         self._pending: deque[Notification | None] = deque()
         self._wake: Callable[[], None] = lambda: None
         self._synced = False
@@ -86,27 +96,32 @@ class Registration:
 
     @property
     def pending(self) -> int:
-        """Return how many notifications wait for the handler."""
+        """The number of notifications that have not been delivered to the handler yet."""
         return len(self._pending)
 
     def has_synced(self) -> bool:
-        """Tell whether the handler has received the whole first list."""
+        """Return whether the handler has received all objects of the informer's first list."""
         return self._synced
 
     def on_pending(self, wake: Callable[[], None]) -> None:
-        """Call `wake` when there may be something to deliver.
+        """Set the callback that signals that there may be notifications to deliver.
 
-        It runs in the reflector's thread and must not block.
+        `wake` is called once immediately. After that it runs in the reflector's thread, so the
+        reflector reads no further events until `wake` returns.
         """
         self._wake = wake
         wake()
 
     def wake(self) -> None:
-        """Call what `on_pending` was given."""
+        """Call the callback that was set with `on_pending`."""
         self._wake()
 
     def step(self) -> float:
-        """Deliver what is queued; returns inf (see `on_pending`)."""
+        """Deliver all queued notifications to the handler.
+
+        Returns infinity as the time until the next step, because polling is not needed. The
+        callback that was set with `on_pending` signals new notifications.
+        """
         while self._pending and not self._stopped:
             notification = self._pending.popleft()
             if notification is None:
@@ -116,24 +131,28 @@ class Registration:
         return math.inf
 
     def stop(self) -> None:
-        """Deliver nothing more."""
+        """Stop delivering notifications, including those that are already queued."""
         self._stopped = True
 
     def enqueue_locked(self, found: Iterable[Notification | None]) -> bool:
-        """Queue `found`; True if `wake` is due, because nothing older is left to deliver."""
+        """Queue the notifications in `found`, and return whether the handler needs to be woken.
+
+        That is the case if something was queued and no older notification is still waiting.
+        """
         new = () if self._stopped else tuple(found)
         self._pending.extend(new)
         return bool(new) and len(self._pending) <= len(new)
 
     def synced_locked(self) -> None:
-        """Mark what has been queued so far as the first list."""
+        """Queue a marker that makes `has_synced` true once all earlier entries are delivered."""
         self._pending.append(None)
 
     def _tell(self, notification: Notification) -> None:
         try:
             getattr(self._handler, notification.call)(notification.obj, notification.more)
-        except Exception as error:  # noqa: BLE001 - a faulty handler still gets the next call
-            # The error's message may quote the object, so only the places are logged.
+        except Exception as error:  # noqa: BLE001 - A handler's bug must not stop later calls.
+            # Log only the exception's type and stack locations, because its message could quote the
+            # contents of the object.
             frames = traceback.extract_tb(error.__traceback__)
             self._logger.error(  # noqa: TRY400
                 "%s: handler raised %s for %s at %s",

@@ -1,4 +1,4 @@
-"""A cache of one kind, shared by several handlers."""
+"""The shared informer, which caches the objects of one kind and notifies handlers of changes."""
 
 import logging
 import math
@@ -25,7 +25,10 @@ from informers.store import IndexFunc, Lister, Store
 
 
 class Scope(NamedTuple):
-    """Receives the objects of one reflector, for one namespace or for all."""
+    """The callbacks through which one reflector writes to the informer's store.
+
+    A scope covers either one namespace or the whole cluster. It implements ReflectorTarget.
+    """
 
     receive: Callable[[Objects], Objects]
     replace: Callable[[Objects], None]
@@ -34,19 +37,21 @@ class Scope(NamedTuple):
 
 
 class SharedInformer:
-    """Joins a store, the reflectors that fill it, and the handlers that receive its changes.
+    """A cache of the objects of one kind, which reflectors fill and event handlers observe.
 
-    - The cache shows states of an object in their order and may skip some. There is no order across
-      objects.
+    - The cache shows the states of one object in order, but may skip some. No order is guaranteed
+      between different objects.
     - The store and its indexes are updated before a handler is called.
-    - A handler that is added later first receives all objects in the cache.
-    - If a deletion was missed, the handler receives it after the next list, with
-      `final_state_unknown`. A new uid with an old name is a deletion and an addition.
-    - An object that did not change is not notified again.
+    - A handler that is added later first receives `on_add` for every cached object.
+    - If a watch misses a deletion, handlers receive it after the next list, with
+      `final_state_unknown`. A recreated object (same name, new uid) is reported as a deletion
+      followed by an addition.
+    - Handlers are not notified of an object that a new list shows unchanged.
 
-    No thread is started: call `step()` of each reflector and registration in a thread of its own.
-    The methods here are thread-safe. A stopped informer cannot be started again. For
-    `relist_seconds` and `last_answer` see Reflector.
+    The informer starts no thread. The caller must run `step()` of each reflector and each
+    registration. A reflector's step blocks while it waits for events, so each reflector needs its
+    own thread. The informer's methods are thread-safe. A stopped informer cannot be restarted.
+    Reflector describes the arguments `relist_seconds` and `last_answer`.
     """
 
     def __init__(
@@ -63,7 +68,11 @@ class SharedInformer:
         logger: logging.Logger | None = None,
         last_answer: Callable[[], float] = lambda: -math.inf,
     ) -> None:
-        """Take one `listwatch` for all namespaces, or one for each (see `by_namespace`)."""
+        """Create the store, and one reflector for each source in `listwatch`.
+
+        `listwatch` is either a single source for the whole cluster, or a mapping from each watched
+        namespace to its source (see `by_namespace`).
+        """
         self.name = name
         self.store = Store(indexers)
         self.lister = Lister(self.store)
@@ -71,9 +80,9 @@ class SharedInformer:
         self._transform = transform
         self._metrics: InformerMetrics = metrics or NoMetrics()
         self._logger = logger or logging.getLogger("informers")
-        # Guards the three below. A change holds it from the store's update until its notifications
-        # are queued: this keeps their order, and a handler that is added meanwhile gets each one
-        # exactly once.
+        # This lock guards `_registrations`, `_unlisted` and `_stopped`. It is also held from each
+        # update of the store until the notifications are queued. That keeps notifications in order,
+        # and a handler that is added concurrently sees each change exactly once.
         self._lock = threading.Lock()
         self._registrations: list[Registration] = []
         self._unlisted = set(scopes)
@@ -95,32 +104,38 @@ class SharedInformer:
 
     @property
     def registrations(self) -> tuple[Registration, ...]:
-        """Return the handlers that were added."""
+        """The registrations of all handlers that were added with `add_handler`."""
         with self._lock:
             return tuple(self._registrations)
 
     @property
     def last_error(self) -> ApiFailure | None:
-        """Return the last error of a reflector, or None if all are watching."""
+        """The `last_error` of the first reflector that has an error, or None if none has."""
         errors = (reflector.last_error for reflector in self.reflectors)
         return next((error for error in errors if error is not None), None)
 
     @property
     def last_contact(self) -> float | None:
-        """Return the oldest `last_contact` of the reflectors, or None until each has one."""
+        """The oldest of the times at which each reflector last heard from the API server.
+
+        The value is a monotonic time. It is None until every reflector has had a valid response.
+        """
         known = [at for each in self.reflectors if (at := each.last_contact) is not None]
         return min(known) if len(known) == len(self.reflectors) else None
 
     def has_synced(self) -> bool:
-        """Tell whether every reflector has stored its first list.
+        """Return whether every reflector has stored its first list.
 
-        A handler may still be behind: see `has_synced` of its registration.
+        Handlers may not have received those objects yet. `Registration.has_synced` checks that.
         """
         with self._lock:
             return not self._unlisted
 
     def add_handler(self, handler: Handler, *, name: str = "") -> Registration:
-        """Notify `handler` of all cached objects, then of changes. RuntimeError after stop."""
+        """Register `handler`, which first receives all cached objects and then every change.
+
+        Raises RuntimeError if the informer has been stopped.
+        """
         registration = Registration(handler, name or self.name, self._metrics, self._logger)
         with self._lock:
             if self._stopped:
@@ -143,10 +158,10 @@ class SharedInformer:
                 registration.stop()
 
     def _receive(self, objects: list[Object]) -> list[Object]:
-        """Return the objects to keep of one page of a list. Empties `objects`.
+        """Transform one page of a list, and return the objects to cache. This empties `objects`.
 
-        Returns the stored object where it did not change, which is the case for most objects when
-        a list is repeated; the new copies are freed.
+        For an unchanged object, return the instance that is already in the store, so that the new
+        copy can be freed. This saves memory during a relist, when most objects are unchanged.
         """
         listed = _by_key([self._transform(obj) for obj in objects])
         objects.clear()
@@ -159,7 +174,10 @@ class SharedInformer:
         return [*known.values(), *compacted([listed.pop(key) for key in news])]
 
     def _replace(self, namespace: str, objects: list[Object]) -> None:
-        """Replace all objects in `namespace` ("": in all) by those that `receive` returned."""
+        """Replace the cached objects of `namespace` with a full list, and notify the handlers.
+
+        An empty `namespace` means all namespaces.
+        """
         fresh = _by_key(objects)
         prefix = f"{namespace}/" if namespace else ""
         with self._lock:
@@ -177,7 +195,7 @@ class SharedInformer:
         self._wake_handlers()
 
     def _upsert(self, obj: Object) -> None:
-        """Add or update an object; the store shows which of the two it is."""
+        """Store an object, and notify the handlers if it is new or differs from the cached copy."""
         obj = self._transform(obj)
         key = key_of(obj)
         with self._lock:
@@ -188,7 +206,7 @@ class SharedInformer:
         self._wake_handlers()
 
     def _delete(self, obj: Object) -> None:
-        """Delete an object. Nothing happens if the store does not have it."""
+        """Remove an object from the store and notify the handlers, unless it is not cached."""
         obj = self._transform(obj)
         key = key_of(obj)
         with self._lock:
@@ -202,9 +220,10 @@ class SharedInformer:
             registration.enqueue_locked(found)
 
     def _wake_handlers(self) -> None:
-        """Wake the handlers.
+        """Signal to every handler's registration that notifications may be waiting.
 
-        Do not hold the lock: a woken thread may wait for one that needs it.
+        The caller must not hold the informer's lock. A wake callback may run the handler or wait
+        for another thread, and would deadlock if that code needed the lock.
         """
         for registration in self.registrations:
             registration.wake()
@@ -213,10 +232,10 @@ class SharedInformer:
 def by_namespace(
     namespaces: Sequence[str] | None, listwatch: Callable[[str | None], ListerWatcher]
 ) -> ListerWatcher | dict[str, ListerWatcher]:
-    """Make the `listwatch` of a SharedInformer for some namespaces, or for all (None).
+    """Build the `listwatch` argument of a SharedInformer that watches `namespaces`.
 
-    `listwatch` creates the source for one namespace, or for all (None). Raises ValueError if the
-    sequence is empty.
+    None means all namespaces. `listwatch` is called with each namespace, or once with None, to
+    create the source. Raises ValueError if `namespaces` is empty or contains an empty name.
     """
     if namespaces is None:
         return listwatch(None)

@@ -1,4 +1,4 @@
-"""How one kind is listed and watched."""
+"""The list and watch requests for one kind of object, and the parsing of their responses."""
 
 from collections import deque
 from typing import Final, NamedTuple, Protocol
@@ -11,24 +11,30 @@ from informers.rest import JSON, METADATA_LIST, METADATA_ONE, RestClient
 from informers.transport import RawStream
 
 MAX_LINE_BYTES: Final = 16 * 1024 * 1024
-"""Far above the largest event: etcd limits objects to 1.5 MiB."""
+"""The size limit of one watch event. It is far above etcd's default object limit of 1.5 MiB."""
 
 LIST_SECONDS: Final = 65.0
-"""Longer than the server's own limit of 60 seconds."""
+"""The timeout of a list request. It exceeds the API server's own default timeout of 60 seconds."""
 
 WATCH_MARGIN_SECONDS: Final = 15.0
-"""How late the server may end a watch before the connection counts as dead."""
+"""The seconds that are added to a watch's `timeoutSeconds` to get the client's read timeout.
+
+The server should have ended the watch by then, so a longer silence means a dead connection.
+"""
 
 
 class WatchEvent(NamedTuple):
-    """Holds one event. `type` is ADDED, MODIFIED, DELETED, BOOKMARK, ERROR or a future one."""
+    """One event of a watch.
+
+    `type` is ADDED, MODIFIED, DELETED, BOOKMARK or ERROR, unless a newer API server adds a type.
+    """
 
     type: str
     object: Object
 
 
 class ListPage(NamedTuple):
-    """Holds one page of a list; `continue_token` is "" on the last one."""
+    """One page of a list response. `continue_token` is empty on the last page."""
 
     items: list[Object]
     resource_version: str
@@ -36,33 +42,43 @@ class ListPage(NamedTuple):
 
 
 class WatchStream(Protocol):
-    """Yields the events of one watch. Only `close` is thread-safe."""
+    """The stream of events of one watch. Only `close` is thread-safe."""
 
     def next(self) -> WatchEvent | None:
-        """Wait for the next event. None: there is none now, from a source that cannot block.
+        """Wait for the next event, and return it.
 
-        Raises EndOfStream, StreamClosed, GarbledStream, ConnectionFailed, DeadlineExceeded.
+        A non-blocking stream returns None if no event is available yet. Raises EndOfStream,
+        StreamClosed, GarbledStream, ConnectionFailed or DeadlineExceeded.
         """
 
     def close(self) -> None:
-        """End the watch, also a `next` that waits in another thread."""
+        """End the watch, and interrupt a `next` that is blocked in another thread."""
 
 
 class ListerWatcher(Protocol):
-    """Lists and watches objects. It is not thread-safe, and its methods raise ApiFailure."""
+    """A source that can list and watch the objects of one kind.
+
+    It is not thread-safe. Its methods raise ApiFailure when a request fails.
+    """
 
     def list(self, resource_version: str, limit: int, continue_token: str) -> ListPage:
-        """Get one page. `resource_version`: "" is the latest, "0" any. `limit` 0: no pages.
+        """Fetch one page of the list.
 
-        A `continue_token` contains the version; the server refuses another one beside it.
+        A `resource_version` of "" requests the latest state, and "0" accepts any cached state. A
+        `limit` of 0 turns pagination off. With a `continue_token`, `resource_version` is not sent,
+        because the token already contains a version and the API server rejects a second version.
         """
 
     def watch(self, resource_version: str, timeout_seconds: int) -> WatchStream:
-        """Get the changes after `resource_version`, and bookmarks, for `timeout_seconds`."""
+        """Watch for changes after `resource_version`, with bookmarks, for `timeout_seconds`."""
 
 
 def decode_event(line: bytes) -> WatchEvent:
-    """Parse an event. Raises GarbledStream without quoting the line."""
+    """Parse one line of a watch response into an event.
+
+    Raises GarbledStream if the line is invalid. The error does not quote the line, which could
+    contain confidential data.
+    """
     try:
         event = orjson.loads(line)
     except orjson.JSONDecodeError:
@@ -75,13 +91,14 @@ def decode_event(line: bytes) -> WatchEvent:
 
 
 class RestWatchStream:
-    """Reads the events of one watch from an HTTP answer. Only `close` is thread-safe."""
+    """A WatchStream that parses events from an HTTP response. Only `close` is thread-safe."""
 
     def __init__(self, stream: RawStream, max_line: int = MAX_LINE_BYTES) -> None:
         self._stream = stream
         self._max_line = max_line
         self._lines: deque[bytes] = deque()
-        self._begun = b""  # a line whose end has not come yet
+        # This buffers the start of a line whose newline has not arrived yet.
+        self._begun = b""
 
     def next(self) -> WatchEvent | None:
         """Wait for the next event, up to the transport's `read_timeout`."""
@@ -98,16 +115,19 @@ class RestWatchStream:
         return decode_event(self._lines.popleft())
 
     def close(self) -> None:
-        """Close the connection; a waiting `next` raises StreamClosed."""
+        """Close the connection. A `next` that is blocked in another thread raises StreamClosed."""
         self._stream.close()
 
 
 class ListWatch:
-    """Lists and watches the objects at a path: one kind, in one namespace or in all.
+    """A ListerWatcher for one API path, which covers one kind in one namespace or in all.
 
-    With `metadata_only` the server sends PartialObjectMetadata, which needs the same rights.
-    With `never_older` a list is always of the latest version. Otherwise an API server with an old
-    cache could show a restarted process objects that it had deleted before.
+    With `metadata_only`, the API server sends PartialObjectMetadata instead of whole objects. That
+    needs the same RBAC permissions.
+
+    With `never_older`, a list for resourceVersion "0" (any cached state) requests the latest state
+    instead. Otherwise an API server with a stale cache could show a restarted process objects that
+    the process had already deleted.
     """
 
     def __init__(
@@ -163,7 +183,8 @@ def _page(answer: Object, path: str) -> ListPage:
     metadata = answer.get("metadata")
     items = answer.get("items")
     if items is None and "items" in answer and str(answer.get("kind")).endswith("List"):
-        items = []  # Go writes an empty list as null
+        # Go serializes an empty (nil) slice as null.
+        items = []
     if not isinstance(metadata, dict) or not isinstance(items, list):
         raise UnexpectedAnswer(f"GET {path}: the answer is no list")
     version = metadata.get("resourceVersion")

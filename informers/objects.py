@@ -1,4 +1,4 @@
-"""Kubernetes objects as parsed JSON: their key, identity and transforms."""
+"""Helpers for Kubernetes objects as parsed JSON: cache keys, comparisons and transforms."""
 
 from collections.abc import Callable
 from typing import Any
@@ -6,7 +6,7 @@ from typing import Any
 import orjson
 
 Object = dict[str, Any]
-"""A parsed JSON object. Objects from a store are shared and must not be changed."""
+"""A Kubernetes object as parsed JSON. Cached objects are shared and must not be modified."""
 
 Objects = list[Object]
 
@@ -17,20 +17,23 @@ def object_key(namespace: str | None, name: str) -> str:
 
 
 def key_of(obj: Object) -> str:
-    """Return the key of `obj` in a store."""
+    """Return the cache key of `obj`: `namespace/name`, or `name` if it is cluster-scoped."""
     metadata = obj["metadata"]
     return object_key(metadata.get("namespace"), metadata["name"])
 
 
 def resource_version_of(obj: Object) -> str:
-    """Return the resourceVersion, or "" if it is missing or "0", which means any version."""
+    """Return the resourceVersion of `obj`, or "" if it is missing or "0".
+
+    "0" counts as missing because the API server reads it as "any version" in a request.
+    """
     metadata = obj.get("metadata")
     version = metadata.get("resourceVersion") if isinstance(metadata, dict) else None
     return version if isinstance(version, str) and version != "0" else ""
 
 
 def is_object(obj: object) -> bool:
-    """Tell whether `obj` has a name and is not a Status."""
+    """Return whether `obj` is a Kubernetes object that has a name and is not a Status."""
     if not isinstance(obj, dict) or obj.get("kind") == "Status":
         return False
     metadata = obj.get("metadata")
@@ -44,29 +47,33 @@ def is_object(obj: object) -> bool:
 
 
 def unchanged(old: Object, new: Object) -> bool:
-    """Tell whether two states of an object are equal.
+    """Return whether two states of an object are equal.
 
-    Comparing the resourceVersion is not enough. With a new default in the CRD, objects change and
-    keep their version. After etcd was restored from a backup, old versions are used again.
+    Comparing the resourceVersion is not enough. When a CRD gains a default value, its objects
+    change but keep their resourceVersion. After etcd is restored from a backup, old
+    resourceVersions are used again for different contents.
     """
     same_version = old["metadata"].get("resourceVersion") == new["metadata"].get("resourceVersion")
     return same_version and old == new
 
 
 def same_identity(old: Object, new: Object) -> bool:
-    """Tell whether two states belong to the same object, not to one that was created again."""
+    """Return whether both states have the same uid, meaning that the object was not recreated."""
     return bool(old["metadata"].get("uid") == new["metadata"].get("uid"))
 
 
 Transform = Callable[[Object], Object]
-"""Called once for each received object, which it may change. It must not raise."""
+"""A function that an informer applies to each received object before caching it.
+
+It may modify the object in place, and must not raise.
+"""
 
 
 def compacted(objects: Objects) -> Objects:
-    """Return copies of the objects that use half of the memory. Empties `objects`.
+    """Return copies of the objects that take about half the memory. This empties `objects`.
 
-    The dropped parts of a parsed list leave gaps that Python cannot return to the system. Written
-    and parsed again, the objects lie close together.
+    Dropping fields from a parsed list leaves gaps in the heap that Python cannot return to the
+    operating system. Serializing and parsing the objects again allocates them close together.
     """
     written = orjson.dumps(objects)
     objects.clear()
@@ -75,7 +82,7 @@ def compacted(objects: Objects) -> Objects:
 
 
 def drop_metadata(*fields: str) -> Transform:
-    """Return a transform that removes fields of `metadata`."""
+    """Return a transform that removes the given fields from an object's `metadata`."""
 
     def drop(obj: Object) -> Object:
         metadata = obj["metadata"]
@@ -87,4 +94,7 @@ def drop_metadata(*fields: str) -> Transform:
 
 
 drop_managed_fields = drop_metadata("managedFields")
-"""These fields are often larger than the object, and only needed to change it."""
+"""A transform that removes `metadata.managedFields` to save memory.
+
+That field is often larger than the rest of the object, and code that only reads does not need it.
+"""

@@ -1,4 +1,4 @@
-"""Keeps a store equal to what an API server has: list, then watch."""
+"""The reflector, which keeps a cache in sync with the API server by listing and then watching."""
 
 import enum
 import logging
@@ -24,21 +24,32 @@ from informers.objects import Object, is_object, resource_version_of
 PAGE_SIZE: Final = 500
 
 WATCH_SECONDS: Final = 300.0
-"""A watch lasts 5 to 10 minutes, at random, so that reflectors do not reconnect all at once."""
+"""The base duration of a watch, which is multiplied by a random factor between 1 and 2.
+
+The random factor keeps the reflectors from reconnecting all at once.
+"""
 
 RELIST_JITTER: Final = 0.1
 
 VERY_SHORT_SECONDS: Final = 1.0
-"""Watches that end earlier count as failed. A reflector opens at most one a second."""
+"""A watch that ends within this time without any event counts as failed, and causes a back-off.
+
+After any other watch that ends normally, the reflector waits until this time has passed since it
+opened that watch, so that it cannot reconnect in a tight loop.
+"""
 
 MAX_RETRY_AFTER_SECONDS: Final = 600.0
 """An upper limit for Retry-After, so that a wrong value cannot stop the operator for long."""
 
 POLL_SECONDS: Final = 0.05
-"""Time between two reads of a source that cannot block, such as the sandbox."""
+"""The polling interval for a non-blocking watch, such as that of the sandbox's fake API server."""
 
 AWAY_SECONDS: Final = 1.0
-"""How often to check whether another client could reach the server again."""
+"""The interval at which a reflector that cannot reach the API server checks for its return.
+
+The check sends no request. It only asks the `last_answer` callback whether some other request has
+received a response in the meantime.
+"""
 
 BACKOFF_SECONDS: Final = 0.8
 BACKOFF_CAP_SECONDS: Final = 10.0
@@ -48,14 +59,17 @@ _UNANSWERED: Final = (ConnectionFailed, DeadlineExceeded)
 
 
 class Clock(Protocol):
-    """Tells the time. It is passed in so that tests can control it."""
+    """The reflector's source of time, which is injected so that tests can control it."""
 
     def monotonic(self) -> float:
-        """Return the seconds since some fixed moment. They never jump."""
+        """Return the monotonic time in seconds, like `time.monotonic`."""
 
 
 class InformerMetrics(Protocol):
-    """Counts what the informer `name` does. Its methods must not raise."""
+    """A receiver of metrics about informers. Its methods must not raise.
+
+    In each method, `name` identifies the reflector or handler that reports the metric.
+    """
 
     def listed(self, name: str, seconds: float, objects: int) -> None:
         """Count a complete list that replaced the cache."""
@@ -64,14 +78,14 @@ class InformerMetrics(Protocol):
         """Count a watch event."""
 
     def failed(self, name: str, error: str) -> None:
-        """Count a failed list or watch. `error` names the error's class or the StatusKind."""
+        """Count a failed list or watch. `error` is the name of a StatusKind or exception class."""
 
     def handler_failed(self, name: str) -> None:
-        """Count an error that a handler raised."""
+        """Count an exception that an event handler raised."""
 
 
 class NoMetrics:
-    """Counts nothing."""
+    """An implementation of InformerMetrics that discards all metrics."""
 
     def listed(self, *_: object, **__: object) -> None:
         """Do nothing."""
@@ -80,16 +94,20 @@ class NoMetrics:
 
 
 class ReflectorTarget(Protocol):
-    """Receives the objects of a reflector, in the reflector's thread."""
+    """The cache that a reflector writes to. Its methods are called in the reflector's thread."""
 
     def receive(self, objects: list[Object]) -> list[Object]:
-        """Process one page of a list; returns the objects to pass to `replace` at the end.
+        """Process one page of a list, and return the objects to keep from that page.
 
-        `replace` is not called if the list fails before its last page. The target owns `objects`.
+        After the last page, the reflector passes all kept objects to `replace`. If the list fails
+        before its last page, `replace` is not called. This method may modify `objects`.
         """
 
     def replace(self, objects: list[Object]) -> None:
-        """Replace everything by the objects that `receive` returned. The target owns the list."""
+        """Replace the cache's contents with the objects that `receive` returned for all pages.
+
+        This method may keep or modify the list `objects`.
+        """
 
     def upsert(self, obj: Object) -> None:
         """Store an object that was added or modified."""
@@ -99,7 +117,7 @@ class ReflectorTarget(Protocol):
 
 
 class State(enum.Enum):
-    """Says what the next step does."""
+    """The state of a reflector, which determines what its next `step` does."""
 
     LISTING = "list everything and replace the store, then OPENING"
     OPENING = "open a watch from the last version, then WATCHING"
@@ -108,26 +126,30 @@ class State(enum.Enum):
 
 
 class Reflector:
-    """Copies the objects of one kind, in one namespace or in all, into `target`.
+    """A list-and-watch loop that copies the objects of one kind into `target`.
 
-    Only complete lists replace the target's objects, and events are applied in the server's order.
-    No answer ends the reflector: it keeps the error in `last_error`, waits and tries again.
+    Only a complete list replaces the target's objects, and events are applied in the server's
+    order. No API error stops the reflector. It stores the error in `last_error`, waits and retries.
 
-    The first list may be served from the API server's cache; later ones ask for the latest version.
-    A `limit` together with any other resourceVersion would return exactly that old version. Before
-    each watch the reflector asks for the server's current version. If it is lower than the last
-    known one, etcd was restored from a backup: a watch would stay silent, so the reflector lists
-    everything again. It also lists after the server was unreachable or silent, since a restored
-    one may have passed that version by then.
+    The first list may be served from the API server's cache, and later lists request the latest
+    state. They do not pass the last known resourceVersion, because together with a `limit` that
+    would return exactly that old state.
 
-    After a failure it waits as long as the server asks for, else 0.8 s and twice as long after each
-    further one, up to 10 s, times a random factor in [1, 2). This starts over after two minutes
-    without failure, and when the server can be reached again.
+    Before each watch, the reflector reads the server's current resourceVersion. If that is lower
+    than the last known version, etcd was restored from a backup. A watch would then deliver no
+    events, so the reflector lists again. It also lists again after the server was unreachable or
+    timed out, because a restored server may have passed the last known version in the meantime.
 
-    With `relist_seconds` everything is listed again after that time (10 % jitter), in case that an
-    event was lost.
+    After a failure, the reflector waits for the server's Retry-After if there is one. Otherwise the
+    back-off starts at 0.8 s and doubles up to 10 s, and each wait is multiplied by a random factor
+    between 1 and 2. The back-off is reset after two minutes without a failure, and when the server
+    becomes reachable again.
 
-    Call `step` in one thread, which also calls the target. The rest is thread-safe.
+    The reflector also lists again every `relist_seconds` (with 10 % jitter), in case an event was
+    lost.
+
+    Only one thread may call `step`, and the target is called in that thread. `stop` may be called
+    from any thread.
     """
 
     def __init__(
@@ -143,19 +165,21 @@ class Reflector:
         logger: logging.Logger | None = None,
         last_answer: Callable[[], float] = lambda: -math.inf,
     ) -> None:
-        """Take as `last_answer` the monotonic time of the server's last answer to any client.
+        """Create a reflector, which does nothing until `step` is called.
 
-        A reflector that could not reach the server tries again as soon as another client can.
+        `last_answer` returns the monotonic time of the API server's last response, including
+        responses to the caller's other requests. A reflector that could not reach the server cuts
+        its back-off short when that time shows that the server is reachable again.
         """
         self.name = name
         self.state = State.LISTING
         self.last_error: ApiFailure | None = None
-        """Why the last list or watch failed; None while a watch is open."""
+        """The error of the last failed list or watch. It is reset to None when a watch opens."""
         self.last_sync_rv = ""
-        """The version of the last list, event or bookmark."""
+        """The resourceVersion of the last list, event or bookmark. The next watch starts there."""
         self.has_listed = False
         self.last_contact: float | None = None
-        """When (clock.monotonic) the server last sent something that was understood."""
+        """The monotonic time of the last list page, opened watch or event, or None before any."""
         self._listwatch = listwatch
         self._target = target
         self._clock = clock
@@ -165,18 +189,26 @@ class Reflector:
         self._logger = logger or logging.getLogger("informers")
         self._last_answer = last_answer
         self._not_before = -math.inf
-        self._retried_at = -math.inf  # when the last back-off was over
-        self._away_since = math.inf  # since when the server cannot be reached
+        # This is the time at which the most recent back-off ends or ended.
+        self._retried_at = -math.inf
+        # This is the time at which the last attempt failed to reach the API server. It is infinity
+        # unless the reflector is backing off after such a failure.
+        self._away_since = math.inf
         self._relist_seconds = relist_seconds
         self._relist_due = math.inf
         self._opened = -math.inf
-        self._silent = True  # the open watch has brought neither event nor bookmark
-        self._lock = threading.Lock()  # guards _stream and _stopping
+        # This is True until the current watch delivers its first event or bookmark.
+        self._silent = True
+        # This lock guards `_stream` and `_stopping`.
+        self._lock = threading.Lock()
         self._stream: WatchStream | None = None
         self._stopping = False
 
     def step(self) -> float:
-        """Do one thing; returns the seconds until the next step (inf: it is stopped)."""
+        """List the objects, open a watch or handle one event, depending on the current state.
+
+        Returns the seconds to wait before the next step, or infinity if the reflector is stopped.
+        """
         if self._stopping:
             return self._halt()
         if self._last_answer() > self._away_since:
@@ -191,14 +223,14 @@ class Reflector:
         return self._watch()
 
     def stop(self) -> None:
-        """End the open watch and stop. A list in progress is not interrupted."""
+        """Stop the reflector and close its watch. A list in progress is not interrupted."""
         with self._lock:
             self._stopping = True
             stream = self._stream
         if stream is not None:
             stream.close()
 
-    # LISTING
+    # These methods handle State.LISTING.
 
     def _list(self) -> float:
         started = self._clock.monotonic()
@@ -218,7 +250,7 @@ class Reflector:
         return 0.0
 
     def _all_pages(self) -> tuple[list[Object], str]:
-        """Return the objects that the target keeps, and the version of the list."""
+        """Fetch all pages, and return the objects to cache and the list's resourceVersion."""
         objects: list[Object] = []
         version = "" if self.has_listed else "0"
         limit, token = PAGE_SIZE, ""
@@ -228,7 +260,8 @@ class Reflector:
             except StatusError as error:
                 if error.kind is not StatusKind.EXPIRED or not token or not limit:
                     raise
-                # Reading all pages takes longer than a token lives: ask for everything at once.
+                # The continue token expired before the last page was read. Start again without
+                # pagination, because a second paginated list could be just as slow.
                 objects, limit, token = [], 0, ""
                 continue
             _check(page)
@@ -238,7 +271,7 @@ class Reflector:
             if not token:
                 return objects, page.resource_version
 
-    # OPENING
+    # These methods handle State.OPENING.
 
     def _open(self) -> float:
         left = max(VERY_SHORT_SECONDS, self._relist_due - self._clock.monotonic())
@@ -251,7 +284,9 @@ class Reflector:
         with self._lock:
             self._stream = stream
             stopping = self._stopping
-        if stopping:  # whoever stopped it found no stream to close, and may call no further step
+        # If `stop` ran while the watch was being opened, it found no stream to close. Close the
+        # stream now, because `step` may never be called again.
+        if stopping:
             return self._halt()
         self._opened = self.last_contact = self._clock.monotonic()
         self._silent = True
@@ -265,7 +300,7 @@ class Reflector:
         if now.isdecimal() and last.isdecimal() and int(now) < int(last):
             raise UnexpectedAnswer(f"the server is at version {now}, and was at {last}: restored")
 
-    # WATCHING
+    # These methods handle State.WATCHING.
 
     def _watch(self) -> float:
         assert self._stream is not None
@@ -314,11 +349,12 @@ class Reflector:
         self.state = State.LISTING if due else State.OPENING
         return self._wait(VERY_SHORT_SECONDS - lasted)
 
-    # What follows an error
+    # These methods handle failures, back-off and stopping.
 
     def _failed(self, error: ApiFailure, *, relist: bool = True) -> float:
         wait = self._pause(error)
-        # Its traceback would keep the objects of a list that broke off.
+        # Drop the traceback, because its frames would keep the objects of a partly read list in
+        # memory.
         self.last_error = error.with_traceback(None)
         self.state = State.LISTING if relist else State.OPENING
         kind = kind_of(error)
@@ -327,7 +363,7 @@ class Reflector:
         return self._wait(wait)
 
     def _pause(self, error: ApiFailure) -> float:
-        """Return the seconds to wait: the Retry-After if there is one, else the back-off."""
+        """Return the seconds to wait after `error`: its Retry-After, or else the next back-off."""
         if isinstance(error, StatusError) and error.retry_after:
             return min(error.retry_after, MAX_RETRY_AFTER_SECONDS)
         now = self._clock.monotonic()
@@ -347,7 +383,11 @@ class Reflector:
         return self._left()
 
     def _left(self) -> float:
-        """Return the seconds until the next try, or the next check whether the server is back."""
+        """Return the seconds until the next attempt.
+
+        While the API server is unreachable, return at most AWAY_SECONDS, so that `step` soon
+        notices when another client has reached the server.
+        """
         left = max(0.0, self._not_before - self._clock.monotonic())
         return left if self._away_since == math.inf else min(left, AWAY_SECONDS)
 
@@ -364,14 +404,14 @@ class Reflector:
 
 
 def kind_of(error: ApiFailure) -> StatusKind | None:
-    """Return the kind of a StatusError, or None for other errors."""
+    """Return the StatusKind of `error`, or None if it is not a StatusError."""
     return error.kind if isinstance(error, StatusError) else None
 
 
 def _keeps_version(error: ApiFailure) -> bool:
-    """Tell whether the next watch can continue from the last version.
+    """Return whether the watch can resume from the last resourceVersion, without a new list.
 
-    Listing again would add load to a server that already refuses requests.
+    This includes HTTP 429, because a list would add load to a server that is already overloaded.
     """
     return (
         isinstance(error, EndOfStream | ConnectionFailed)
@@ -380,7 +420,10 @@ def _keeps_version(error: ApiFailure) -> bool:
 
 
 def _check(page: ListPage) -> None:
-    """Raise UnexpectedAnswer for a malformed list, which would empty the store."""
+    """Raise UnexpectedAnswer if a list page is malformed.
+
+    Accepting such a page could remove objects from the cache that still exist.
+    """
     if not all(map(is_object, page.items)):
         raise UnexpectedAnswer("the list holds something that is no object")
     if not page.resource_version or page.resource_version == "0":

@@ -1,4 +1,4 @@
-"""JSON requests to an API server."""
+"""A REST client that sends JSON requests to the Kubernetes API server and parses the responses."""
 
 import contextlib
 import copy
@@ -23,25 +23,27 @@ from informers.transport import BeforeSend, Query, RawResponse, RawStream, Trans
 
 JSON: Final = "application/json"
 
-# A list and a single object need different values. The wrong one gives 406 for a list, but for a
-# watch 200 and never an event.
+# These Accept headers request only metadata. A list needs METADATA_LIST, whereas a single object or
+# a watch needs METADATA_ONE. With the wrong header, a list fails with 406, and a watch returns 200
+# but never delivers an event.
 METADATA_LIST: Final = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io"
 METADATA_ONE: Final = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"
 
 NO_ANSWER: Final = "<error>"
-"""In place of a status, for metrics."""
+"""The value of the metrics label `code` for a request that got no response."""
 
 
 class PatchType(enum.StrEnum):
-    """Lists the content types of PATCH. Custom kinds have no strategic merge patch."""
+    """The content types of a PATCH request. Custom resources have no strategic merge patch."""
 
     JSON = "application/json-patch+json"
     MERGE = "application/merge-patch+json"
-    APPLY = "application/apply-patch+yaml"  # JSON is YAML
+    # The client sends JSON for this type too, which works because JSON is valid YAML.
+    APPLY = "application/apply-patch+yaml"
 
 
 class RestMetrics(Protocol):
-    """Counts each request, in the thread that sent it. Its method must not raise."""
+    """A receiver of request metrics. It is called in the requesting thread, and must not raise."""
 
     def request(
         self,
@@ -53,26 +55,30 @@ class RestMetrics(Protocol):
         request_bytes: int,
         response_bytes: int,
     ) -> None:
-        """Count a request.
+        """Record one request to the API server.
 
-        `code` is the status, or ``<error>`` without an answer. A watch is counted when its headers
-        arrive.
+        `code` is the HTTP status, or ``<error>`` if there was no response. A watch is recorded when
+        its headers arrive.
         """
 
 
 def utc_now() -> datetime.datetime:
-    """Return the time of the machine's wall clock."""
+    """Return the current wall-clock time in UTC."""
     return datetime.datetime.now(datetime.UTC)
 
 
 class RestClient:
-    """Sends one request and returns parsed JSON. It is thread-safe and retries nothing.
+    """A thread-safe JSON client for the API server that does not retry failed requests.
 
-    Every call takes at most `timeout` seconds, by default `call_seconds`. Raises the transport's
-    ConnectionFailed, DeadlineExceeded and AnswerTooLarge, StatusError for every answer other than
-    2xx, UnexpectedAnswer for a 2xx whose body is no JSON object, and whatever `fence` raises: it
-    is called right before each write is sent and stops it by raising (a leader that has lost its
-    lease).
+    Each request may take `timeout` seconds, which defaults to `call_seconds`. A request raises:
+
+    - ConnectionFailed, DeadlineExceeded or AnswerTooLarge from the transport;
+    - StatusError for a status other than 2xx;
+    - UnexpectedAnswer for a 2xx response whose body is not a JSON object;
+    - any exception that the `fence` callback raises.
+
+    `fence` is called just before each write is sent, and stops the write by raising. This keeps a
+    leader that has lost its lease from writing.
     """
 
     def __init__(
@@ -86,7 +92,11 @@ class RestClient:
         now: Callable[[], datetime.datetime] = utc_now,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """Take `host` as a label for metrics, and `now` for a Retry-After that is a date."""
+        """Create a client that sends its requests through `transport`.
+
+        `host` is only a label for metrics. `now` returns the wall-clock time, which is needed when
+        a Retry-After header holds a date.
+        """
         self._transport = transport
         self._call_seconds = call_seconds
         self._fence = fence
@@ -94,17 +104,22 @@ class RestClient:
         self._metrics = metrics
         self._now = now
         self._monotonic = monotonic
-        self._answered = [-math.inf]  # shared with what `fenced` gives
+        # The time of the last response is kept in a list, so that this client and the copies that
+        # `fenced` makes all share it.
+        self._answered = [-math.inf]
 
     @property
     def last_answer(self) -> float:
-        """Return the monotonic time of the server's last answer, whatever it said."""
+        """The monotonic time of the last response of any status, or -inf before the first."""
         return self._answered[0]
 
     def fenced(self, fence: BeforeSend) -> "RestClient":
-        """Return a copy of this client with another fence."""
+        """Return a copy of this client that calls `fence` before each write.
+
+        The callback can stop the write by raising. It replaces any fence that this client has.
+        """
         other = copy.copy(self)
-        other._fence = fence  # noqa: SLF001 - of this class
+        other._fence = fence  # noqa: SLF001 - `other` is an instance of this class.
         return other
 
     def get(
@@ -119,7 +134,7 @@ class RestClient:
         return self._call("GET", path, query=query, accept=accept, timeout=timeout)
 
     def get_metadata(self, path: str) -> Object:
-        """Get only the metadata of one object, which is small whatever the object's size."""
+        """Get only the metadata of one object, which avoids transferring a large object."""
         return self.get(path, accept=METADATA_ONE)
 
     def post(
@@ -145,9 +160,10 @@ class RestClient:
         query: Query = (),
         timeout: float | None = None,
     ) -> Object:
-        """Patch an object.
+        """Patch an object, and return the result.
 
-        `content_type` is a PatchType. APPLY needs a `field_manager`, and only APPLY takes `force`.
+        `content_type` is a PatchType. PatchType.APPLY requires a `field_manager`, and is the only
+        type that accepts `force`.
         """
         options = [*query]
         if field_manager:
@@ -166,13 +182,20 @@ class RestClient:
         query: Query = (),
         timeout: float | None = None,
     ) -> Object:
-        """Delete with the DeleteOptions in `body`. Return a Status, or the object if it remains."""
+        """Delete an object, with optional DeleteOptions in `body`.
+
+        Returns the server's response, which is a Status or the object. The server returns the
+        object if, for example, finalizers delay the deletion.
+        """
         return self._call("DELETE", path, body, query=query, timeout=timeout)
 
     def stream(
         self, path: str, *, query: Query = (), accept: str = JSON, read_timeout: float
     ) -> RawStream:
-        """Open an answer that goes on; each read may take `read_timeout` seconds."""
+        """Open a streaming GET request, such as a watch.
+
+        Each read may take `read_timeout` seconds. Raises StatusError unless the status is 200.
+        """
         started = self._monotonic()
         code = NO_ANSWER
         try:
@@ -190,7 +213,8 @@ class RestClient:
             return stream
         body = b""
         with contextlib.closing(stream), contextlib.suppress(ApiFailure):
-            body = stream.read() or b""  # a Status is short enough to come at once
+            # One read is enough, because the Status in an error response is short.
+            body = stream.read() or b""
         raise self._refused("GET", path, RawResponse(stream.status, stream.headers, body))
 
     def _call(

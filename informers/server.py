@@ -1,4 +1,4 @@
-"""An API server: its address, proxy, certificates and credentials."""
+"""The settings for connecting to an API server: address, proxy, certificates and credentials."""
 
 import contextlib
 import functools
@@ -17,22 +17,30 @@ if TYPE_CHECKING:
 
 
 def tls_context(ca_file: str | None = None) -> ssl.SSLContext:
-    """Build a context that trusts `ca_file`, or else the system's CAs. Raises OSError."""
+    """Build a TLS context that trusts `ca_file`, or the system's CAs if `ca_file` is None.
+
+    Raises OSError if the file cannot be loaded.
+    """
     context = ssl.create_default_context(cafile=ca_file)
-    # Python 3.13 sets this flag; many clusters' certificates do not pass it.
+    # Turn off the strict X.509 checks that Python 3.13 enables by default, because the certificates
+    # of many clusters fail them.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    # As in kubectl and Python 3.13, the CA may be an intermediate one.
+    # Allow the trusted CA to be an intermediate CA, as kubectl and Python 3.13 do.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     return context
 
 
 def load_certificates(settings: "Configuration") -> ssl.SSLContext:
-    """Build the TLS context for the settings of the `kubernetes` package. Raises OSError."""
+    """Build a TLS context from a Configuration of the `kubernetes` package.
+
+    Raises OSError if a certificate or key file cannot be loaded.
+    """
     if settings.verify_ssl:
         context = tls_context(settings.ssl_ca_cert)
         context.check_hostname = settings.assert_hostname is not False
     else:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # it needs no trust store
+        # Verification is off, so use a bare context and skip loading the system's CAs.
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     if settings.cert_file:
         context.load_cert_chain(settings.cert_file, settings.key_file, password="")
@@ -40,9 +48,9 @@ def load_certificates(settings: "Configuration") -> ssl.SSLContext:
 
 
 class TlsContexts:
-    """Builds a TLS context once, and again only when its files change. It is thread-safe.
+    """A thread-safe cache of one TLS context, which is rebuilt when its files or settings change.
 
-    Loading the system's trust store takes much CPU time and memory, so connections share a context.
+    Connections share the context because loading the system's CAs takes much CPU time and memory.
     """
 
     def __init__(self) -> None:
@@ -50,11 +58,15 @@ class TlsContexts:
         self._last: tuple[object, ssl.SSLContext] | None = None
 
     def get(self, settings: "Configuration") -> ssl.SSLContext:
-        """Return the context for the settings of the `kubernetes` package. Raises OSError."""
+        """Return the TLS context for a Configuration of the `kubernetes` package.
+
+        Raises OSError if a certificate or key file cannot be loaded.
+        """
         authorities = settings.ssl_ca_cert or ssl.get_default_verify_paths().cafile
         files = authorities, settings.cert_file, settings.key_file
         with self._lock:
-            # Contents are compared, because inline certificates get new files at each login.
+            # Compare the files' contents and not their paths, because certificates that are
+            # embedded in a kubeconfig are written to new temporary files at each login.
             digests = [each and hashlib.sha256(Path(each).read_bytes()).digest() for each in files]
             key = digests, settings.verify_ssl, settings.assert_hostname
             if self._last is None or self._last[0] != key:
@@ -63,7 +75,11 @@ class TlsContexts:
 
 
 def http_url(url: str, default_scheme: str) -> Url:
-    """Parse the URL of a server or proxy. Raises ValueError, which does not quote its password."""
+    """Parse the HTTP or HTTPS URL of a server or proxy.
+
+    Raises ValueError for any other URL. The error does not quote the URL, which may contain a
+    password.
+    """
     if url.lower().startswith("socks") and "://" in url:
         raise ValueError("a SOCKS proxy is not supported; name an HTTP proxy")
     with contextlib.suppress(ValueError):
@@ -75,16 +91,19 @@ def http_url(url: str, default_scheme: str) -> Url:
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Server:
-    """Holds what a transport needs to reach a server: its address, TLS and credentials."""
+    """The address, TLS settings, credentials and proxy that are needed to reach an API server."""
 
     url: Url
     tls: Callable[[], ssl.SSLContext] = field(default_factory=lambda: functools.cache(tls_context))
-    """It is called for each connection. If it raises OSError, the last context stays in use."""
+    """A function that returns the TLS context, and is called for each new connection.
+
+    If it raises OSError, the connection uses the last context that it returned.
+    """
     server_name: str | None = None
     authorization: Callable[[], str | None] = lambda: None
-    """It returns the Authorization header for each request."""
+    """A function that returns the Authorization header, or None. It is called for each request."""
     is_expired: Callable[[], bool] = lambda: False
-    """It tells whether the credentials have to be loaded again."""
+    """A function that returns whether the credentials have expired and must be reloaded."""
     headers: Mapping[str, str | Sequence[str]] = field(default_factory=dict)
     proxy: Url | None = None
     proxy_headers: Mapping[str, str] = field(default_factory=dict)
@@ -92,15 +111,21 @@ class Server:
 
     @classmethod
     def of(cls, api_client: "ApiClient | Self") -> Self:
-        """Describe the server of an ApiClient. Raises ValueError for a SOCKS proxy."""
+        """Return the connection settings of an ApiClient. A Server is returned unchanged.
+
+        Raises ValueError if the client is configured with a SOCKS proxy.
+        """
         return api_client if isinstance(api_client, cls) else cls._of_client(api_client)
 
     @classmethod
     def _of_client(cls, api_client: "ApiClient") -> Self:
         settings = api_client.configuration
-        # Fixed here: the package would read the environment again with each new token.
+        # Assigning the proxy to itself pins its value. Otherwise the `kubernetes` package would
+        # read the proxy from the environment again whenever it refreshes the token.
         settings.proxy = settings.proxy
-        manager = api_client.rest_client.pool_manager  # it has applied no_proxy
+        # The client's pool manager shows whether a proxy is really used, because the `kubernetes`
+        # package has applied `no_proxy` when it created the manager.
+        manager = api_client.rest_client.pool_manager
         is_proxied = manager.proxy or hasattr(manager, "proxy_url")
         expected = settings.assert_hostname if isinstance(settings.assert_hostname, str) else None
         return cls(

@@ -1,24 +1,30 @@
-"""The cached objects of one kind, with indexes."""
+"""The in-memory cache of the objects of one kind, with its indexes and a read-only Lister."""
 
-import builtins  # In the annotations of Store, `list` means its method since Python 3.14.
+# Store's annotations use `builtins.list`, because from Python 3.14 on a plain `list` there would
+# refer to the method `Store.list`.
+import builtins
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from informers.objects import Object, Objects, object_key
 
 IndexFunc = Callable[[Object], Iterable[str]]
-"""The values of an object in an index. It runs under the store's lock and must not raise."""
+"""A function that returns the values under which an object is indexed.
+
+It runs while the store's lock is held, and must not raise.
+"""
 
 
 class Store:
-    """Holds objects by key (see objects.key_of), with named indexes. It is thread-safe.
+    """A thread-safe cache of objects by key (see `objects.key_of`), with named indexes.
 
-    It returns the stored objects, not copies: they are read-only. Each change is atomic, including
-    `replace`.
+    It returns the stored objects and not copies, so callers must not modify them. Each change is
+    atomic, including `replace`.
     """
 
     def __init__(self, indexers: Mapping[str, IndexFunc] | None = None) -> None:
-        self._lock = threading.RLock()  # guards _objects and the indexes of them
+        # This lock guards `_objects` and `_indexes`.
+        self._lock = threading.RLock()
         self._objects: dict[str, Object] = {}
         self._indexes = {name: _Index(of) for name, of in (indexers or {}).items()}
 
@@ -26,7 +32,7 @@ class Store:
         return len(self._objects)
 
     def get(self, key: str) -> Object | None:
-        """Return the object, or None."""
+        """Return the object that is stored under `key`, or None if there is no such object."""
         with self._lock:
             return self._objects.get(key)
 
@@ -59,7 +65,7 @@ class Store:
             return list(self._objects.values())
 
     def snapshot(self, prefix: str = "") -> dict[str, Object]:
-        """Return the objects whose key starts with `prefix`, by key."""
+        """Return a new dict, by key, of the objects whose key starts with `prefix`."""
         with self._lock:
             if not prefix:
                 return self._objects.copy()
@@ -92,11 +98,15 @@ class Store:
 
 
 Indexer = Store
-"""What client-go calls a store with indexes."""
+"""An alias for Store. In client-go, a store with indexes is called an Indexer."""
 
 
 class _Index:
-    """Maps values to keys. A single key is stored without a set, which would need 200 bytes."""
+    """A mapping from each indexed value to the keys of the objects that have this value.
+
+    If only one object has a value, its key is stored as a plain string, because a set would take
+    about 200 bytes.
+    """
 
     __slots__ = ("_keys", "_of")
 
@@ -110,14 +120,15 @@ class _Index:
         return (found,) if isinstance(found, str) else found
 
     def values(self) -> list[str]:
-        """Return all values."""
+        """Return all values under which at least one object is indexed."""
         return list(self._keys)
 
     def move(self, key: str, old: Object | None, new: Object | None) -> None:
-        """Replace the values of `old` by those of `new`."""
+        """Re-index `key` after its object changed from `old` to `new`. None means absent."""
         before = tuple(self._of(old)) if old is not None else ()
         after = tuple(self._of(new)) if new is not None else ()
-        if before == after:  # true for most events
+        # Most events do not change the indexed values.
+        if before == after:
             return
         for value in {*before}.difference(after):
             self._remove(value, key)
@@ -140,7 +151,7 @@ class _Index:
 
 
 class Lister:
-    """Reads from a store. It is thread-safe, and the objects are read-only."""
+    """A thread-safe, read-only view of a Store. Callers must not modify the returned objects."""
 
     __slots__ = ("_store",)
 

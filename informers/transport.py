@@ -1,4 +1,4 @@
-"""The interface between REST client and network."""
+"""The interface through which the REST client sends HTTP requests, so that it can be faked."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
@@ -10,12 +10,15 @@ Query = Sequence[tuple[str, str]]
 NO_HEADERS: Final[Mapping[str, str]] = MappingProxyType({})
 
 BeforeSend = Callable[[float], None]
-"""Called right before a request is sent, with the seconds left for the call."""
+"""A callback that runs just before a request is sent, and can stop the request by raising.
+
+Its argument is the number of seconds until the request's deadline.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class RawResponse:
-    """Holds a complete answer. `headers.get` ignores case."""
+    """A complete HTTP response. `headers.get` ignores the case of header names."""
 
     status: int
     headers: Mapping[str, str]
@@ -23,34 +26,35 @@ class RawResponse:
 
 
 class RawStream(Protocol):
-    """Reads an answer piece by piece. Only `close` is thread-safe."""
+    """An HTTP response whose body is read in chunks. Only `close` is thread-safe."""
 
     @property
     def status(self) -> int:
-        """Return the HTTP status."""
+        """The HTTP status code of the response."""
 
     @property
     def headers(self) -> Mapping[str, str]:
-        """Return the HTTP headers; `get` ignores case."""
+        """The response headers. `headers.get` ignores the case of header names."""
 
     def read(self) -> bytes | None:
-        """Return the next bytes, which are empty at the end.
+        """Return the next chunk of the body, or b"" at the end of the body.
 
-        A stream that cannot block returns None if it has nothing now.
+        A non-blocking stream returns None if no data is available yet.
 
-        Raises ConnectionFailed, DeadlineExceeded after `read_timeout` without a byte, and
-        StreamClosed after `close`.
+        Raises ConnectionFailed if the connection breaks, DeadlineExceeded if no byte arrives within
+        `read_timeout`, and StreamClosed after `close`.
         """
 
     def close(self) -> None:
-        """Close the connection, which also ends a `read` in another thread."""
+        """Close the connection, which also interrupts a `read` in another thread."""
 
 
 class Transport(Protocol):
-    """Sends requests, without retries and redirects. Thread-safe.
+    """A thread-safe HTTP client that follows no redirects and retries no network errors.
 
-    The caller escapes `path`; `query` is escaped here. Raises ConnectionFailed, DeadlineExceeded
-    and AnswerTooLarge, but no error for any HTTP status.
+    The caller must URL-escape `path`, whereas the transport escapes `query`. The methods raise
+    ConnectionFailed, DeadlineExceeded or AnswerTooLarge. A response with an HTTP error status is
+    returned like any other response.
     """
 
     def request(
@@ -64,10 +68,10 @@ class Transport(Protocol):
         timeout: float,
         before_send: BeforeSend | None = None,
     ) -> RawResponse:
-        """Send a request and read the whole answer within `timeout` seconds.
+        """Send a request and read the whole response within `timeout` seconds.
 
-        `before_send` is called right before the first byte is sent. If it raises, nothing is sent
-        and its error is passed on.
+        `before_send` is called just before the first byte is sent. If it raises, the request is not
+        sent, and the exception propagates to the caller.
         """
 
     def stream(
@@ -79,4 +83,8 @@ class Transport(Protocol):
         timeout: float,
         read_timeout: float,
     ) -> RawStream:
-        """Send a GET, with `timeout` seconds for the headers and `read_timeout` for each read."""
+        """Send a GET request, and return the response as a stream.
+
+        The headers must arrive within `timeout` seconds. Each read of the body may then take
+        `read_timeout` seconds.
+        """
