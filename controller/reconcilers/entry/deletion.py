@@ -7,13 +7,12 @@ from dataclasses import dataclass, replace
 from controller.access.declarations import Declarations
 from controller.access.privileges import may_write, protecting_groups
 from controller.access.specs import says_retain
-from controller.api import LLDAP_USER, DeletionPolicy
+from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.configuration.rules import Rules
 from controller.harness import Resource, StaleObject, fail, reread, seconds_since
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import can_inherit, is_suspended
-from controller.login.record import ENFORCING, policy_of
 from controller.ownership.adoption import Standing
 from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
@@ -60,15 +59,16 @@ class EntryDeletion:
         return self.ownership.deletion_policy(resource, owned) is DeletionPolicy.RETAIN
 
     def needs_lldap(self, resource: Resource) -> bool:
-        """Tell whether the entry is deleted, kept for a successor, or counted by the guard.
+        """Return whether the deletion has to wait for lldap, even if nobody's access changes."""
+        return self.is_counted(resource) or not self.stays_without_successor(resource)
 
-        An application's account does not wait to be counted: it often shares a namespace with
-        lldap, which cannot start again while that namespace is Terminating.
-        """
-        is_app = kind_of(resource) is LLDAP_USER and policy_of(resource) in ENFORCING
-        if self.rules.mass_deletion_threshold and "uuid" in resource.recorded and not is_app:
-            return True
-        return not self.retains(resource) or self.transfers.invitation(resource) is not None
+    def is_counted(self, resource: Resource) -> bool:
+        """Return whether the guard against mass deletion has to record this deletion in lldap."""
+        return bool(self.rules.mass_deletion_threshold) and "uuid" in resource.recorded
+
+    def stays_without_successor(self, resource: Resource) -> bool:
+        """Return whether the entry is retained, and no invitation has to be written for it."""
+        return self.retains(resource) and self.transfers.invitation(resource) is None
 
     def entry_of(self, resource: Resource) -> Entry | None:
         """Return the cached entry that the object owns, or owned before it was restored."""

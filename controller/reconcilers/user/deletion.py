@@ -5,15 +5,16 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from controller.access.declarations import Declarations
-from controller.access.generated import is_generated
+from controller.access.generated import is_generated, new_generated
 from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
 from controller.access.privileges import may_write
 from controller.access.specs import group_name_of, has_disabled_address, named_groups
-from controller.api import DeletionPolicy, webui
+from controller.api import LLDAP_MEMBERSHIP, DeletionPolicy, webui
 from controller.api.commands import folder_command
 from controller.api.names import PasswordState
 from controller.harness import ReasonedError, Resource, StaleObject
+from controller.kubernetes.resource import is_suspended
 from controller.login.disabled import disabled_reason
 from controller.login.record import (
     ENFORCING,
@@ -50,8 +51,11 @@ from controller.reconcilers.membership.writer import (
 )
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
+from informers import ApiFailure, StatusError, StatusKind
 from lldap import ConstraintViolation, User
 from lldap.names import group_key
+
+NAMESPACE_CHECK_SECONDS = 15.0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -71,9 +75,51 @@ class UserDeletion:
     events: EventRecorder
 
     def deletion_effect(self, resource: Resource) -> Effect:
-        """Wait for lldap unless the account stays and already has the access of its last spec."""
-        waits = self.entries.needs_lldap(resource) or self._may_change_access(resource)
+        """Wait for lldap unless the account stays and already has the access of its last spec.
+
+        Such an account still waits if the guard against mass deletion has to count it. While lldap
+        is down, that decision can take one dry-run request to the API server.
+        """
+        waits = (
+            not self.entries.stays_without_successor(resource)
+            or self._may_change_access(resource)
+            or self._waits_to_be_counted(resource)
+        )
         return Effect.ACCESS if waits else Effect.BOOKKEEPING
+
+    def _waits_to_be_counted(self, resource: Resource) -> bool:
+        """Return whether a retained account keeps its finalizer until the guard has counted it.
+
+        Without the wait, a prune that also stops lldap could stay below the guard's threshold, and
+        the other accounts of that prune would lose their passwords.
+
+        The exception is an application's account in a Terminating namespace. lldap often runs in
+        the same namespace, and cannot start again until that namespace is gone.
+        """
+        if not self.entries.is_counted(resource):
+            return False
+        if policy_of(resource) not in ENFORCING:
+            return True
+        if not self.entries.directory.gate.is_open and self._is_namespace_terminating(resource):
+            return False
+        if not is_suspended(resource):
+            # If the namespace is deleted after this object, no watch event reports that.
+            self.queues.set_timer(resource, NAMESPACE_CHECK_SECONDS)
+        return True
+
+    def _is_namespace_terminating(self, resource: Resource) -> bool:
+        """Return whether the API server says that the object's namespace is being deleted.
+
+        The operator has no permission to read that namespace. It may create LldapMemberships there,
+        and the API server refuses a dry run of that with the cause NamespaceTerminating. Any other
+        response counts as False, so the deletion goes on waiting.
+        """
+        membership = new_generated(resource, "namespace-check")
+        try:
+            self.entries.kube.admit(LLDAP_MEMBERSHIP.kind, resource.namespace, membership)
+        except ApiFailure as error:
+            return isinstance(error, StatusError) and error.kind is StatusKind.NAMESPACE_TERMINATING
+        return False
 
     def plan_deletion(self, resource: Resource) -> list[Change]:
         """List what would become of the account, and the groups that it would leave if it stays."""

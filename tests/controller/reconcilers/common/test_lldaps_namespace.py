@@ -1,4 +1,7 @@
-"""lldap stops when its namespace is deleted, and cannot start until that namespace is gone."""
+"""Deletions while lldap is down, because a prune or the deletion of its namespace stopped it.
+
+lldap cannot start again until its Terminating namespace is gone.
+"""
 
 from contextlib import nullcontext
 
@@ -7,6 +10,7 @@ import pytest
 from sandbox.lldap.faults import refuse
 from tests.support.directory import Directory
 from tests.support.lifecycle import VIRTUAL
+from tests.support.oneadmin import held
 from tests.support.realbed import RealBed
 
 GUARD = {"mass_deletion_threshold": 3, "deletion_delay_seconds": 300, "recycle_bin_seconds": 9000}
@@ -47,3 +51,36 @@ def test_the_namespace_does_not_wait_for_retained_accounts_of_applications(bed, 
     bed.until(lambda: bed.operator.gate.is_open)
     bed.settle()
     assert Directory(bed).members(READERS) == {"authelia", "wiki"}
+
+
+def test_namespace_does_not_wait_for_application_that_was_deleted_before_it(bed):
+    bed.user("authelia", passwordPolicy="Generate", deletionPolicy="Retain")
+    bed.until(lambda: bed.current("LldapUser", "authelia") == ("True", "Verified"))
+    bed.lldap.hooks.append(refuse)
+    bed.delete("LldapUser", "authelia")
+    bed.run(40, step=20)
+    assert bed.ready("LldapUser", "authelia")[1] == "LldapUnavailable"
+    bed.admin.delete("/api/v1/namespaces/team-a")
+    bed.until(lambda: "team-a" not in namespaces(bed))
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["", "after a restart"])
+def test_prune_that_also_stops_lldap_is_held(bed, restarts):
+    """The guard reaches its threshold of three only if it counts the application's account."""
+    homes = {"alice": "team-a", "bob": "team-a", "svc-authelia": "team-b"}
+    bed.user("alice", passwordPolicy="GenerateOnce", deletionPolicy="Retain")
+    bed.user("bob", passwordPolicy="GenerateOnce", deletionPolicy="Delete")
+    bed.user("svc-authelia", "team-b", passwordPolicy="Generate", deletionPolicy="Retain")
+    bed.until(lambda: all(bed.current("LldapUser", *each)[0] == "True" for each in homes.items()))
+    bed.lldap.set_password("bob", "what bob chose")
+    bed.lldap.hooks.append(refuse)
+    if restarts:
+        bed.start(rules=GUARD)
+    for each in homes.items():
+        bed.delete("LldapUser", *each)
+    bed.run(60, step=30)
+    bed.lldap.hooks.clear()
+    bed.until(lambda: not any(bed.exists("LldapUser", *each) for each in homes.items()))
+    bed.run(600, step=200)
+    assert held(bed) == {"bob"}
+    assert bed.login("bob", "what bob chose") == 200
