@@ -22,6 +22,7 @@ from tests.support.oneadmin import command, one_admin_bed, wait
 FIRST = int(os.environ.get("SEED", "0"))
 SEEDS = range(FIRST, FIRST + int(os.environ.get("FOLDERS", "2")))
 USERS, GROUPS = ("ann", "ben", "cy", "di", "ed"), ("family", "media", "work")
+NESTED_GROUPS = {"house": ["family", "work"], "street": ["house", "media"]}
 READERS, READERS_OBJECT = "lldap_strict_readonly", "default--lldap-strict-readonly"
 PROFILE = {"displayName", "firstName", "lastName", "profilePolicy"}
 EXPORTS = (
@@ -92,6 +93,16 @@ class Household:
             Path(f"accounts/{READERS_OBJECT}.yaml").unlink(missing_ok=True)
             self.bed.delete("LldapGroup", READERS_OBJECT)
             wait(self.bed)
+        self.lose_group_files()
+
+    def lose_group_files(self):
+        """Prune some retained groups. Their members stay, also those that came by includeGroups."""
+        for (kind, name, _), spec in sorted(self.specs().items()):
+            is_retained = kind == "LldapGroup" and spec.get("deletionPolicy") == "Retain"
+            if is_retained and self.random.random() < 0.6:
+                Path(f"accounts/{name}.yaml").unlink(missing_ok=True)
+                self.bed.delete(kind, name)
+                wait(self.bed, 10)
 
     def some(self, choices, share=0.3):
         return [each for each in choices if self.random.random() < share]
@@ -108,6 +119,9 @@ class Household:
         for group in self.some(GROUPS, 0.7):
             other = self.random.choice([each for each in GROUPS if each != group])
             self.declare("LldapGroup", group, {"displayName": group}, group_fields(other))
+        for group, included in self.some(NESTED_GROUPS.items(), 0.8):
+            spec = {"displayName": group, "includeGroups": included, "deletionPolicy": "Retain"}
+            self.declare("LldapGroup", group, spec, [])
         for user in self.some(USERS, 0.6):
             spec = {"username": user, "email": f"{user}@example.org", "passwordPolicy": "Ignore"}
             fields = [*user_fields(self.expiry()), {"groups": self.some(GROUPS, 0.6)}]
@@ -131,7 +145,8 @@ class Household:
             Path(f"accounts/{name}.yaml").write_text(yaml.safe_dump(body))
 
     def run_and_apply(self, form):
-        line = form.format(user=self.random.choice(USERS), group=self.random.choice(GROUPS))
+        groups = (*GROUPS, *NESTED_GROUPS) if form in EXPORTS else GROUPS
+        line = form.format(user=self.random.choice(USERS), group=self.random.choice(groups))
         code, said = command(self.bed, *line.split())
         assert code == 0 or (code == 1 and ("{" in form or "gate" in form)), said
         for file in sorted(Path("accounts").rglob("*.yaml")):

@@ -1,19 +1,18 @@
 """Reads from a live lldap what `lldap-operator export` writes manifests for."""
 
 import glob
-from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from itertools import count
 from typing import Final, TypeVar
 
-from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
 from controller.commands.checks.marks import how_to_restore
 from controller.commands.cluster.connections import whole_directory
 from controller.commands.exporting.fitting import Fitting
+from controller.commands.exporting.inclusions import Inclusions
 from controller.commands.exporting.restoring import find_restored, with_former_names
 from controller.commands.terminal.words import list_names, quoted
 from controller.commands.writing.declared import Declared
@@ -93,7 +92,7 @@ def read_content(
             "no object manages, and left out"
         )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
-    names = {str(group.id): group.display_name for group in directory.groups}
+    inclusions = Inclusions(directory)
     selected = _selected(directory, selection, report)
     restored = dict(find_restored(selected, directory, declared, existing, report))
     directory = fitting.without_declared_users(_without_recycle_bin(selected, but=restored))
@@ -103,16 +102,18 @@ def read_content(
         editable = editable_attributes(directory.schema)
         directory = replace(directory, users=[_without(each, editable) for each in directory.users])
     directory = _whole(directory, selection, client, report)
-    directory, includes = _without_included_members(directory, names, report)
+    directory = inclusions.without_included_members(directory)
     content = Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
         disabled=_disabled_users(directory, existing, declared, report),
         access_only=selection.access_only,
-        includes=includes,
+        includes=inclusions.names_by_group(directory),
         restored=restored,
     )
-    return fitting.fit(content)
+    content = fitting.fit(content)
+    inclusions.note_effects(content, report)
+    return content
 
 
 # --- what the operator has done -----------------------------------------------------------------
@@ -140,27 +141,6 @@ def _disabled_users(
                 "check them against its LldapUser or its former manifest"
             )
     return set(disabled)
-
-
-def _without_included_members(
-    directory: Directory, names: Mapping[str, str], report: Report
-) -> tuple[Directory, dict[str, set[str]]]:
-    """Leave out the members that came by includeGroups, and return the groups they came through.
-
-    As memberships of their own they would outlast their reason. `names` are by the groups' ids.
-    """
-    included: dict[str, set[str]] = defaultdict(set)  # Both are by the group's uuid.
-    through: dict[str, set[str]] = defaultdict(set)
-    for user in directory.users:
-        for reasons in parse_record(stored_values(user)).reasons.values():
-            if all(each.source is Source.INCLUDE for each in reasons):
-                included[reasons[0].group_uuid].add(user.id)
-                through[reasons[0].group_uuid] |= {names.get(r.by, r.name) for r in reasons}
-    if through:
-        report.note("includeGroups names only the groups through which somebody is a member now")
-    groups = [each.with_members(each.members - included[each.uuid]) for each in directory.groups]
-    includes = {group_key(each.display_name): through[each.uuid] for each in groups}
-    return replace(directory, groups=groups), includes
 
 
 # --- selection ----------------------------------------------------------------------------------

@@ -98,7 +98,10 @@ def _why_disabled(user: User, state: Binned, declared: Declared) -> str:
 def _unknown(entry: Entry, state: Binned) -> str:
     check = "lldap does not remember all of the former file, so check"
     if not isinstance(entry, User):
-        return f"{check} allowedNamespaces, includeGroups and exactMembers"
+        # The members' records of grants show includeGroups until the group is emptied.
+        return (
+            f"{check} allowedNamespaces{', includeGroups' * state.is_locked_out} and exactMembers"
+        )
     text = f"{check} {'the address, ' * (len(state.emails) != 1)}the policies and the Secret"
     lost = ". The password is destroyed, and spec.groups is not known: add the groups again"
     return text + lost * has_disabled_address(entry)

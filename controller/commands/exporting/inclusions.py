@@ -1,0 +1,84 @@
+"""Reconstructs spec.includeGroups from the records of grants, because lldap cannot nest groups.
+
+If `media` includes `family`, the operator adds each member of `family` to `media`, and writes that
+reason into the member's attribute kubernetes-grants. The reason outlasts a retained LldapGroup. A
+new LldapGroup without includeGroups would take those members out.
+"""
+
+from collections import defaultdict
+from dataclasses import replace
+
+from controller.access.grants import Source, parse_record, stored_values
+from controller.commands.terminal.words import list_names
+from controller.commands.writing.manifests import Content
+from controller.commands.writing.report import Report, group_words
+from controller.ownership.binned import binned
+from controller.ownership.entries import name_of
+from lldap import Directory, GroupWithMembers
+
+
+class Inclusions:
+    """The groups that each group includes, as far as the records of its members show."""
+
+    def __init__(self, whole: Directory) -> None:
+        """Read the records of all accounts, also of those that get no manifest."""
+        self._groups = {name_of(each): each for each in whole.groups}
+        self._in_bin = {each.id for each in whole.users if binned(each)}
+        # The keys of both mappings are the uuids of the including groups.
+        self._included_names: dict[str, set[str]] = defaultdict(set)
+        self._indirect_members: dict[str, set[str]] = defaultdict(set)
+        names = {str(each.id): each.display_name for each in whole.groups}
+        for user in whole.users:
+            for reasons in parse_record(stored_values(user)).reasons.values():
+                inclusions = [each for each in reasons if each.source is Source.INCLUDE]
+                for each in inclusions:
+                    self._included_names[each.group_uuid].add(names.get(each.by, each.name))
+                if len(inclusions) == len(reasons):
+                    self._indirect_members[reasons[0].group_uuid].add(user.id)
+
+    def names_by_group(self, selected: Directory) -> dict[str, set[str]]:
+        """Return spec.includeGroups for each selected group, by the group's key."""
+        return {name_of(each): self._included_names[each.uuid] for each in selected.groups}
+
+    def without_included_members(self, selected: Directory) -> Directory:
+        """Leave out the members whose only reason is includeGroups.
+
+        A membership of their own would keep them in the group after they left the included group.
+        """
+        groups = [
+            each.with_members(each.members - self._indirect_members[each.uuid])
+            for each in selected.groups
+        ]
+        return replace(selected, groups=groups)
+
+    def note_effects(self, content: Content, report: Report) -> None:
+        """Say that includeGroups may be incomplete, and whose access it will change."""
+        for key, names in sorted(content.includes.items()):
+            if names and key not in content.groups_without_manifest:
+                report.note(
+                    "includeGroups names only the groups through which somebody is a member now"
+                )
+                if not content.declared.has_object(self._groups[key]):
+                    self._note_changed_members(self._groups[key], report)
+
+    def _note_changed_members(self, group: GroupWithMembers, report: Report) -> None:
+        """Name the people who joined or left an included group while `group` had no object."""
+        names = self._included_names[group.uuid]
+        included = [each for each in self._groups.values() if each.display_name in names]
+        expected = {user for each in included for user in each.members}
+        words = f"{group_words(group.display_name)} includes {list_names(sorted(names))}"
+        if joining := expected - group.members - self._in_bin:
+            report.note(
+                f"{words}, so applying its manifest adds these members: "
+                f"{list_names(sorted(joining))}"
+            )
+        if (
+            leaving := (self._indirect_members[group.uuid] & group.members)
+            - expected
+            - self._in_bin
+        ):
+            report.note(
+                f"{words}, so applying its manifest removes these members, who have left there: "
+                f"{list_names(sorted(leaving))}. To keep one, add the group to spec.groups in the "
+                "person's file"
+            )
