@@ -5,51 +5,99 @@ import io
 import sys
 from dataclasses import replace
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
-from controller.api import LLDAP_USER
+from controller.api import LLDAP_USER, PasswordPolicy
+from controller.api.specs import find_violations
 from controller.commands.exporting import export
 from controller.commands.exporting.consequences import note_variables
+from controller.commands.exporting.namespaces import can_lock_out
 from controller.commands.flags.migrate import add_adopt
 from controller.commands.servers import Servers
+from controller.commands.terminal.words import quoted
 from controller.commands.writing import policies
 from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content, Place, manifests
 from controller.commands.writing.output import Folder
-from controller.commands.writing.report import Report, user_words
+from controller.commands.writing.report import LEFT_OUT, Report, user_words
 from controller.configuration.config import (
     ConfigError,
     mistaken,
     require_own_namespace,
 )
 from controller.configuration.values import namespace
+from controller.ownership.formerowner import former_emails
 from informers import ApiFailure
+from lldap import User
+from lldap.names import email_key
 
 _PLACE: Final = ("lldap_instance", "lldap_virtual_group_namespace")
 
 
+class AdoptedUser(NamedTuple):
+    """The LldapUser for an account that has none, and whether that object could disable it."""
+
+    manifest: Manifest
+    can_lock_out: bool
+
+
 def adopted_user(
     servers: Servers, username: str, folder: Folder | None, namespace: str | None
-) -> Manifest | None:
+) -> AdoptedUser | None:
     """Return the LldapUser that `adopt` would write, unless the account is in the recycle bin.
 
-    Raises ConfigError and LldapError.
+    Unlike `adopt`, replace an e-mail address that the API server would refuse, because an address
+    must not prevent a lock-out. Raises ConfigError and LldapError.
     """
     add_adopt(parser := argparse.ArgumentParser())
     given = argparse.Namespace(command="adopt", namespace=namespace)
     arguments, silent = parser.parse_args(["--", username], given), Report(said := io.StringIO())
     existing = folder.existing if folder else Existing()
     place = find_place(arguments, servers, existing)
-    content = read_lldap(arguments, servers, place, existing, silent)
+    content = _with_valid_addresses(read_lldap(arguments, servers, place, existing, silent), silent)
     made = [] if content.restored else manifests(content, place, silent, existing=existing)
-    if user := next((each for each in made if each.kind == LLDAP_USER.kind), None):
-        # The other notes are about the files of groups, which the caller does not write.
-        lines = said.getvalue().splitlines(keepends=True)
-        sys.stderr.writelines(each for each in lines if user_words(username) in each)
+    user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
+    account = next((each for each in content.as_read if isinstance(each, User)), None)
+    # The other notes are about the files of groups, which the caller does not write.
+    lines = [e for e in said.getvalue().splitlines(keepends=True) if user_words(username) in e]
+    if user is None or account is None:
+        sys.stderr.write("".join(each for each in lines if each.startswith(f"# {LEFT_OUT}")))
+        return None
+    adopted = AdoptedUser(user, can_lock_out(account, user.namespace, content))
+    if adopted.can_lock_out:
+        sys.stderr.write("".join(lines))
         note_variables([user], Report(sys.stderr))
-    return user
+    return adopted
+
+
+def _with_valid_addresses(content: Content, report: Report) -> Content:
+    """Replace each address that spec.email cannot hold. lldap accepts any text as an address."""
+    taken = {email_key(each.email) for each in content.source.users}
+    noted = {each.uuid: former_emails(each) for each in content.as_read}
+    users = []
+    for user in content.directory.users:
+        if not _is_valid_address(email := user.email):
+            # Only an object with its former address may take a retained account back.
+            visible = "".join(filter(_is_valid_address, email))
+            usable = (
+                each
+                for each in (*noted.get(user.uuid, ()), visible)
+                if each and _is_valid_address(each) and email_key(each) not in taken
+            )
+            email = next(usable, f"{user.uuid}@unknown.invalid")
+            report.note(
+                f"{user_words(user.id)} has the address {quoted(user.email)}, which spec.email "
+                f"cannot hold. Its LldapUser gets {quoted(email)}: check that before you enable it"
+            )
+        users.append(replace(user, email=email))
+    return replace(content, directory=replace(content.directory, users=users))
+
+
+def _is_valid_address(email: str) -> bool:
+    spec = {"username": "any", "email": email, "passwordPolicy": PasswordPolicy.IGNORE.value}
+    return not any(find_violations(LLDAP_USER.spec, spec, "spec"))
 
 
 def read_declared(servers: Servers, report: Report, *, attributes: bool = False) -> Declared:

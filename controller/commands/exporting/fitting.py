@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from controller.access.grants import Grant, Source, parse_record, stored_values
-from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, Target
-from controller.commands.terminal.words import counted, list_names
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, MARK_ATTRIBUTE, Target
+from controller.commands.terminal.words import counted, list_names, quoted
 from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifests import Content, Place
@@ -50,6 +50,10 @@ class Fitting:
         """Leave out the users that have objects. Such groups stay, for their other members."""
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
+        unreadable = [e for e in found if self._declared.state(e) is OwnerState.UNREADABLE]
+        for entry in unreadable:
+            self._report_unreadable_owner(entry)
+        found = [e for e in found if self._declared.state(e) is not OwnerState.UNREADABLE]
         elsewhere = sum(not self._existing.find_entry(each) for each in found)
         if foreign := [e for e in found if self._declared.state(e) is OwnerState.OTHER_CLUSTER]:
             self._report.note(
@@ -77,6 +81,20 @@ class Fitting:
                     "names it. That object has not adopted it, and its condition Ready says why"
                 )
         return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
+
+    def _report_unreadable_owner(self, entry: Entry) -> None:
+        """Name an owner attribute that no operator wrote. It lets no object adopt the entry."""
+        page = "Users" if isinstance(entry, User) else "Groups"
+        name = entry.id if isinstance(entry, User) else entry.display_name
+        why = (
+            f"its attribute {MARK_ATTRIBUTE} is {quoted(str(mark_of(entry.attributes)))}, which "
+            f"names no object. In lldap's web UI, open {page}, click {quoted(name)}, empty the "
+            'field Kubernetes-owner, and click "Save changes"'
+        )
+        if self._undeclared:
+            self._report.left_out(entry_words(entry), f"{why}. Then run this command again")
+        else:
+            self._report.note(f"the object for {entry_words(entry)} will say Conflict: {why}")
 
     def _note_undeclared_members(self, selected: Directory) -> None:
         """Name the groups that people with a file here were given in lldap."""

@@ -12,6 +12,7 @@ from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.commands.cluster.connections import whole_directory
 from controller.commands.exporting.adoption import find_place, read_declared, read_lldap
 from controller.commands.exporting.consequences import note_consequences
+from controller.commands.exporting.namespaces import check_adoption
 from controller.commands.migrate import bootstrap
 from controller.commands.migrate.addpolicies import add_policies
 from controller.commands.migrate.bootstrapfolder import PARTS, BootstrapFolder, FolderError
@@ -109,6 +110,9 @@ def _run(arguments: argparse.Namespace, servers: Servers, out: TextIO, report: R
         content, place, report, groups_in_users=arguments.groups_in_users, existing=existing
     )
     made = list(map(Merger(content).merge_live, made))
+    if arguments.command == "adopt" and not arguments.invite:
+        folders_namespace = None if arguments.namespace else existing.usual_namespace()
+        check_adoption(made, content, report, folders_namespace=folders_namespace)
     note_consequences(made, content, existing, report)
     is_operators = place.namespace in {place.operator_namespace, _USUAL_OPERATOR_NAMESPACE}
     if made and not arguments.namespace and is_operators:

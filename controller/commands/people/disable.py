@@ -6,14 +6,19 @@ from typing import Final
 
 from controller.access.admins import WAY_BACK
 from controller.access.lockout import is_locked_out
-from controller.api.commands import folder_command
+from controller.api.commands import account_command, folder_command
 from controller.api.names import PasswordState
 from controller.api.reasons import Reason
 from controller.commands.appliers.applied import CHANGE_CAUSE, applies_disabled
 from controller.commands.appliers.managers import application_of
-from controller.commands.exporting.adoption import adopted_user
+from controller.commands.exporting.adoption import AdoptedUser, adopted_user
 from controller.commands.people.accounts import UNREADABLE
-from controller.commands.people.files import Files, may_be_skipped
+from controller.commands.people.files import (
+    Files,
+    applied_name,
+    describe_other_namespace,
+    may_be_skipped,
+)
 from controller.commands.people.users import (
     PASSING,
     NoObjectError,
@@ -28,7 +33,7 @@ from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.commands.terminal.words import printable
 from controller.commands.writing.manifest import Manifest
-from controller.commands.writing.output import OutputError
+from controller.commands.writing.output import Folder, OutputError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.status import PasswordStatus
@@ -63,6 +68,7 @@ class _Disable:
     def __init__(self, servers: Servers) -> None:
         self._servers, self._users, self._files = servers, Users(servers), Files(servers)
         self._without_file: dict[str, Manifest] = {}
+        self._misplaced: dict[str, str] = {}  # By username, why the folder cannot take the file.
 
     def find(self, username: str) -> Resource | None:
         """Return the account's object, which has no uid if it is still to be created."""
@@ -79,21 +85,47 @@ class _Disable:
         return user
 
     def _adopt(self, username: str) -> Resource | None:
+        """Return a new, disabled LldapUser for the account, and remember the file that it needs."""
         servers, folder = self._servers, None
         with suppress(OutputError):  # `write` reports that, after the lock-out.
             folder = self._files.folder_of(servers.config.lldap_instance)
         try:
-            manifest = adopted_user(servers, username, folder, servers.flags["namespace"])
+            adopted = adopted_user(servers, username, folder, servers.flags["namespace"])
+            if adopted and not adopted.can_lock_out:
+                adopted = self._adopt_in_trusted_namespace(username, adopted.manifest, folder)
         except UNREADABLE as error:
             raise RefusedError(f"{username} was not disabled: {error}") from None
-        if manifest is None:
+        if adopted is None:
             return None
+        manifest = adopted.manifest
         manifest.body["spec"]["disabled"] = True
-        if folder and folder.existing.find_object(Resource(manifest.body)):
-            manifest.body["metadata"]["name"] = folder.name_of(manifest) or manifest.name
-        else:
+        if folder and (why := describe_other_namespace(folder, manifest)):
+            self._without_file[username], self._misplaced[username] = manifest, why
+            return Resource(manifest.body)
+        if not (folder and folder.existing.find_object(Resource(manifest.body))):
             self._without_file[username] = manifest
-        return Resource(manifest.body)
+        name = applied_name(folder, manifest) if folder else manifest.name
+        return Resource({**manifest.body, "metadata": {**manifest.body["metadata"], "name": name}})
+
+    def _adopt_in_trusted_namespace(
+        self, username: str, refused: Manifest, folder: Folder | None
+    ) -> AdoptedUser | None:
+        """Use the namespace of the built-in groups, whose objects may disable any account."""
+        servers = self._servers
+        trusted = servers.config.lldap_virtual_group_namespace
+        why = (
+            f"{username} is in a built-in group or in a group of another namespace, so an "
+            f"LldapUser in {refused.namespace} cannot disable the account"
+        )
+        if servers.flags["namespace"]:
+            options = ("-n", trusted, "--output", str(self._files.path))
+            instance = servers.config.lldap_instance
+            command = account_command("disable", username, options=options, instance=instance)
+            raise RefusedError(f"{why}. To disable it, run {command}")
+        complain(printable(f"{why}. Its LldapUser goes into {trusted}."))
+        # A file that the account has already would keep the new object in the refused namespace.
+        has_file = folder and folder.existing.find_object(Resource(refused.body))
+        return adopted_user(servers, username, None if has_file else folder, trusted)
 
     def ask(self, users: list[Resource]) -> None:
         accounts = self._users.accounts
@@ -118,6 +150,12 @@ class _Disable:
     def write(self, user: Resource) -> None:
         name, instance = claim_of(user), instance_of(user.raw)
         manifest = self._without_file.get(name)
+        if manifest and (why := self._misplaced.get(name)):
+            complain(manifest.text())
+            raise RefusedError(
+                f"no file was written for LldapUser {user.key}, because {why}. The lock-out goes "
+                f"ahead. Commit the manifest above in a folder that is applied to {user.namespace}"
+            )
         try:
             if manifest:
                 self._files.folder_of(instance).add(manifest)

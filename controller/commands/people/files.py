@@ -14,7 +14,8 @@ from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
 from controller.commands.terminal.words import list_names, printable
 from controller.commands.writing.existing import Existing, Written
-from controller.commands.writing.output import Folder, OutputError
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.output import OBJECT_NAME, Folder, OutputError
 from controller.commands.writing.report import Report
 from controller.commands.writing.source import describe_other_sources
 from controller.harness import Object, Resource
@@ -83,6 +84,37 @@ class Files:
         if self.folder_of(instance_of(user.raw)).edit(written, wanted):
             step = "Commit and push" if application_of(user.raw) else "Apply"
             complain(printable(f"Edited {written.file.path}. {step} it."))
+
+
+def describe_other_namespace(folder: Folder, manifest: Manifest) -> str | None:
+    """Say why applying the folder would create a second object, in another namespace."""
+    existing = folder.existing
+    moved_to = existing.repository.namespace() if existing.repository else None
+    if moved_to not in {None, manifest.namespace}:
+        return f"a kustomization would move it to the namespace {moved_to}"
+    written = existing.find(manifest.body, manifest.namespace)
+    if written and not moved_to and written.namespace not in {"", manifest.namespace}:
+        return f"{written.file.path} declares the account in {written.namespace}; delete that one"
+    return None
+
+
+def applied_name(folder: Folder, manifest: Manifest) -> str:
+    """Return the name that applying the folder gives the object, after namePrefix and nameSuffix.
+
+    If the object were created under another name, the next apply would add a second one.
+    """
+    names = sorted(folder.applied_names(manifest))
+    if len(names) == 1 and OBJECT_NAME.fullmatch(names[0]):
+        return names[0]
+    name = folder.name_of(manifest) or manifest.name
+    complain(
+        printable(
+            f"warning: the kustomizations name the new LldapUser {list_names(names)}, so it is "
+            f"created as {name}. If the next apply creates a second object, delete "
+            f"{manifest.namespace}/{name}. The second object then keeps the account disabled."
+        )
+    )
+    return name
 
 
 def may_be_skipped(user: Resource) -> bool:

@@ -208,6 +208,51 @@ class Kustomizations:
         found = [each for each in setting if above and above[0] in self._below(each)]
         return [each for each in found if not any(each in self._below(e)[1:] for e in found)]
 
+    def find_applied_names(self, folder: Path, name: str) -> set[str]:
+        """Return the name that an object in the folder gets in each build that includes it."""
+        above = list(self._above(folder))
+        around = (e for e in self._given if e.is_flux and folder.is_relative_to(e.folder))
+        flux = max(around, key=lambda each: len(each.folder.parts), default=None)
+        # Flux scans a path that has no kustomization.yaml, and applies the folder from there.
+        scanning = flux if flux and not self._in(flux.folder) else None
+        nearest = next(iter(above), scanning)
+        if nearest is None:
+            return {name}
+        return set(self._rename(name, (nearest,), {*above, *self._given}, scanning))
+
+    def _rename(
+        self,
+        name: str,
+        chain: tuple[Kustomization, ...],
+        known: Collection[Kustomization],
+        scanning: Kustomization | None,
+    ) -> Iterator[str]:
+        """Apply the prefix and suffix of the last kustomization, then of those that include it."""
+        current = chain[-1]
+        parents: list[Kustomization | None] = [
+            each
+            for each in known
+            if each not in chain and not current.is_flux
+            if current in map(self._in, _included(each, _INCLUDES))
+        ]
+        if not parents and scanning and scanning not in chain:
+            parents = [scanning]
+        for parent in parents or [None]:
+            # Flux writes its own fields over those of the kustomization.yaml at its path.
+            is_overwritten = parent and parent.is_flux and parent.folder == current.folder
+            skipped = parent.fields if parent and is_overwritten else {}
+            renamed = name
+            for each in (*self._components(current)[1:], current):
+                prefix, suffix = (
+                    "" if each is current and skipped.get(field) else each.fields.get(field) or ""
+                    for field in RENAMING
+                )
+                renamed = f"{prefix}{renamed}{suffix}"
+            if parent is None:
+                yield renamed
+            else:
+                yield from self._rename(renamed, (*chain, parent), known, scanning)
+
     def find_patches(self, file: Path, kind: str, name: str) -> Iterator[tuple[Path, object]]:
         """Yield the file and the content of all that may rewrite one object of a file."""
         for top in dict.fromkeys([*self._above(file.parent), *self._given]):

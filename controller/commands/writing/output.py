@@ -160,6 +160,14 @@ class Folder:
             self._report.left_out(what, why)
         return None
 
+    def applied_names(self, manifest: Manifest) -> set[str]:
+        """Return the names that the object gets from namePrefix and nameSuffix, one per build."""
+        assert self.existing.repository, "a folder lies in a repository"
+        written = self.existing.find(manifest.body, manifest.namespace)
+        file = Path(os.path.realpath(written.file.path if written else self._path_of(manifest)))
+        name = (self.name_of(manifest) if written else None) or manifest.name
+        return self.existing.repository.kustomizations.find_applied_names(file.parent, name)
+
     def _path_of(self, manifest: Manifest) -> Path:
         return self._path / manifest.namespace / FOLDERS[manifest.kind] / (manifest.name + _SUFFIX)
 

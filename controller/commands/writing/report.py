@@ -1,9 +1,11 @@
 """Writes the messages of `export` and `import-bootstrap`."""
 
-from typing import TextIO
+from typing import Final, TextIO
 
 from controller.commands.terminal.words import printable, quoted
 from lldap import Group, User
+
+LEFT_OUT: Final = "not carried over"
 
 
 class Report:
@@ -21,7 +23,7 @@ class Report:
     def left_out(self, what: str, why: str) -> None:
         """Report something that is missing from the result. `why` includes the remedy."""
         self.left_out_count += 1
-        self.say(f"not carried over: {what}: {why}")
+        self.say(f"{LEFT_OUT}: {what}: {why}")
 
     def note(self, text: str) -> None:
         """Print a note once. It does not change the exit code."""

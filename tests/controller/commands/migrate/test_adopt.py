@@ -112,7 +112,8 @@ def without_policy(text):
 
 
 def test_objects_of_one_file_are_edited_in_turn_and_a_variable_stays(bed):
-    alice, bob = (adopted_user(BedServers(bed), each, None, None) for each in ("alice", "bob"))
+    servers = BedServers(bed)
+    alice, bob = (adopted_user(servers, each, None, None).manifest for each in ("alice", "bob"))
     text = alice.text() + bob.text().replace("username: bob", "username: ${WHO} # private")
     Path("all.yaml").write_text(text)
     folder = Folder(Path(), "default", Report(io.StringIO()))

@@ -1,0 +1,105 @@
+"""Predicts whether the operator will let a new object in some namespace adopt an entry.
+
+Only objects in the namespace of the built-in groups adopt admins, or groups that have members,
+without an invitation. A kustomization may put the new files into another namespace, such as that
+of lldap itself. The operator's own rules are in controller/access/privileges.py.
+"""
+
+from collections.abc import Sequence
+
+from controller.access.specs import allows
+from controller.commands.terminal.words import list_names
+from controller.commands.writing.manifest import Manifest
+from controller.commands.writing.manifests import Content
+from controller.commands.writing.report import Report, entry_words
+from controller.configuration.config import mistaken
+from controller.kubernetes.cache import targets_of
+from controller.ownership.adoption import last_owner
+from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
+from controller.ownership.mark import Invitation, Mark, mark_of
+from lldap import Group, GroupWithMembers, User
+from lldap.names import BUILT_IN_GROUPS
+
+
+def check_adoption(
+    made: Sequence[Manifest], content: Content, report: Report, *, folders_namespace: str | None
+) -> None:
+    """Say which of the manifests the operator would refuse with NotAdopted.
+
+    `folders_namespace` is the namespace that the output folder has chosen, or None if the command
+    line named one. If that namespace causes the refusals, raise ConfigError, because files that
+    were written there would keep their namespace when the command is repeated.
+    """
+    if (rules := content.declared.rules) is None:
+        return
+    entries = {
+        (kind_of(each).kind, name_of(each)): each
+        for each in content.as_read
+        if isinstance(each, User) or name_of(each) not in BUILT_IN_GROUPS
+    }
+    kinds = {kind_of(each).kind: kind_of(each) for each in entries.values()}
+    refused: dict[str, list[str]] = {}
+    for manifest in (each for each in made if each.kind in kinds):
+        (claim,) = targets_of(kinds[manifest.kind])(manifest.body)
+        entry = entries.get((manifest.kind, claim))
+        if entry and _is_too_privileged(entry, manifest.namespace, content):
+            refused.setdefault(manifest.namespace, []).append(entry_words(entry))
+    trusted = rules.virtual_group_namespace
+    for namespace, names in refused.items():
+        problem = (
+            f"objects in the namespace {namespace} may not adopt {list_names(sorted(names))}. "
+            f"Admins, and groups that have members, belong in the namespace {trusted}: use "
+            f"--namespace {trusted} and a folder that is applied there. Or add --invite to allow "
+            f"them in {namespace}"
+        )
+        if namespace == folders_namespace:
+            why = f"puts new objects into {namespace}, so nothing was written: {problem}."
+            raise mistaken("--output", why)
+        report.note(problem)
+
+
+def can_lock_out(user: User, namespace: str, content: Content) -> bool:
+    """Return whether the account's groups let a new LldapUser in the namespace disable it."""
+    rules = content.declared.rules
+    if rules is None or rules.may_write_privileged(namespace):
+        return True
+    # An invitation does not help here. Such an object adopts nothing, and says ProtectedAccount.
+    is_protected = any(
+        name_of(each) in BUILT_IN_GROUPS and not _allows(each, namespace, content)
+        for each in _groups_of(user, content)
+    )
+    return not (is_protected or _is_too_privileged(user, namespace, content))
+
+
+def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
+    """Return whether adopting the entry would give the namespace access that it may not have."""
+    rules, mark, former = content.declared.rules, mark_of(entry.attributes), last_owner(entry)
+    if rules is None or rules.may_write_privileged(namespace) or content.declared.has_object(entry):
+        return False
+    is_invited = isinstance(mark, Invitation) and mark.namespace == namespace
+    if is_invited or (former and former.namespace == namespace):
+        return False
+    if isinstance(entry, User):
+        return any(_is_closed(each, namespace, content) for each in _groups_of(entry, content))
+    has_members = any(each.members for each in content.source.groups if each.uuid == entry.uuid)
+    return has_members or is_reserved(entry.display_name)
+
+
+def _is_closed(group: Group, namespace: str, content: Content) -> bool:
+    """Return whether the group is privileged, or belongs to a namespace that does not share it."""
+    mark = mark_of(group.attributes)
+    is_foreign = isinstance(mark, Mark) and mark.namespace != namespace
+    return is_reserved(group.display_name) or (
+        is_foreign and not _allows(group, namespace, content)
+    )
+
+
+def _allows(group: Group, namespace: str, content: Content) -> bool:
+    if name_of(group) not in BUILT_IN_GROUPS:
+        return content.declared.admits(group, namespace)
+    found = content.declared.built_in(name_of(group))
+    return found is not None and allows(found, namespace)
+
+
+def _groups_of(user: User, content: Content) -> list[GroupWithMembers]:
+    return [each for each in content.source.groups if user.id in each.members]
