@@ -93,6 +93,7 @@ class Household:
             Path(f"accounts/{READERS_OBJECT}.yaml").unlink(missing_ok=True)
             self.bed.delete("LldapGroup", READERS_OBJECT)
             wait(self.bed)
+        self.reasons_before_loss = self.reasons()
         self.lose_group_files()
 
     def lose_group_files(self):
@@ -192,8 +193,11 @@ def test_after_an_export_everybody_has_the_same_groups_for_the_same_reasons(home
     reasons, specs, entries = home.reasons(), home.specs(), home.lldap.kept()
     home.run_and_apply(form)
     assert home.reasons().keys() == reasons.keys(), "somebody has other groups"
-    declared = {edge: each for edge, each in reasons.items() if each}
-    assert {e: r for e, r in home.reasons().items() if e in declared} == declared, "other reasons"
+    for edge, now in home.reasons().items():
+        # Losing a group's file erases the include reason of a member who has another reason too.
+        # The new file brings that reason back.
+        lost = {e for e in home.reasons_before_loss.get(edge, ()) if e[0] is Source.INCLUDE}
+        assert not reasons[edge] or reasons[edge] <= now <= reasons[edge] | lost, "other reasons"
     assert home.lldap.kept() == entries, "a password or a value has changed"
     asked = PROFILE | {"groups"} | ({"deletionPolicy"} if "Delete" in form else set())
     for key, now in home.specs().items():
