@@ -198,6 +198,7 @@ def test_after_an_export_everybody_has_the_same_groups_for_the_same_reasons(home
         # The new file brings that reason back.
         lost = {e for e in home.reasons_before_loss.get(edge, ()) if e[0] is Source.INCLUDE}
         assert not reasons[edge] or reasons[edge] <= now <= reasons[edge] | lost, "other reasons"
+        reasons[edge] |= now & lost
     assert home.lldap.kept() == entries, "a password or a value has changed"
     asked = PROFILE | {"groups"} | ({"deletionPolicy"} if "Delete" in form else set())
     for key, now in home.specs().items():

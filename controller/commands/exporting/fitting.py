@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from controller.access.grants import Grant, Source, parse_record, stored_values
-from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, MARK_ATTRIBUTE, Target
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, MARK_ATTRIBUTE, Target, webui
 from controller.commands.terminal.words import counted, list_names, quoted
 from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
@@ -84,12 +84,13 @@ class Fitting:
 
     def _report_unreadable_owner(self, entry: Entry) -> None:
         """Name an owner attribute that no operator wrote. It lets no object adopt the entry."""
-        page = "Users" if isinstance(entry, User) else "Groups"
-        name = entry.id if isinstance(entry, User) else entry.display_name
+        if isinstance(entry, User):
+            steps = webui.clear_field("Users", quoted(entry.id), MARK_ATTRIBUTE)
+        else:
+            steps = webui.clear_field("Groups", quoted(entry.display_name), MARK_ATTRIBUTE)
         why = (
             f"its attribute {MARK_ATTRIBUTE} is {quoted(str(mark_of(entry.attributes)))}, which "
-            f"names no object. In lldap's web UI, open {page}, click {quoted(name)}, empty the "
-            'field Kubernetes-owner, and click "Save changes"'
+            f"names no object. To correct that, {steps}"
         )
         if self._undeclared:
             self._report.left_out(entry_words(entry), f"{why}. Then run this command again")

@@ -67,8 +67,8 @@ def test_adopt_names_an_unreadable_owner_attribute_and_the_clicks_that_clear_it(
     home.web_ui.make_group("chess", mark="mine")
     said = home.must("adopt --output accounts", code=1)
     assert 'user "walt": its attribute kubernetes-owner is "alice"' in said
-    assert 'open Users, click "walt", empty the field Kubernetes-owner' in said
-    assert 'open Groups, click "chess"' in said
+    assert 'open "walt" under Users in lldap\'s web UI, empty the field Kubernetes-owner' in said
+    assert 'open "chess" under Groups' in said
     assert "have an object already" not in said
     home.web_ui.set_mark("walt", None)
     home.must("adopt walt --output accounts")
