@@ -163,9 +163,17 @@ class ApiClientTransport:
             # Strip the token, because a token that was read from a file may end with a newline.
             token = (_loaded(server.authorization) or "").strip()
         if len(token) > MAX_TOKEN_CHARACTERS:
-            raise ConnectionFailed("the token is longer than an API server takes", sent=False)
+            raise ConnectionFailed(
+                "the Kubernetes token is longer than the API server accepts (1 MiB). "
+                "Check the token file or the kubeconfig",
+                sent=False,
+            )
         if not (token.isascii() and token.isprintable()):
-            raise ConnectionFailed("the token holds characters that no header can", sent=False)
+            raise ConnectionFailed(
+                "the Kubernetes token contains characters that are not printable ASCII. "
+                "Check the token file or the kubeconfig",
+                sent=False,
+            )
         if token:
             headers["Authorization"] = token
         return _with_defaults(headers, server) if server.headers else headers
@@ -211,7 +219,7 @@ class HTTPStream:
         while body.tell() + (self._response.length_remaining or 0) <= max_bytes:
             if not body.write(self.read()) or self._response.length_remaining == 0:
                 return body.getvalue()
-        raise AnswerTooLarge(f"{self._call.name}: the answer is longer than {max_bytes} bytes")
+        raise AnswerTooLarge(f"{self._call.name}: the response is longer than {max_bytes} bytes")
 
     def close(self) -> None:
         """Close the connection, which also interrupts a `read` in another thread."""

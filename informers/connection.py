@@ -94,7 +94,7 @@ class Endpoint:
         # response. The real response would stay unread, so close the connection and fail.
         if response.status < http.HTTPStatus.OK:
             response.close()
-            raise OSError(f"an answer {response.status} whose end cannot be told")
+            raise OSError(f"unexpected informational response (HTTP {response.status})")
         return response
 
     def close(self) -> None:

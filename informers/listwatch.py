@@ -87,7 +87,7 @@ def decode_event(line: bytes) -> WatchEvent:
         kind, obj = event.get("type"), event.get("object")
         if isinstance(kind, str) and isinstance(obj, dict):
             return WatchEvent(kind, obj)
-    raise GarbledStream("a line of the watch is no event")
+    raise GarbledStream("the watch response contains a line that is not a valid event")
 
 
 class RestWatchStream:
@@ -186,7 +186,7 @@ def _page(answer: Object, path: str) -> ListPage:
         # Go serializes an empty (nil) slice as null.
         items = []
     if not isinstance(metadata, dict) or not isinstance(items, list):
-        raise UnexpectedAnswer(f"GET {path}: the answer is no list")
+        raise UnexpectedAnswer(f"GET {path}: the response is not a list of objects")
     version = metadata.get("resourceVersion")
     token = metadata.get("continue")
     return ListPage(

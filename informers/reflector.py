@@ -298,7 +298,10 @@ class Reflector:
         now = self._listwatch.list("", 1, "").resource_version
         last = self.last_sync_rv
         if now.isdecimal() and last.isdecimal() and int(now) < int(last):
-            raise UnexpectedAnswer(f"the server is at version {now}, and was at {last}: restored")
+            raise UnexpectedAnswer(
+                f"the API server's resourceVersion went back from {last} to {now}, "
+                "probably because etcd was restored from a backup"
+            )
 
     # These methods handle State.WATCHING.
 
@@ -328,7 +331,11 @@ class Reflector:
             case _:
                 kind = event.object.get("kind")
                 self._logger.warning(
-                    "%s: skipped a %.20s event with a %.60s", self.name, event.type, kind
+                    "%s: skipped a watch event with an unknown type or an invalid object "
+                    "(type %.20s, kind %.60s)",
+                    self.name,
+                    event.type,
+                    kind,
                 )
                 return
         self.last_sync_rv = resource_version_of(event.object) or self.last_sync_rv
@@ -425,6 +432,6 @@ def _check(page: ListPage) -> None:
     Accepting such a page could remove objects from the cache that still exist.
     """
     if not all(map(is_object, page.items)):
-        raise UnexpectedAnswer("the list holds something that is no object")
+        raise UnexpectedAnswer("the list response has an item that is not a Kubernetes object")
     if not page.resource_version or page.resource_version == "0":
         raise UnexpectedAnswer("the list has no resourceVersion")

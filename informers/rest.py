@@ -282,5 +282,5 @@ def _parsed(method: str, path: str, body: bytes) -> Object:
         error.intercepted = True
         raise error
     if not isinstance(parsed, dict):
-        raise UnexpectedAnswer(f"{method} {path}: success, but the body is no JSON object")
+        raise UnexpectedAnswer(f"{method} {path}: success, but the response is not a JSON object")
     return parsed

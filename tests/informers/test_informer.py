@@ -192,7 +192,7 @@ def test_nothing_logged_holds_an_object(caplog):
     rig.deliver()
     line = Raiser.on_add.__code__.co_firstlineno + 1
     assert f"handler raised ValueError for a/a at {__file__}:{line}," in caplog.text
-    assert "skipped a ADDED event with a Odd" in caplog.text
+    assert "an invalid object (type ADDED, kind Odd)" in caplog.text
     assert {record.name for record in caplog.records} == {"mine"}
     assert "hunter2" not in caplog.text
     assert "hunter2" not in repr([rig.informer, rig.registration, rig.reflector])

@@ -82,5 +82,5 @@ def test_lists_as_go_writes_them(body, page):
     ],
 )
 def test_what_is_no_list_is_not_taken_for_an_empty_one(body):
-    with pytest.raises(UnexpectedAnswer, match="GET /users: the answer is no list"):
+    with pytest.raises(UnexpectedAnswer, match="GET /users: the response is not a list of objects"):
         ListWatch(client(FakeTransport(body=body)), "/users").list("", 0, "")

@@ -170,7 +170,7 @@ def test_an_answer_may_be_as_long_as_the_bound(chunked):
         assert len(transport.request("GET", "/10", timeout=LONG).body) == 10
         error, _ = failed(lambda: transport.request("GET", "/11", timeout=LONG))
         assert isinstance(error, AnswerTooLarge)
-        assert str(error) == "GET /11: the answer is longer than 10 bytes"
+        assert str(error) == "GET /11: the response is longer than 10 bytes"
         assert len(transport.request("GET", "/10", timeout=LONG).body) == 10
 
 
