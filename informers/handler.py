@@ -96,7 +96,7 @@ class Registration:
 
     @property
     def pending(self) -> int:
-        """The number of notifications that have not been delivered to the handler yet."""
+        """The number of undelivered notifications, plus the first list's end marker if queued."""
         return len(self._pending)
 
     def has_synced(self) -> bool:

@@ -132,7 +132,7 @@ class SharedInformer:
             return not self._unlisted
 
     def add_handler(self, handler: Handler, *, name: str = "") -> Registration:
-        """Register `handler`, which first receives all cached objects and then every change.
+        """Register `handler`, which first receives all cached objects and then later changes.
 
         Raises RuntimeError if the informer has been stopped.
         """

@@ -104,8 +104,8 @@ Indexer = Store
 class _Index:
     """A mapping from each indexed value to the keys of the objects that have this value.
 
-    If only one object has a value, its key is stored as a plain string, because a set would take
-    about 200 bytes.
+    The first key of a value is stored as a plain string, because a set would take about 200 bytes.
+    A set replaces the string when a second object gets the same value.
     """
 
     __slots__ = ("_keys", "_of")

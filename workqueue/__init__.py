@@ -11,7 +11,8 @@ once. If the key is added again during that reconcile, it becomes ready when the
 failure doubles the delay, up to a limit, until the worker calls `forget`.
 
 The queues are thread-safe and start no thread. The caller passes in the clock and the metrics. A
-queue keeps no reference to a key that is done, unless the rate limiter still counts its failures.
+queue keeps no reference to a key that is done, unless the key was added again or the rate limiter
+still counts its failures.
 
 Read queue.py first. In delaying.py, DelayingQueue extends Queue with delays, and RateLimitingQueue
 extends DelayingQueue with back-off.

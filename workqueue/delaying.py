@@ -41,7 +41,7 @@ class DelayingQueue(Queue[K]):
     def add_after(self, key: K, seconds: float, priority: int = 0) -> None:
         """Add `key` after `seconds`, or immediately if `seconds` is zero or negative.
 
-        The call does nothing once the queue is shut down.
+        A key that is already queued is not delayed. The call does nothing after a shutdown.
         """
         with self._lock:
             if self._shutting_down:

@@ -28,8 +28,8 @@ class NotProcessing(Exception):  # noqa: N818 - The name follows the style of Sh
 class Clock(Protocol):
     """The queue's source of time, which is injected so that tests can control it.
 
-    An implementation must be thread-safe. It must not call the queue, because the queue holds its
-    lock while it calls the clock.
+    An implementation must be thread-safe. It must not call the queue, because the queue may hold
+    its lock while it calls the clock.
     """
 
     def monotonic(self) -> float:
