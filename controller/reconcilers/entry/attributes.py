@@ -113,7 +113,7 @@ class AttributeDependencies:
     """Says which custom attributes may be set. It is thread-safe, and makes no call.
 
     With `required`, lldap must have the attribute as an LldapAttributeSchema of this instance
-    declares it. While that object is being deleted or has Ready=False, no new value is written,
+    declares it. While that object is being deleted or is failing, no new value is written,
     but a user or group whose value is already in lldap does not wait. Without `required`, it is
     enough that lldap has the attribute.
     """
@@ -157,9 +157,7 @@ class AttributeDependencies:
         if live.is_hardcoded or not self._required:
             return True
         return any(
-            declares(each, live)
-            and not each.deleting
-            and ready_of(each.status).get("status") != "False"
+            declares(each, live) and not each.deleting and not _is_failing(each)
             for each in self._cache.schemas(target, live.name)
         )
 
@@ -222,6 +220,17 @@ class AttributeDependencies:
             self._mirror.drop_attribute(where, name)
         for attribute in live.values():
             self._mirror.put_attribute(where, attribute)
+
+
+def _is_failing(schema: Resource) -> bool:
+    """Return whether the schema has Ready=False for another reason than an outage of lldap.
+
+    After an outage or a refused login, the informer shows that reason for a moment longer. It says
+    nothing about the attribute, so users and groups do not wait for it to change.
+    """
+    ready = ready_of(schema.status)
+    is_outage = ready.get("reason") in {Reason.LLDAP_UNAVAILABLE, Reason.FORBIDDEN}
+    return ready.get("status") == "False" and not is_outage
 
 
 def _reason(schema: Resource) -> str:
