@@ -1,17 +1,22 @@
-"""A client of lldap: session, operations, typed errors, values and a mirror.
+"""A client for lldap's HTTP API, with an in-memory copy of lldap's users, groups and schema.
 
-- It knows nothing of Kubernetes, starts no threads and keeps no state outside its objects. Time,
-  transport, credentials and metrics are handed in.
-- `Session` logs in once for all threads, renews once when lldap says 401, and gives every call a
-  deadline that holds to the last byte. A write is sent once, whatever happens.
-- `Client` has lldap's queries and mutations, one request each, one mutation a request. What
-  returns is confirmed by lldap; an answer of another shape is an error.
-- Errors are classified in one table (`classify`). What is not known there is to be tried again,
-  and never means that something is absent.
-- `values` parses and compares values as lldap does, `names` compares names as lldap does.
-- `Mirror` shows what was read plus our own confirmed changes, and never takes one of those back.
-- No body, token or password is in an exception, a repr or a log.
-- Passwords are in `lldap.passwords`.
+The package does not depend on Kubernetes and starts no threads. The caller passes in the clock, the
+transport, the credentials and the metrics. There are three main classes:
+
+- `Session` shares one login among all threads, and gives each call a deadline.
+- `Client` has methods for lldap's GraphQL queries and mutations. Start with `operations.py`.
+- `Mirror` is the in-memory copy of lldap. It holds the last full read, plus the writes that lldap
+  has confirmed since then.
+
+For example, `Client.add_user_to_group("alice", 7)` sends a mutation through the `Session`, which
+logs in first if necessary. If lldap confirms the write, the caller stores the membership with
+`Mirror.add_edge`. If lldap reports an error, `classify` turns its text into an exception from
+`errors`. If the response is lost, the call raises `OutcomeUnknown` and is not repeated, because
+lldap may have carried out the write.
+
+`names` and `values` compare names and attribute values in the same way as lldap. `passwords` sets
+and verifies passwords. Keep response bodies, tokens and passwords out of exceptions, reprs and
+logs.
 """
 
 from lldap.clock import Clock, SystemClock

@@ -1,10 +1,12 @@
-"""What lldap answers, made into `lldap.models`.
+"""Parses lldap's GraphQL responses into the classes of `lldap.models`.
 
-Objects are made while the text is parsed, each as soon as its closing brace is read. A directory
-of 50,000 users so never exists as dicts: those take four times the memory and, because the
-garbage collector walks through them, five times as long. GraphQL answers have the fields in the
-order in which the document asks for them, so that the keys tell what an object is; an object with
-other keys stays a dict, and is then no answer to whoever expects a model.
+Each model is built during JSON parsing, as soon as the parser has read its closing brace. This
+avoids holding a directory of 50,000 users as dicts, which would take four times the memory and,
+because of garbage collection, five times as long.
+
+A GraphQL response has its fields in the order of the query, so the sequence of keys identifies the
+type of a JSON object. An object with other keys stays a dict, and code that expects a model rejects
+it.
 """
 
 import json
@@ -34,22 +36,25 @@ from lldap.names import attribute_key
 from lldap.transport import Answer
 
 WRONG_SHAPE = (KeyError, TypeError, ValueError, AttributeError, RecursionError)
-"""What reading an answer of another shape raises."""
+"""The exceptions that parsing raises if a response does not have the expected structure."""
 
 ListedUser = tuple[User, tuple[int, ...]]
 """A user and the ids of its groups."""
 
 _Result = TypeVar("_Result")
 _Pairs = list[tuple[str, Any]]
-_Value = str | tuple[str, ...]  # the one value of an attribute, or its values
-_Column = tuple[str, _Value]  # an attribute's name and value
-_Known = dict[_Value, Any]  # texts by themselves
+# An attribute's single value, or a tuple of its values.
+_Value = str | tuple[str, ...]
+# An attribute's name and value.
+_Column = tuple[str, _Value]
+# Maps each string to itself, so that equal strings of one account can share one object.
+_Known = dict[_Value, Any]
 
 
 def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> dict[str, Any]:
-    """Return the `data` of a GraphQL answer, or raise the error that the answer reports.
+    """Return the `data` of a GraphQL response, or raise the error that the response reports.
 
-    Whatever came along with an error is no answer: lldap makes `data` null if one field fails.
+    Any data that accompanies an error is ignored. lldap sets `data` to null if one field fails.
     """
     if answer.status not in {200, 400}:
         raise http_error(asked, answer)
@@ -66,11 +71,15 @@ def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> di
 def json_object(
     asked: Asked, answer: Answer, read: Callable[[bytes], object] = orjson.loads
 ) -> dict[str, Any]:
-    """Parse the body as a JSON object. Raises BadAnswer if it is none."""
+    """Parse the response's body as a JSON object.
+
+    Raises BadAnswer for any other body, or the `interception_error` if a proxy has sent it.
+    """
     try:
         document = read(answer.body)
     except WRONG_SHAPE:
-        document = None  # what was raised holds the whole body: it must not travel along
+        # Drop the exception, because it holds the whole body, which may contain a token.
+        document = None
     if not isinstance(document, dict):
         if is_intercepted(answer):
             raise interception_error(answer)
@@ -99,16 +108,17 @@ def read_in_bulk(body: bytes) -> object:
 
 
 def understood(operation: str, read: Callable[[Any], _Result], found: object) -> _Result:
-    """Return what `read` makes of `found`. Raises BadAnswer if `found` has another shape."""
+    """Return `read(found)`, or raise BadAnswer if `found` does not have the expected structure."""
     try:
         return read(found)
     except WRONG_SHAPE:
-        pass  # what was raised could quote the answer: it must not travel along
+        # Raise outside this handler, because the caught exception may quote the response.
+        pass
     raise BadAnswer(f"{operation}: the answer is not what was asked for")
 
 
 def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUser]:
-    """Return the users in `lists` of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    """Return the users from the named `lists` in a response's `data`. Raises WRONG_SHAPE."""
     found = [
         (user, tuple([_number(group_id) for (group_id,) in _tuples(groups)]))
         for name in lists
@@ -120,7 +130,7 @@ def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUs
 
 
 def listed_groups(data: Mapping[str, Any]) -> list[Group]:
-    """Return the groups of the answer to `documents.directory`. Raises WRONG_SHAPE."""
+    """Return the groups from the response to `documents.directory`. Raises WRONG_SHAPE."""
     found = data["groups"]
     if type(found) is not list or not all(isinstance(each, Group) for each in found):
         raise TypeError
@@ -128,7 +138,7 @@ def listed_groups(data: Mapping[str, Any]) -> list[Group]:
 
 
 def directory(data: Mapping[str, Any], users: Sequence[ListedUser]) -> Directory:
-    """Join `users` with the groups and the schema of an answer. Raises WRONG_SHAPE."""
+    """Build a `Directory` from `users` and the groups and schema in `data`. Raises WRONG_SHAPE."""
     members: dict[int, list[str]] = defaultdict(list)
     for user, group_ids in users:
         for group_id in group_ids:
@@ -168,7 +178,11 @@ def object_classes(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
 
 
 def object_classes_before_0_6_2(raw: Mapping[str, Any]) -> dict[Target, list[str]]:
-    """Return all object classes of an lldap that lists only the added ones. Raises WRONG_SHAPE."""
+    """Return the LDAP object classes of users and groups for an lldap older than 0.6.2.
+
+    These versions list only the added classes, so the built-in classes are filled in here. Raises
+    WRONG_SHAPE.
+    """
     user, group = (raw[name]["extraLdapObjectClasses"] for name in ("userSchema", "groupSchema"))
     if type(user) is not list or type(group) is not list:
         raise TypeError
@@ -182,14 +196,14 @@ def _by_name(attributes: list[AttributeSchema]) -> dict[str, AttributeSchema]:
     found: dict[str, AttributeSchema] = {}
     for attribute in attributes:
         before = found.get(attribute.name)
-        # lldap lets people add an attribute with the name of a built-in one: the built-in counts.
+        # lldap allows a custom attribute with the name of a built-in one. Keep the built-in one.
         if before is None or not before.is_hardcoded:
             found[attribute.name] = attribute
     return found
 
 
 class _Reader:
-    """Reads one answer; what is the same in many accounts is kept once."""
+    """Parses one JSON response into models, and shares repeated strings to save memory."""
 
     def __init__(self, *, digests: bool) -> None:
         self._digests = digests
@@ -199,7 +213,8 @@ class _Reader:
         return json.loads(body, object_pairs_hook=self._object)
 
     def _object(self, pairs: _Pairs) -> object:
-        # Attributes and ids are nearly all objects of a directory: they come first.
+        # Check for attributes and ids first, because most JSON objects in a response are one of
+        # these.
         if len(pairs) == 2:
             (first, name), (second, value) = pairs
             if first == "name" and second == "value":
@@ -262,9 +277,10 @@ class _Reader:
         )
 
     def _attributes(self, columns: list[_Column], known: _Known) -> CompactAttributes:
-        """Build compact attributes.
+        """Build the attributes of one user or group.
 
-        They share the texts in `known`, which the account's fields have already.
+        To save memory, a value that equals a string in `known`, such as the account's e-mail
+        address, reuses that string.
         """
         names = tuple([name for name, _ in _tuples(columns)])
         shape = self._shapes.get(names) or self._new_shape(names)
@@ -290,7 +306,7 @@ def _text(raw: object) -> str:
 
 
 def _date(raw: object) -> str:
-    """Write a date that ends in Z as lldap writes all others, so that they can be compared."""
+    """Replace a date's trailing Z with +00:00, so that it compares equal to dates in attributes."""
     text = _text(raw)
     return f"{text[:-1]}+00:00" if text.endswith("Z") else text
 

@@ -1,7 +1,9 @@
-"""Lists cached users without their attributes, which leaves their photos off the wire.
+"""Lists users without their attributes, to detect changes without downloading photos.
 
-A password's date is an attribute too, but a filter can compare it. lldap passes the filter's value
-to its database as text. SQLite and MariaDB accept that, and PostgreSQL does not.
+The date of the last password change is an attribute, so it is missing from such a list. Instead,
+the request filters on the cached date, and a user whose password has changed is left out. lldap
+passes the filter's value to its database as text. SQLite and MariaDB accept text for a date, but
+PostgreSQL does not.
 """
 
 from collections.abc import Sequence
@@ -17,20 +19,29 @@ from lldap.session import Session
 
 
 class BriefReader:
-    """Reads names, addresses and groups. It is thread-safe."""
+    """Reads users' names, e-mail addresses and groups, but no attributes. It is thread-safe."""
 
     def __init__(self, session: Session) -> None:
         self._session = session
         self.compares_dates = True
-        """It turns False for good once the filter fails, because lldap logs each failure."""
+        """Whether lldap can filter users by the date of their last password change.
+
+        After the filter has failed once, this stays False, because lldap logs each failure.
+        """
 
     def read(self, users: Sequence[User]) -> list[ListedUser]:
-        """List those that exist. While `compares_dates`, leave out those with a new password."""
+        """List those of `users` that still exist in lldap, without their attributes.
+
+        While `compares_dates` is true, a user is also left out if the password's date in lldap
+        differs from the date in `users`.
+        """
         if self.compares_dates:
             try:
                 return self._list(list(map(_with_same_date, users)))
             except Unclassified:
-                pass  # If the filter is not the cause, the next request fails too.
+                # Retry without the date filter. If the error has another cause, the retry raises
+                # it.
+                pass
         found = self._list([_equals("id", user.id) for user in users])
         self.compares_dates = False
         return found

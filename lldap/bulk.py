@@ -1,12 +1,16 @@
-"""Reads many users, in requests that are cheap for lldap and answers of a limited size.
+"""Reads many users from lldap, while limiting the load on lldap and the size of each response.
 
-lldap has no paging, and gives all attribute values of a user or none, photos included. So users
-are asked for by their ids, and the size of each account is remembered for the next read.
+lldap has no pagination, and returns either all attributes of a user, including photos, or none.
+This module therefore builds its own pages. A page is a list of users that is filtered by ids, and
+one GraphQL request can hold many pages. The size of each account is remembered, so that the next
+read can plan its requests.
 
-lldap loads the photos of all users in a list even if only their ids are asked for, and serves
-nobody else meanwhile. So a list of users that are not known by id is the last resort.
+lldap loads the photos of all users in a list even if the query selects only their ids, and it
+serves no other request meanwhile. So users are requested by id where that helps, and an open-ended
+list fetches the rest.
 
-A list can lack attributes (see `lldap.lists`). What this module returns has been checked for that.
+A race in lldap can drop attributes from a list (see `lldap.lists`). This module reads the entries
+that may be affected again.
 """
 
 import threading
@@ -26,76 +30,114 @@ from lldap.models import Directory, Group, User, digested, digested_size
 from lldap.session import Session
 
 PAGED_READ = 500
-"""So many known ids make a paged read: below it costs more than it saves.
+"""The number of known user ids from which a full read is split into pages.
 
-That is for users without groups. The number shrinks with the size of a page.
+With fewer users, paging costs more than it saves. The threshold applies to users without groups. It
+shrinks in proportion to the page size, which is smaller when users are in many groups.
 """
 
 NAMED_IDS = 30_000
-"""So many are named; the databases refuse more values in one statement (SQLite above 32,766)."""
+"""The maximum number of user ids in the filter that excludes already listed users.
+
+lldap's databases limit the values in one SQL statement. SQLite allows 32,766.
+"""
 
 USERS_TOGETHER = 10_000
-"""So many are asked for at once. Each page waits for a connection of lldap to its database, for
-30 s at most; nor does lldap hand any out while it puts a long list together: that one comes alone.
+"""The maximum number of users that one request selects by id.
+
+Each page of a request waits at most 30 s for one of lldap's database connections. lldap hands out
+no connections while it assembles a long list, so above this number the list of the remaining users
+gets a request of its own.
 """
 
 BATCH_BYTES = 6 * 2**20
-"""Of long values in one answer, as planned. An answer of twice the size is dropped unread."""
+"""The planned total size of long attribute values, such as photos, in one response.
+
+A response for several users is discarded if it exceeds about twice this size.
+"""
 
 PHOTO_BYTES = 2**13
-"""An account with more bytes of long values counts as one with a photo. SSH keys are shorter."""
+"""An account is treated as having a photo if its long attribute values exceed this size.
+
+SSH keys are also long values, but usually stay below this size.
+"""
 
 Cached = Callable[[str], tuple[User | None, frozenset[int]]]
-"""Gives a user and the ids of its groups, as they were read before."""
+"""A function that takes a user id and returns the cached user (or None) and its group ids."""
 
-_USER_BYTES = 2**11  # allowed on top for each user that is expected
-_LARGE_ACCOUNT = 2**19  # bytes of long values
-_PAGE = 100  # users without groups
+# The size limit of a response grows by this many bytes for each expected user.
+_USER_BYTES = 2**11
+# An account is large if its long attribute values, such as photos, exceed this many bytes.
+_LARGE_ACCOUNT = 2**19
+# The number of users in a page, if the users are in no groups.
+_PAGE = 100
 _SMALLEST_PAGE = 10
-_GROUP_LISTS = 5  # tries to get two lists of groups that agree
-_SAMPLE = 10  # users that are read ahead
-_SAMPLED_ABOVE = 50  # users
-_SLOWEST_BYTES_A_SECOND = 10 * 2**20  # at which lldap loads photos
+# The groups are listed again at most this often, to get two consecutive lists that agree.
+_GROUP_LISTS = 5
+# About this many users are read first, to estimate the total size of all photos.
+_SAMPLE = 10
+# With at most this many users, a full read is attempted without estimating the photos first.
+_SAMPLED_ABOVE = 50
+# A pessimistic estimate of how fast lldap loads photos from its database.
+_SLOWEST_BYTES_A_SECOND = 10 * 2**20
 
 _Filter = dict[str, Any] | None
-_Listed = tuple[dict[str, Any], list[ListedUser]]  # the data of an answer, and users
+# The `data` of a GraphQL response, and the users that were read.
+_Listed = tuple[dict[str, Any], list[ListedUser]]
 
 
 class BulkReader:
-    """Lists users with digests for their long values. Ids are in lower case. It is thread-safe."""
+    """Reads many users at once, and replaces long attribute values with digests.
+
+    Callers must pass user ids in lower case. It is thread-safe.
+    """
 
     def __init__(self, session: Session, *, ids_first: bool) -> None:
         self._session = session
-        self._sizes: dict[str, int] = {}  # bytes of long values; a hint, so it needs no lock
+        # This maps user ids to the bytes of their long attribute values. It needs no lock, because
+        # it is only an estimate for planning requests.
+        self._sizes: dict[str, int] = {}
         self._large_read = threading.Lock()
         self._columns = Columns()
         self._briefs = BriefReader(session)
-        self._page = _PAGE  # a hint too
+        # The page size needs no lock either, because a stale value only affects performance.
+        self._page = _PAGE
         self._ids_first = ids_first
         self._was_cut_off = False
         self.list_seconds = 0.0
-        """How long lldap may need for the photos in any list of users."""
+        """The estimated seconds that lldap needs to load the photos of all users.
+
+        It is the minimum timeout for reading a group with its members.
+        """
 
     def lock_if_large(self, user_id: str) -> AbstractContextManager[object]:
-        """Hold it to read one user: not every thread is to have a photo in memory at once."""
+        """Return the lock to hold while reading this user, or a no-op if the account is small.
+
+        Large accounts share one lock, so that threads do not all download large photos at once.
+        """
         is_large = self._sizes.get(user_id, 0) > _LARGE_ACCOUNT
         return self._large_read if is_large else nullcontext()
 
     def photo_sizes(self) -> dict[str, int]:
-        """Return the bytes of long values of each account with a photo, as of the last read."""
+        """Return the size in bytes of each account's long values, for accounts with a photo.
+
+        The sizes are those of the last bulk read.
+        """
         return {user: size for user, size in self._sizes.copy().items() if size > PHOTO_BYTES}
 
     def directory(self, known: set[str], cached: Cached | None = None) -> Directory:
-        """Read all users, groups and attributes. `known` are users that probably exist.
+        """Read all users, all groups and the schema. `known` holds ids of users that likely exist.
 
-        With `cached`, an account with a photo is read whole only if it is seen to have changed.
+        If `cached` is given, an account with a photo is taken from that cache, unless a query
+        without attributes shows that the account has changed.
         """
         found = None
         if not (self._ids_first or self._was_cut_off):
             with_photos = list(self._refreshed(self.photo_sizes(), cached)) if cached else []
             found = self._read_as_planned(known, with_photos)
         data, users = found or self._read_by_ids(known)
-        # MariaDB finds josé by the id jose too, so two pages can have the same user.
+        # Remove duplicates. MariaDB ignores accents, so the pages for the ids jose and josé can
+        # both return the same user.
         users = list({listed[0].id: listed for listed in users}.values())
         sizes = self._sizes.copy()
         sizes = {user.id: sizes[user.id] for user, _ in users if user.id in sizes}
@@ -107,21 +149,28 @@ class BulkReader:
         return understood("directory", lambda raw: answers.directory(raw, users), data)
 
     def users_with_dates(self, ids: set[str], cached: Cached | None) -> Iterator[ListedUser]:
-        """List users with their passwords' present dates. Other attributes may be `cached` ones."""
+        """List the users in `ids`, each with the current date of its last password change.
+
+        To avoid downloading photos, the other attributes of an account may come from `cached`.
+        """
         if cached and self._briefs.compares_dates:
             found = list(self._refreshed(ids & self.photo_sizes().keys(), cached))
-            if self._briefs.compares_dates:  # That read may have been the first to try.
+            # Check again, because that read may have just found that lldap cannot filter by date.
+            if self._briefs.compares_dates:
                 yield from found
                 ids = ids - {user.id for user, _ in found}
         yield from self.users(sorted(ids))
 
     def needs_photo_for_date(self, user: User) -> bool:
-        """Tell whether `users_with_dates` has to download a photo of this user each time."""
+        """Return whether every call of `users_with_dates` has to download this user's photo."""
         has_photo = digested_size(digested(user.attributes)) > PHOTO_BYTES
         return has_photo and not (self._briefs.read([user]) and self._briefs.compares_dates)
 
     def _refreshed(self, ids: Iterable[str], cached: Cached) -> Iterator[ListedUser]:
-        """Yield the cached accounts, and read whole only those that are seen to have changed."""
+        """Yield the cached accounts in `ids` that still exist, downloading only the changed ones.
+
+        A query without attributes shows which accounts differ from `cached`.
+        """
         for batch in self._batches(sorted(ids), self._page):
             before = {user.id: (user, groups) for user, groups in map(cached, batch) if user}
             briefs = self._briefs.read([user for user, _ in before.values()]) if before else []
@@ -131,13 +180,14 @@ class BulkReader:
             yield from changed
             unlisted = before.keys() - {user.id for user, _ in briefs}
             if any(user.id in unlisted and user == before[user.id][0] for user, _ in changed):
-                # The database spells a date in another way, so each poll would read this photo.
+                # The date filter missed an unchanged account, so the database formats dates
+                # differently. Stop using the filter, or every poll would download this photo.
                 self._briefs.compares_dates = False
 
     def _complete_groups(self, data: dict[str, Any]) -> list[Group]:
-        """Return the groups of an answer, or of a later one if they may lack attributes.
+        """Return the groups in `data`, listing them again if lldap may have dropped attributes.
 
-        lldap cannot filter groups, so all of them are listed again.
+        lldap cannot filter groups, so each retry lists all groups.
         """
         groups = understood("directory", answers.listed_groups, data)
         for _ in range(_GROUP_LISTS):
@@ -155,7 +205,11 @@ class BulkReader:
         return step * sampled > _limit(len(ids))
 
     def _read_as_planned(self, known: set[str], read: Sequence[ListedUser] = ()) -> _Listed | None:
-        """Read in as few requests as the known sizes allow. Return None if that was too much."""
+        """Read all users, groups and the schema in as few requests as the known sizes allow.
+
+        `read` holds the users that the caller has already read. Return None if the request for the
+        remaining users was too large for the size limit or for lldap's database.
+        """
         skipped = {user.id for user, _ in read[:NAMED_IDS]}
         sizes = {user: size for user, size in self._sizes.copy().items() if user not in skipped}
         known = known - skipped
@@ -170,7 +224,8 @@ class BulkReader:
             data, rest = self._list(lists, len(known.difference(apart)), users_alone=bool(apart))
         except Unavailable as error:
             is_too_much = _is_too_much(error)
-            # If the connection broke, lldap may have run out of memory: do not ask that again.
+            # A broken connection may mean that lldap ran out of memory. In that case too, the next
+            # read uses smaller requests.
             self._was_cut_off = is_too_much or type(error) is OutcomeUnknown
             if is_too_much:
                 return None
@@ -193,7 +248,7 @@ class BulkReader:
         return self._list({}, None, users_alone=False)[0]
 
     def users(self, ids: Iterable[str]) -> Iterator[ListedUser]:
-        """List those of the users that exist."""
+        """Read the users with these ids in batches. Ids that do not exist in lldap are skipped."""
         for batch in self._batches(ids, USERS_TOGETHER):
             found = self._list_if_small(batch)
             yield from self._list_in_growing_batches(batch) if found is None else found
@@ -212,7 +267,11 @@ class BulkReader:
             yield batch
 
     def _list_in_growing_batches(self, ids: Sequence[str]) -> Iterator[ListedUser]:
-        """List users of unknown size. Halving would make lldap encode each photo many times."""
+        """Read users of unknown size, starting with one user and at most doubling each batch.
+
+        Starting with a large batch and halving it after each oversized response would make lldap
+        encode the same photos many times.
+        """
         done, count = 0, 1
         while batch := ids[done : done + count]:
             found = self._list_if_small(batch)
@@ -226,7 +285,7 @@ class BulkReader:
             count = max(1, min(fitting, 2 * count, _PAGE))
 
     def _list_if_small(self, ids: Sequence[str]) -> list[ListedUser] | None:
-        """List these users, or return None if fewer have to be asked for at once."""
+        """Read the users with these ids, or return None if they do not fit into one request."""
         is_single, pages = len(ids) == 1, _pages(ids, self._page)
         try:
             return self._list(pages, None if is_single else len(ids), users_alone=True)[1]
@@ -243,10 +302,13 @@ class BulkReader:
     def _list(
         self, lists: dict[str, _Filter], expected: int | None, *, users_alone: bool
     ) -> _Listed:
-        """List about `expected` users; that is None for a request that cannot be made smaller.
+        """Request one list of users for each filter in `lists`, and remember the accounts' sizes.
 
-        Users that may lack attributes are asked for again, by their ids. That ends, because a page
-        is in doubt only if it has fewer users than ids.
+        `expected` is the approximate number of users, which sets the response's size limit. None
+        means that the request cannot be split, so the largest limit applies.
+
+        Users whose attributes lldap may have dropped are read again by id. This recursion ends,
+        because a page is only read again if it returned fewer users than it had ids.
         """
         document = documents.directory(lists, users_alone=users_alone)
         if expected is not None:
@@ -259,7 +321,8 @@ class BulkReader:
         for name, wanted in lists.items():
             listed = understood("directory", partial(answers.listed_users, data), [name])
             page = (wanted or {}).get("any")
-            # No new user can get into a page that has a user for each of its ids.
+            # lldap drops attributes when a user is created during the query. That cannot have
+            # affected a page that returned a user for each of its ids.
             if page is None or len(listed) < len(page):
                 unproved = self._columns.unproved_users([user for user, _ in listed])
                 listed = listed[: len(listed) - len(unproved)]
@@ -277,7 +340,7 @@ class BulkReader:
 def _unchanged(
     briefs: Iterable[ListedUser], before: dict[str, tuple[User, frozenset[int]]]
 ) -> Iterator[ListedUser]:
-    """Yield the cached accounts that a list without attributes agrees with."""
+    """Yield each cached account in `before` whose fields and groups match the newly listed ones."""
     for listed, groups in briefs:
         user, cached_groups = before.get(listed.id, (None, None))
         is_same = user and user == replace(listed, attributes=user.attributes)
@@ -290,7 +353,7 @@ def _limit(users: int) -> int:
 
 
 def _is_too_much(error: Unavailable) -> bool:
-    """Tell whether the answer was too long, or lldap waited in vain for its database."""
+    """Return whether the response was too large, or lldap got no database connection in time."""
     gave_up = type(error) is Unavailable and bool(error.server_text)
     return gave_up or isinstance(error, AnswerTooLarge)
 
@@ -300,13 +363,20 @@ def _all_but(ids: Sequence[str]) -> _Filter:
 
 
 def _page_size(users: Sequence[ListedUser]) -> int:
-    """Count users and their groups, since lldap gets a row from its database for each."""
+    """Return the number of users for each page, which is lower if users are in many groups.
+
+    lldap fetches a database row for each membership, so memberships count towards a page's size.
+    """
     rows = sum(1 + len(groups) for _, groups in users)
     return max(_SMALLEST_PAGE, round(_PAGE * len(users) / rows)) if rows else _PAGE
 
 
 def _pages(ids: Sequence[str], size: int) -> dict[str, _Filter]:
-    """Make a filter for each page: lldap's time grows with the square of a list's values."""
+    """Split `ids` into pages of `size` users, and return a GraphQL filter for each page.
+
+    Several short lists are faster than a long one, because lldap's time for a list grows with the
+    square of the number of attribute values in it.
+    """
     return {
         f"page{begin // size}": {
             "any": [{"eq": {"field": "id", "value": user}} for user in ids[begin : begin + size]]

@@ -1,4 +1,8 @@
-"""What others have changed in lldap: the differences between the cache and a later read."""
+"""Describes how a read of lldap differs from the mirror (the in-memory copy of lldap).
+
+The operator stores its own writes in the mirror, so a difference normally means that another
+client, such as lldap's web UI, has changed lldap.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
@@ -13,7 +17,10 @@ _Entry = TypeVar("_Entry", User, Group)
 
 
 class Difference(NamedTuple, Generic[_Value]):
-    """Holds what was cached and what was read. None stands for something that does not exist."""
+    """An entry as it was cached (`before`) and as it was then read from lldap (`after`).
+
+    None means that the entry did not exist at that time.
+    """
 
     before: _Value | None
     after: _Value | None
@@ -21,19 +28,22 @@ class Difference(NamedTuple, Generic[_Value]):
 
 @dataclass(frozen=True, slots=True)
 class Differences:
-    """Holds differences by user id, group id, and target and name of an attribute."""
+    """The users, groups, memberships and attribute definitions that have changed in lldap.
+
+    `users` and `groups` are keyed by id, and `attributes` by target and attribute name.
+    """
 
     users: dict[str, Difference[User]] = field(default_factory=dict)
     groups: dict[int, Difference[Group]] = field(default_factory=dict)
     edges: dict[tuple[str, int], bool] = field(default_factory=dict)
-    """Whether the user has joined the group (True) or left it."""
+    """For each (user id, group id), whether the user has joined the group (True) or left it."""
     attributes: dict[tuple[Target, str], Difference[AttributeSchema]] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
         return bool(self.users or self.groups or self.edges or self.attributes)
 
     def add(self, before: Picture, after: Picture) -> None:
-        """Add all that differs between two pictures."""
+        """Record every difference between two snapshots of lldap."""
         users, groups = _compare(before.users, after.users), _compare(before.groups, after.groups)
         self.users.update({key: each for key, each in users.items() if not is_same(*each)})
         self.groups.update({key: each for key, each in groups.items() if not is_same(*each)})
@@ -44,19 +54,25 @@ class Differences:
                 self.attributes[target, name] = each
 
     def add_entry(self, before: _Entry | None, after: _Entry) -> None:
-        """Add what a read of one user or group has shown."""
+        """Record how one user or group, as just read (`after`), differs from the cached `before`.
+
+        If a difference is already recorded for the entry, its older `before` is kept.
+        """
         found: dict[Any, Any] = self.users if isinstance(after, User) else self.groups
         if not is_same(before, after):
             found[after.id] = Difference(found.get(after.id, (before,))[0], after)
 
     def add_members(self, group_id: int, before: set[str], after: set[str]) -> None:
-        """Add who has joined or left a group."""
+        """Record which users have joined or left the group."""
         for user_id in sorted(before ^ after):
             self.edges[user_id, group_id] = user_id in after
 
 
 def is_same(first: _Entry | None, second: _Entry | None) -> bool:
-    """Compare all but the date of the last change, which the cache may lack after its own write."""
+    """Return whether two users, or two groups, are equal apart from `modified_date`.
+
+    After the operator's own write, the cached entry may still have the old `modified_date`.
+    """
     return _without_date(first) == _without_date(second)
 
 

@@ -1,11 +1,12 @@
-"""Finds the entries of a list whose attributes lldap may have left out.
+"""Finds the users or groups in a list whose attributes lldap may have dropped in a race.
 
-lldap reads a list's entries with one query and their stored attributes with a second one, without
-a transaction, and pairs them by walking through both results in the order of the ids. If an entry
-with an attribute is created between the queries, the walk stops at that entry's values. Every
-later entry then comes without stored attributes, and lldap reports no error.
+lldap reads a list's entries with one SQL query and their stored attributes with a second one,
+without a transaction. It pairs them by walking through both results in the order of the ids. If an
+entry with an attribute is created between the queries, the walk gets stuck at that entry's values.
+Every later entry is then returned without stored attributes, and lldap reports no error.
 
-So an entry that has a stored attribute proves that all entries before it are complete.
+So if an entry has a stored attribute, all entries before it are complete. The entries after the
+last such entry are called unproved here, and may have to be read again.
 """
 
 from collections.abc import Sequence
@@ -19,7 +20,11 @@ _BUILT_IN_BUT_STORED: Final = frozenset({"avatar", "first_name", "last_name"})
 
 
 class Columns:
-    """Knows the attributes that lldap takes from an entry's own row, and so never leaves out."""
+    """Finds the entries of a list that may be incomplete because they have no stored attribute.
+
+    Most built-in attributes are columns of the user's or group's own database row. lldap always
+    returns those, so they do not show that an entry is complete.
+    """
 
     def __init__(self) -> None:
         self._names = {each: BUILT_IN_ATTRIBUTES[each] - _BUILT_IN_BUT_STORED for each in Target}
@@ -31,15 +36,19 @@ class Columns:
             self._names[target] |= built_in - _BUILT_IN_BUT_STORED
 
     def unproved_users(self, listed: Sequence[User]) -> list[str]:
-        """Return the ids of the users in one list, in lldap's order, that may lack attributes."""
+        """Return the ids of the users at the end of `listed` that have no stored attribute.
+
+        lldap may have dropped their attributes. `listed` must be one list, in lldap's order.
+        """
         is_bare = self._names[Target.USER].issuperset
         return [each.id for each in takewhile(lambda u: is_bare(u.attributes), reversed(listed))]
 
     def unproved_groups(self, listed: Sequence[Group]) -> list[Group]:
-        """Return the groups that may lack attributes.
+        """Return the groups whose attributes lldap may have dropped from this list.
 
-        A new group usually has the highest id, but PostgreSQL and MariaDB can commit a lower id
-        later. Such a group leaves a gap in the ids of the list.
+        Only a group that was created during the query, with a lower id, can cause that. A new group
+        usually has the highest id, but PostgreSQL and MariaDB can commit a lower id later. Such a
+        group leaves a gap in the listed ids, so only groups after a gap are returned.
         """
         is_bare = self._names[Target.GROUP].issuperset
         proved = max((each.id for each in listed if not is_bare(each.attributes)), default=0)
@@ -48,9 +57,10 @@ class Columns:
 
 
 def confirms(later: Sequence[Group], first: Sequence[Group], unproved: Sequence[Group]) -> bool:
-    """Tell whether a later list shows that the `unproved` groups of the first one were complete.
+    """Return whether the list `later` shows that the `unproved` groups in `first` were complete.
 
-    It does if no group has appeared below them, and none of them has gained an attribute.
+    They were complete if none of them has gained an attribute, and no new group has appeared with
+    an id below the highest of theirs.
     """
     listed = {each.id for each in first}
     names = {each.id: set(each.attributes) for each in unproved}

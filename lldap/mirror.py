@@ -1,4 +1,4 @@
-"""A picture of lldap that is cheap to look at."""
+"""An in-memory copy of lldap (the mirror), for lookups that need no request."""
 
 import threading
 from collections.abc import Callable, Iterable
@@ -23,15 +23,20 @@ from lldap.operations import Client
 from lldap.picture import Index, Picture
 
 SLOW_READ_SECONDS = 2.0
-"""A read in pages costs lldap about this much for some thousand users, a whole one ever more."""
+"""After a full read of lldap has taken longer than this, later refreshes may read in pages.
+
+A paged read takes about this long for a few thousand users. The time for an unpaged read grows much
+faster with the number of users.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Refreshed:
-    """Says what one refresh did.
+    """The result of one full read of lldap into the mirror.
 
-    What is named here was changed by us while lldap was read: the mirror shows our own version of
-    it, and what the read said about it was left out.
+    `users`, `groups`, `edges` (memberships) and `attributes` name the entries that callers changed
+    in the mirror while the read was running. For these entries the mirror keeps the callers'
+    version, because the read may be older.
     """
 
     generation: int
@@ -40,11 +45,17 @@ class Refreshed:
     edges: frozenset[tuple[str, int]]
     attributes: frozenset[tuple[Target, str]]
     differences: Differences = field(default_factory=Differences, compare=False)
-    """What others have changed since the read before. The first read has none."""
+    """The changes that others have made in lldap since the previous full read.
+
+    The first full read is not compared with anything.
+    """
 
 
 class _Change(NamedTuple):
-    """Holds a change of ours. `kind` is the field of Refreshed that names what was changed."""
+    """One update of the mirror, which `show` can apply again to a newly read snapshot.
+
+    `kind` is the field of `Refreshed` in which `name` is reported, such as "users".
+    """
 
     kind: str
     name: Any
@@ -52,76 +63,87 @@ class _Change(NamedTuple):
 
 
 class Mirror:
-    """Caches lldap and our own confirmed changes. It is thread-safe; only bulk reads do I/O.
+    """A thread-safe in-memory copy of lldap. Only `refresh` and `poll` send requests.
 
-    - Lookups take ids and names in any letter case, as lldap does, and do not depend on how much
-      there is. What they return is immutable.
-    - It only nominates: somebody else may have changed lldap since it was read. Read a target by
-      itself before changing or deleting it.
-    - Call the methods of changes after lldap has confirmed a change, under the lock of its target,
-      in the order of the confirmations. Whoever re-reads a target puts what was read, too.
-    - A refresh never takes back a change that was confirmed after its read began.
-    - Values longer than `models.LARGE_VALUE` are shown as digests.
+    - Lookups accept ids and names in any letter case, as lldap does. A lookup by id or name does
+      not scan the directory. The returned users and groups are immutable.
+    - The data may be stale, because other clients also write to lldap. Read an account or group
+      from lldap again before you change or delete it.
+    - After lldap has confirmed a write, store the result with a method such as `put_user` or
+      `add_edge`. Hold your lock for that account or group meanwhile, so that updates are stored in
+      the order of the writes. Store the result of reading a single entry in the same way.
+    - A refresh never undoes an update that was stored after the refresh began.
+    - Values longer than `models.LARGE_VALUE`, such as photos, are stored as digests.
     """
 
     def __init__(self, own_user: str, index: Index, *, clock: Clock) -> None:
-        """Start empty. `own_user` is the operator's account.
+        """Create an empty mirror. `own_user` is the username of the operator's account.
 
-        `index` gives the value under which `users_by_index` and `groups_by_index` find an account
-        or a group; None: they do not.
+        `index` computes a key from the attributes of an account or group. `users_by_index` and
+        `groups_by_index` look entries up by that key. An entry whose key is None is not indexed.
         """
         self._own_user = user_key(own_user)
         self._index = index
         self._clock = clock
-        self._refreshing = threading.Lock()  # one read at a time
-        self._lock = threading.Lock()  # guards all below, and what _picture holds
+        # This lock allows one full read of lldap at a time.
+        self._refreshing = threading.Lock()
+        # This lock guards the fields below, including the contents of the snapshot.
+        self._lock = threading.Lock()
         self._picture = Picture(index)
-        self._changes: list[_Change] | None = None  # since the read under way began
+        # The updates stored since the running full read began, or None if no read is running.
+        self._changes: list[_Change] | None = None
         self._generation = 0
         self._shown_since: float | None = None
         self._slow = False
-        self._differences = Differences()  # what reads of single entries have shown
+        # The differences that reads of single entries have found. The next full read reports them.
+        self._differences = Differences()
 
-    # What was read
+    # Full reads of lldap
 
     @property
     def generation(self) -> int:
-        """Return how often the cache was refreshed. Polls do not count."""
+        """The number of successful `refresh` calls. Calls of `poll` do not count."""
         with self._lock:
             return self._generation
 
     @property
     def loaded(self) -> bool:
-        """Tell whether anything was read at all."""
+        """Whether `refresh` has succeeded at least once."""
         return self.generation > 0
 
     @property
     def age(self) -> float | None:
-        """Return the seconds since the last read with all attributes began, or None."""
+        """The seconds since the start of the last successful read that included photos.
+
+        It is None before the first read.
+        """
         with self._lock:
             since = self._shown_since
         return None if since is None else self._clock.monotonic() - since
 
     def refresh(self, reader: Client, expected: Iterable[str] = ()) -> Refreshed:
-        """Read lldap and show what was read, with what was changed since kept.
+        """Replace the mirror's contents with a full read of lldap, and increase `generation`.
 
-        `expected` are ids of users that are probably there, beyond those shown already. The
-        reader is told ids, which help it to be quicker, at the first read, at a poll, and once
-        a read took longer than SLOW_READ_SECONDS.
+        Updates that callers store during the read are kept.
 
-        Raises what the read raises, and NotAdmin if lldap's lists do not show the operator's own
-        account in lldap_admin: another account is not shown everything, so that such a read is
-        worth nothing. What is shown then stays.
+        `expected` holds the ids of users that probably exist but may not be in the mirror yet.
+        Known ids let `reader` read in pages. They are passed to it for the first refresh, for every
+        poll, and after any read has taken longer than SLOW_READ_SECONDS.
+
+        Raises NotAdmin if the read does not show the operator's account in lldap_admin, because
+        lldap hides data from other accounts. Errors of `reader` propagate. After an error, the
+        mirror keeps its previous contents.
         """
         return self._read(reader, expected, is_poll=False)
 
     def poll(
         self, reader: Client, expected: Iterable[str] = (), *, photos: bool = True
     ) -> Differences:
-        """Do what `refresh` does without a new generation, and return what others have changed.
+        """Read lldap into the mirror, and return the changes that others have made in lldap.
 
-        Without `photos`, an account with a photo keeps its cached attributes, unless
-        `Client.read_directory_without_photos` sees a change.
+        Unlike `refresh`, this does not increase `generation`. If `photos` is false, an account with
+        a photo keeps its cached attributes, unless `Client.read_directory_without_photos` detects
+        that the account has changed.
         """
         return self._read(reader, expected, is_poll=True, photos=photos).differences
 
@@ -154,7 +176,11 @@ class Mirror:
         raise NotAdmin(f"{self._own_user} is not in {LLDAP_ADMIN}")
 
     def _take_over(self, fresh: Picture, since: float, *, is_poll: bool) -> Refreshed:
-        """Show `fresh`, which may be of before or after each of our own changes during its read."""
+        """Make the newly read snapshot `fresh` the contents of the mirror.
+
+        The read may have missed the updates that callers stored while it was running, so those
+        updates are applied to `fresh` first.
+        """
         with self._lock:
             changes = self._changes or []
             for change in changes:
@@ -162,7 +188,8 @@ class Mirror:
             differences, self._differences = self._differences, Differences()
             if self._shown_since is not None:
                 differences.add(self._picture, fresh)
-            self._picture, fresh = fresh, self._picture  # the old one is freed after the lock
+            # Swap the snapshots, so that the old one is freed only after the lock is released.
+            self._picture, fresh = fresh, self._picture
             self._shown_since = since
             self._generation += not is_poll
             changed = {
@@ -175,7 +202,10 @@ class Mirror:
 
     @property
     def server_uuid(self) -> str | None:
-        """Return the uuid of lldap_admin, which identifies an lldap, or None before a read."""
+        """The uuid of the group lldap_admin, which identifies this installation of lldap.
+
+        It is None before the first read.
+        """
         group = self.group_by_name(LLDAP_ADMIN)
         return None if group is None else group.uuid
 
@@ -190,34 +220,34 @@ class Mirror:
             return tuple(self._picture.groups.values())
 
     def schema(self) -> Schema:
-        """Return all attributes."""
+        """Return the definitions of all user and group attributes."""
         with self._lock:
             schemas = self._picture.schemas
             return Schema(dict(schemas[Target.USER]), dict(schemas[Target.GROUP]))
 
     def user(self, user_id: str) -> User | None:
-        """Return the user of that id."""
+        """Return the cached user with this id, or None."""
         with self._lock:
             return self._picture.users.get(user_key(user_id))
 
     def user_with_groups(self, user_id: str) -> tuple[User | None, frozenset[int]]:
-        """Return the user of that id, and the ids of its groups."""
+        """Return the cached user with this id (or None), and the ids of the user's groups."""
         return self.user(user_id), self.groups_of(user_id)
 
     def group(self, group_id: int) -> Group | None:
-        """Return the group of that id."""
+        """Return the cached group with this id, or None."""
         with self._lock:
             return self._picture.groups.get(group_id)
 
     def group_by_name(self, display_name: str) -> Group | None:
-        """Return the group of that name."""
+        """Return the cached group with this display name, or None."""
         key = group_key(display_name)
         with self._lock:
             found = self._picture.group_ids_by_name.get(key)
             return None if found is None else self._picture.groups[found]
 
     def email_owner(self, email: str) -> str | None:
-        """Return the id of the user with that e-mail."""
+        """Return the id of the cached user with this e-mail address, or None."""
         key = email_key(email)
         with self._lock:
             return self._picture.user_ids_by_email.get(key)
@@ -229,7 +259,7 @@ class Mirror:
             return frozenset(self._picture.group_ids_by_user.get(key, ()))
 
     def member(self, user_id: str, group_id: int) -> bool:
-        """Tell whether the user is in the group."""
+        """Return whether the user is in the group."""
         key = user_key(user_id)
         with self._lock:
             return self._picture.has_edge(key, group_id)
@@ -240,24 +270,24 @@ class Mirror:
             return frozenset(self._picture.members.get(group_id, ()))
 
     def has_members(self, group_id: int) -> bool:
-        """Tell whether anybody is in the group."""
+        """Return whether the group has at least one member."""
         with self._lock:
             return bool(self._picture.members.get(group_id))
 
     def attribute(self, target: Target, name: str) -> AttributeSchema | None:
-        """Return the attribute of that name."""
+        """Return the definition of the user or group attribute `name`, or None."""
         key = attribute_key(name)
         with self._lock:
             return self._picture.schemas[target].get(key)
 
     def users_by_index(self, value: str) -> tuple[User, ...]:
-        """Return the users for which the index has that value."""
+        """Return the users for which the constructor's `index` function returns `value`."""
         with self._lock:
             picture = self._picture
             return tuple(picture.users[found] for found in picture.user_ids_by_index.get(value, ()))
 
     def groups_by_index(self, value: str) -> tuple[Group, ...]:
-        """Return the groups for which the index has that value."""
+        """Return the groups for which the constructor's `index` function returns `value`."""
         with self._lock:
             picture = self._picture
             ids = picture.group_ids_by_index.get(value, ())
@@ -270,12 +300,13 @@ class Mirror:
             return [user.id for user in self.users() if key in user.attributes]
         return [group.display_name for group in self.groups() if key in group.attributes]
 
-    # Our own changes, after lldap has confirmed them
+    # Updates, which callers store after a confirmed write or after reading a single entry
 
     def put_user(self, user: User, *, report: bool = False) -> None:
-        """Store the user. Its groups stay as they were.
+        """Store the user in the mirror, without changing the user's memberships.
 
-        With `report`, the next bulk read reports how the user differed from the cached one.
+        If `report` is true, any difference from the cached user is included in the `Differences`
+        that the next `refresh` or `poll` returns.
         """
         shown = replace(user, attributes=digested(user.attributes))
         with self._lock:
@@ -289,7 +320,10 @@ class Mirror:
         self._change("users", key, lambda picture: picture.drop_user(key))
 
     def miss_user(self, user_id: str) -> None:
-        """Remove a user that a read has not found. The next bulk read reports the difference."""
+        """Remove a user from the mirror because a read did not find the user in lldap.
+
+        Unlike after `drop_user`, the next `refresh` or `poll` reports the deletion.
+        """
         self.set_groups(user_id, ())
         with self._lock:
             if user := self._picture.users.get(user_key(user_id)):
@@ -297,7 +331,10 @@ class Mirror:
         self.drop_user(user_id)
 
     def set_groups(self, user_id: str, group_ids: Iterable[int]) -> None:
-        """Store the groups that a read has found. The next bulk read reports the differences."""
+        """Replace the user's cached memberships with `group_ids`, as just read from lldap.
+
+        The next `refresh` or `poll` reports the memberships that were added or removed.
+        """
         wanted = frozenset(group_ids)
         shown = self.groups_of(user_id)
         with self._lock:
@@ -309,9 +346,10 @@ class Mirror:
             self.remove_edge(user_id, group_id)
 
     def put_group(self, group: GroupWithMembers, *, report: bool = False) -> None:
-        """Store the group. The next bulk read reports the differences in its members.
+        """Store the group and its members in the mirror.
 
-        With `report`, it reports those in its name and attributes too.
+        The next `refresh` or `poll` reports the members that were added or removed. If `report` is
+        true, it also reports changes to the group's name and attributes.
         """
         shown = replace(group, attributes=digested(group.attributes))
         with self._lock:
@@ -327,7 +365,10 @@ class Mirror:
         self._change("groups", group_id, lambda picture: picture.drop_group(group_id))
 
     def miss_group(self, group_id: int) -> None:
-        """Remove a group that a read has not found. The next bulk read reports the difference."""
+        """Remove a group from the mirror because a read did not find the group in lldap.
+
+        Unlike after `drop_group`, the next `refresh` or `poll` reports the deletion.
+        """
         with self._lock:
             if group := self._picture.groups.get(group_id):
                 self._differences.groups[group_id] = Difference(group, None)
@@ -351,7 +392,7 @@ class Mirror:
         self._change("attributes", name, lambda picture: picture.put_attribute(target, shown))
 
     def drop_attribute(self, target: Target, name: str) -> None:
-        """Remove the attribute from the schema, and everybody's values of it."""
+        """Remove the attribute from the cached schema, and from all cached users or groups."""
         key = attribute_key(name)
         self._change(
             "attributes", (target, key), lambda picture: picture.drop_attribute(target, key)
@@ -362,7 +403,10 @@ class Mirror:
             self._change_locked(kind, name, show)
 
     def _change_locked(self, kind: str, name: object, show: Callable[[Picture], None]) -> None:
-        """Show a change of ours now, and again on top of what is being read."""
+        """Apply the update `show` to the current snapshot. The caller holds `_lock`.
+
+        If a full read is running, the update is also saved, to be applied to that read's result.
+        """
         show(self._picture)
         if self._changes is not None:
             self._changes.append(_Change(kind, name, show))

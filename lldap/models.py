@@ -1,4 +1,4 @@
-"""Users, groups and attributes, named as in lldap's schema. All of them are immutable."""
+"""Immutable models of lldap's users, groups and attributes, with the names of lldap's schema."""
 
 import enum
 import hashlib
@@ -6,18 +6,21 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 LARGE_VALUE = 512
-"""Characters. Of a longer value only a digest is kept in bulk: photos would fill the memory."""
+"""The length in characters above which bulk reads and the mirror keep only a value's digest.
+
+Otherwise, the users' photos would fill the operator's memory.
+"""
 
 
 class Target(enum.Enum):
-    """Says what an attribute belongs to."""
+    """Whether an attribute belongs to users or to groups."""
 
     USER = "USER"
     GROUP = "GROUP"
 
 
 class AttributeType(enum.Enum):
-    """Lists the types of attributes, in lldap's words."""
+    """The type of an attribute's values, as named in lldap's GraphQL schema."""
 
     STRING = "STRING"
     INTEGER = "INTEGER"
@@ -26,17 +29,18 @@ class AttributeType(enum.Enum):
 
 
 class Digest(str):  # noqa: SLOT000 - a slot can have no default
-    """Stands for a value longer than LARGE_VALUE; only `values.equal` looks at it.
+    """The SHA-256 hash that replaces an attribute value longer than LARGE_VALUE.
 
-    A type of its own, because somebody could store the text of a digest as a value.
+    Use `values.equal` to compare it with a real value. It is a separate type so that it cannot be
+    confused with a real value that happens to be the text "sha256:...".
     """
 
     size = 0
-    """Characters of the value."""
+    """The length of the original value, in characters."""
 
     @classmethod
     def of(cls, value: str) -> "Digest":
-        """Return the digest of `value`, as lldap prints it."""
+        """Return the digest of `value`, which must be in the form that lldap returns."""
         digest = cls("sha256:" + hashlib.sha256(value.encode()).hexdigest())
         digest.size = len(value)
         return digest
@@ -48,19 +52,22 @@ def short(value: str) -> str:
 
 
 Attributes = Mapping[str, tuple[str, ...]]
-"""Attribute keys to values as read back, built-in and custom ones together.
+"""The built-in and custom attributes of a user or group, as a map from name to values.
 
-An unset attribute has no entry; a list may be empty.
+Names are in lower case. An unset attribute has no key. A list attribute may have an empty tuple.
 """
 
 
 class CompactAttributes(Mapping[str, tuple[str, ...]]):
-    """Holds attributes in little memory: accounts with the same names share one tuple of them."""
+    """A read-only mapping of attributes that needs less memory than a dict.
+
+    Accounts with the same attribute names can share one tuple of names.
+    """
 
     __slots__ = ("_names", "_values")
 
     def __init__(self, names: tuple[str, ...], values: tuple[str | tuple[str, ...], ...]) -> None:
-        """Take names and their values side by side. A bare string stands for a list of one."""
+        """Store the parallel tuples `names` and `values`. A single value is a plain string."""
         self._names = names
         self._values = values
 
@@ -81,7 +88,8 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
         return len(self._names)
 
     def __eq__(self, other: object) -> bool:
-        # Each poll compares all accounts, and Mapping would make two dicts for each.
+        # This shortcut matters because each poll of lldap compares all accounts, and
+        # `Mapping.__eq__` would build two dicts for each comparison.
         if isinstance(other, CompactAttributes) and self._names == other._names:
             return self._values == other._values
         return super().__eq__(other)
@@ -89,7 +97,7 @@ class CompactAttributes(Mapping[str, tuple[str, ...]]):
     __hash__ = None  # type: ignore[assignment]
 
     def has_plain_values(self) -> bool:
-        """Tell whether there is neither a digest nor a list, as in most accounts."""
+        """Return whether every attribute has exactly one value, and no value is a `Digest`."""
         return {str}.issuperset(map(type, self._values))
 
     def __repr__(self) -> str:
@@ -108,7 +116,7 @@ def digested(attributes: Attributes) -> Attributes:
 
 
 def digested_size(attributes: Attributes) -> int:
-    """Count the characters of all values that digests stand for."""
+    """Return the total original length of the values that were replaced with a `Digest`."""
     if isinstance(attributes, CompactAttributes) and attributes.has_plain_values():
         return 0
     return sum(
@@ -124,9 +132,9 @@ def single(attributes: Attributes, name: str) -> str | None:
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Holds an account. Unset names are empty strings.
+    """An account in lldap. A display, first or last name that is not set is an empty string.
 
-    Dates are texts as lldap prints them in attributes: equal if they are the same moment.
+    Dates are strings in the format of lldap's attributes, so equal times have equal strings.
     """
 
     id: str
@@ -140,31 +148,32 @@ class User:
 
     @property
     def modified_date(self) -> str | None:
-        """Return when the user was last changed."""
+        """When the account was last changed, or None if lldap does not report it."""
         return single(self.attributes, "modified_date")
 
     @property
     def password_modified_date(self) -> str | None:
-        """Return when anybody last registered a password, or else the creation date.
+        """When the password was last set, or the creation date if it was never set.
 
-        None if this lldap does not tell.
+        It is None if this version of lldap does not report the date.
         """
         return single(self.attributes, "password_modified_date")
 
 
 @dataclass(frozen=True, slots=True)
 class AccountState:
-    """Holds what decides whether somebody gets into an account, and with which rights."""
+    """The fields of an account that determine who can log in to it, and with which privileges."""
 
     uuid: str
     email: str
-    password_modified_date: str | None  # None if this lldap does not tell
+    # The date is None if this version of lldap does not report it.
+    password_modified_date: str | None
     group_ids: frozenset[int]
 
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """Holds a group."""
+    """A group in lldap, without its members."""
 
     id: int
     display_name: str
@@ -174,7 +183,7 @@ class Group:
 
     @property
     def modified_date(self) -> str | None:
-        """Return when the group was last changed."""
+        """When the group was last changed, or None if lldap does not report it."""
         return single(self.attributes, "modified_date")
 
     def with_members(self, members: Iterable[str]) -> "GroupWithMembers":
@@ -211,19 +220,22 @@ class AttributeSchema:
 
 @dataclass(frozen=True, slots=True)
 class Schema:
-    """Holds the attributes that users and groups may have, by attribute key."""
+    """The definitions of lldap's user and group attributes, keyed by lower-case name."""
 
     user: Mapping[str, AttributeSchema] = field(default_factory=dict)
     group: Mapping[str, AttributeSchema] = field(default_factory=dict)
 
     def of(self, target: Target) -> Mapping[str, AttributeSchema]:
-        """Return the attributes of `target`."""
+        """Return the definitions of the user attributes or of the group attributes."""
         return self.user if target is Target.USER else self.group
 
 
 @dataclass(frozen=True, slots=True)
 class Directory:
-    """Holds all that lldap has, from one read. Values longer than LARGE_VALUE are digests."""
+    """The result of a full read of lldap: all users, all groups and the schema.
+
+    Attribute values longer than LARGE_VALUE are replaced with digests.
+    """
 
     users: Sequence[User]
     groups: Sequence[GroupWithMembers]

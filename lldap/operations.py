@@ -1,4 +1,4 @@
-"""What can be asked of lldap and changed in it, one request each."""
+"""The `Client`, which reads and changes lldap's users, groups and schema through GraphQL."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -29,7 +29,10 @@ Values = Mapping[str, Sequence[str]]
 
 
 class _Named(TypedDict, total=False):
-    """Lists what a call names, and what may therefore be reported as absent."""
+    """The user, group or attribute that a request refers to.
+
+    An lldap error that says a named entry is missing becomes NotFound only if it matches these.
+    """
 
     user: str
     group: int
@@ -52,17 +55,21 @@ _DELETE_ATTRIBUTE = {
 
 
 class Client:
-    """Sends lldap's queries and mutations, which have lldap's names. It is thread-safe.
+    """Sends lldap's GraphQL queries and mutations. It is thread-safe.
 
-    Every method is one request (but for the bulk reads) and raises the errors of `lldap.errors`. A
-    method that returns has lldap's own confirmation; an error of a mutation does not prove that
-    nothing was done, unless its class says so. Values are not checked here: see `lldap.values`.
+    Most methods send one request, and bulk reads may send several. Failures raise the exceptions of
+    `lldap.errors`. If a mutation returns, lldap has confirmed the write. If it raises, the write
+    may still have happened, unless the exception's class rules that out.
+
+    Attribute values are not validated here. Use `lldap.values` for that.
     """
 
     def __init__(self, session: Session, *, ids_first: bool = False) -> None:
-        """With `ids_first`, the first `read_directory` asks who exists before it asks for values.
+        """Create a client that sends its requests through `session`.
 
-        That takes up to three more requests, and spares lldap an answer with all photos in it.
+        If `ids_first` is true, the first `read_directory` lists the user ids before it reads any
+        attributes. That takes a few more requests, but lldap does not have to build one response
+        with all photos in it.
         """
         self._session = session
         self._bulk = BulkReader(session, ids_first=ids_first)
@@ -71,36 +78,41 @@ class Client:
     # Queries
 
     def read_directory(self, known: Iterable[str] = ()) -> Directory:
-        """Read all users, groups and attributes, with all their values.
+        """Read all users and groups with their attribute values, and the schema.
 
-        That is one request, unless there are many photos or very many users. If a list ends in
-        entries without attributes, one more request checks that lldap did not leave them out.
+        This takes one request, unless there are many photos or very many users. If a list ends in
+        entries without attributes, another request checks that lldap did not drop the attributes.
 
-        `known` are ids of users that are probably there: with them a large directory is many times
-        cheaper for lldap to list.
+        `known` holds the ids of users that probably exist. They allow reading in pages, which is
+        much faster for a large directory.
         """
         return self._bulk.directory({user_key(user) for user in known})
 
     def read_directory_without_photos(self, known: Iterable[str], cached: Cached) -> Directory:
-        """Do the same, but take the attributes of accounts with photos from `cached`.
+        """Read all of lldap, but take the attributes of accounts with a photo from `cached`.
 
-        Such an account is read whole if its names, address, uuid or groups have changed. So it is
-        after a new password, unless lldap runs on PostgreSQL.
+        Such an account is downloaded in full if its names, e-mail address, uuid or groups have
+        changed. It is also downloaded after a password change, unless lldap runs on PostgreSQL.
         """
         return self._bulk.directory({user_key(user) for user in known}, cached)
 
     @property
     def photo_bytes(self) -> int:
-        """Return how many bytes `read_directory_without_photos` saves, as of the last read."""
+        """The total size of the photos that `read_directory_without_photos` avoids downloading.
+
+        It is measured in bytes, as of the last bulk read, and includes those accounts' other long
+        values.
+        """
         return sum(self._bulk.photo_sizes().values())
 
     def account_states(
         self, user_ids: Iterable[str], cached: Cached | None = None
     ) -> dict[str, AccountState]:
-        """Return the states of those users that exist, by their ids as lldap stores them.
+        """Read the `AccountState` of each user that exists, keyed by the id as lldap stores it.
 
-        One request for 10,000 users, and one more for every 6 MiB of their photos. With `cached`,
-        an unchanged account's photo is not downloaded, unless `needs_photo_for_state`.
+        This takes about one request for every 10,000 users or 6 MiB of photos. If `cached` is
+        given, the photo of an unchanged account is not downloaded, except in the case that
+        `needs_photo_for_state` reports.
         """
         found = self._bulk.users_with_dates({user_key(user) for user in user_ids}, cached)
         return {
@@ -111,7 +123,10 @@ class Client:
         }
 
     def needs_photo_for_state(self, user: User) -> bool:
-        """Tell whether each `account_states` downloads this user's photo, as on PostgreSQL."""
+        """Return whether every call of `account_states` has to download this user's photo.
+
+        That happens if lldap cannot filter by the date of the password, as on PostgreSQL.
+        """
         return self._bulk.needs_photo_for_date(user)
 
     def user(self, user_id: str) -> User:
@@ -127,16 +142,18 @@ class Client:
         return self.user_groups(self._session.login().username)
 
     def own_group_uuids(self) -> dict[str, str]:
-        """Read the uuids of those groups by their names, without the account's attributes."""
+        """Read the groups of the operator's own account, as a map from group name to uuid."""
         own = self._session.login().username
         return self._call(
             documents.GROUP_UUIDS_OF_USER, _user_id(own), answers.group_uuids, user=own
         )
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
-        """Read a user, and the ids and names of its groups. Raises NotFound.
+        """Read a user, and the ids and names of the user's groups.
 
-        MariaDB answers for `jose` with `josé`. That is NotFound too: it is another person.
+        Raises NotFound if there is no such user. MariaDB ignores accents, so lldap may return
+        `josé` when `jose` is requested. That also raises NotFound, because it is a different
+        account.
         """
 
         def read(found: list[Any]) -> tuple[User, dict[int, str]]:
@@ -166,7 +183,7 @@ class Client:
         return self._read_group(document, group_id, GroupWithMembers)
 
     def group_without_members(self, group_id: int) -> Group:
-        """Read one group alone. lldap's time for the members grows faster than their number."""
+        """Read one group without its members, which is much faster for a large group."""
         return self._read_group(documents.GROUP_WITHOUT_MEMBERS, group_id, Group)
 
     def _read_group(self, document: Document, group_id: int, kind: type[_Group]) -> _Group:
@@ -187,7 +204,9 @@ class Client:
             try:
                 return self._call(documents.OBJECT_CLASSES, {}, answers.object_classes)
             except Unsupported:
-                self._is_before_0_6_2 = True  # later versions answer the other query too
+                # The flag can stay set after an upgrade, because later versions of lldap also
+                # support the older query.
+                self._is_before_0_6_2 = True
         return self._call(documents.EXTRA_OBJECT_CLASSES, {}, answers.object_classes_before_0_6_2)
 
     # Users
@@ -202,7 +221,7 @@ class Client:
         last_name: str | None = None,
         attributes: Values | None = None,
     ) -> User:
-        """Create an account and set its attributes, all or nothing; the account as lldap has it."""
+        """Create an account with its attributes atomically, and return it as lldap stored it."""
         user = {
             "id": user_id,
             "email": email,
@@ -229,10 +248,10 @@ class Client:
         insert: Values | None = None,
         remove: Iterable[str] = (),
     ) -> None:
-        """Change what is given; None leaves a field. NotFound if there is no such user.
+        """Update an account. Fields that are None stay unchanged.
 
-        lldap takes an empty `first_name` or `last_name`, and an inserted list of one empty string,
-        as a removal.
+        lldap removes `first_name` or `last_name` if it is empty, and an attribute in `insert` if
+        its value is `[""]`. Raises NotFound if there is no such user.
         """
         user = {
             "id": user_id,
@@ -246,7 +265,7 @@ class Client:
         self._change(documents.UPDATE_USER, {"user": user}, user=user_id)
 
     def delete_user(self, user_id: str) -> None:
-        """Delete an account; NotFound if there is no such user."""
+        """Delete an account. Raises NotFound if there is no such user."""
         self._change(documents.DELETE_USER, {"userId": user_id}, user=user_id)
 
     # Groups
@@ -254,7 +273,7 @@ class Client:
     def create_group_with_details(
         self, display_name: str, attributes: Values | None = None
     ) -> Group:
-        """Create a group and set its attributes, all or nothing; the group as lldap has it."""
+        """Create a group with its attributes atomically, and return it as lldap stored it."""
 
         def read(found: object) -> Group:
             if isinstance(found, Group) and found.display_name == display_name:
@@ -272,7 +291,10 @@ class Client:
         insert: Values | None = None,
         remove: Iterable[str] = (),
     ) -> None:
-        """Change what is given; None leaves the name. NotFound if there is no such group."""
+        """Update a group's attributes, and rename the group unless `display_name` is None.
+
+        Raises NotFound if there is no such group.
+        """
         group = {
             "id": group_id,
             "displayName": display_name,
@@ -282,23 +304,29 @@ class Client:
         self._change(documents.UPDATE_GROUP, {"group": group}, group=group_id)
 
     def delete_group(self, group_id: int) -> None:
-        """Delete a group; NotFound if there is no such group."""
+        """Delete a group. Raises NotFound if there is no such group."""
         self._change(documents.DELETE_GROUP, {"groupId": group_id}, group=group_id)
 
     def add_user_to_group(self, user_id: str, group_id: int) -> None:
-        """Add a member. A member already is a UniqueViolation."""
+        """Add the user to the group. Raises UniqueViolation if the user is already a member."""
         edge = {"userId": user_id, "groupId": group_id}
         self._change(documents.ADD_USER_TO_GROUP, edge, user=user_id, group=group_id)
 
     def remove_user_from_group(self, user_id: str, group_id: int) -> None:
-        """Remove a member; NotFound if the user is none, or if user or group are not there."""
+        """Remove the user from the group.
+
+        Raises NotFound if the user is not a member, or if the user or the group does not exist.
+        """
         edge = {"userId": user_id, "groupId": group_id}
         self._change(documents.REMOVE_USER_FROM_GROUP, edge, user=user_id, group=group_id)
 
     # Schema
 
     def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
-        """Add an attribute. One of that name is a UniqueViolation, whatever its type."""
+        """Add an attribute to lldap's user or group schema.
+
+        Raises UniqueViolation if an attribute with this name exists, even with a different type.
+        """
         variables = {
             "name": attribute.name,
             "attributeType": attribute.attribute_type.value,
@@ -309,20 +337,23 @@ class Client:
         self._change(_ADD_ATTRIBUTE[target], variables, attribute=attribute.name)
 
     def delete_attribute(self, target: Target, name: str) -> None:
-        """Delete an attribute and everybody's values; NotFound if there is none of that name."""
+        """Delete an attribute from lldap's schema, with its values on all users or groups.
+
+        Raises NotFound if there is no attribute with this name.
+        """
         self._change(_DELETE_ATTRIBUTE[target], {"name": name}, attribute=name)
 
     def add_object_class(self, target: Target, name: str) -> None:
-        """Give all users, or all groups, one more LDAP object class.
+        """Add an LDAP object class to all users or to all groups.
 
-        One that was added before, in any letter case, is a UniqueViolation.
+        Raises UniqueViolation if the class was added before, in any letter case.
         """
         self._change(_ADD_OBJECT_CLASS[target], {"name": name})
 
     def _change(
         self, document: Document, variables: Mapping[str, Any], **named: Unpack[_Named]
     ) -> None:
-        """Send a mutation whose whole answer is {ok: true}."""
+        """Send a mutation, and raise unless lldap responds with `{ok: true}`."""
         self._call(document, variables, _confirmed, **named)
 
     def _call(
@@ -332,13 +363,16 @@ class Client:
         read: Callable[[Any], _Result],
         **named: Unpack[_Named],
     ) -> _Result:
-        """Send a document, and return what `read` makes of the answer."""
+        """Send a GraphQL document, and return its result as converted by the function `read`."""
         data = self._session.graphql(document, variables, Asked(document.name, **named))
         return answers.understood(document.name, read, data.get(document.name))
 
 
 def _user_id(user_id: str) -> dict[str, str]:
-    """Return the argument of the query `user`, the only one in which lldap decodes per cent."""
+    """Return the variables for the GraphQL query `user`, with `%` in the id escaped.
+
+    lldap percent-decodes the user id in this query, but not in the others.
+    """
     return {"userId": user_id.replace("%", "%25")}
 
 

@@ -1,4 +1,4 @@
-"""What a mirror shows: users, groups, edges and schema with their indexes. No lock of its own."""
+"""The data inside a `Mirror`: lldap's users, groups, memberships and schema, with indexes."""
 
 from collections import defaultdict
 from collections.abc import Callable
@@ -24,11 +24,13 @@ _Id = TypeVar("_Id")
 
 
 class Picture:
-    """Holds a directory that can be changed. The caller holds the lock of whoever owns it.
+    """A mutable snapshot of lldap's contents. It is not thread-safe, so `Mirror` locks it.
 
-    An edge is kept in the `members` of its group, whether the user is known or not; an edge of a
-    group that is not known is not kept. They are no part of the group: it is given out, and each
-    new edge would copy those that there are.
+    An edge is the membership of one user in one group. Edges are stored in `members`, even if the
+    user is unknown. An edge of an unknown group is dropped.
+
+    Members are stored apart from the `Group` objects, which are immutable because callers receive
+    them. Otherwise, adding one member would copy the whole set of members.
     """
 
     def __init__(self, index: Index, schema: Schema | None = None) -> None:
@@ -36,7 +38,8 @@ class Picture:
         self._index = index
         self.users: dict[str, User] = {}
         self.groups: dict[int, Group] = {}
-        self.members: dict[int, set[str]] = {}  # of each of the groups
+        # This maps each group id to the user ids of the group's members.
+        self.members: dict[int, set[str]] = {}
         self.schemas = {target: dict(schema.of(target)) for target in Target}
         self.user_ids_by_email: dict[str, str] = {}
         self.group_ids_by_name: dict[str, int] = {}
@@ -46,7 +49,7 @@ class Picture:
 
     @classmethod
     def of(cls, directory: Directory, index: Index) -> "Picture":
-        """Return the picture of `directory`."""
+        """Build a snapshot from the result of a full read of lldap."""
         picture = cls(index, directory.schema)
         for user in directory.users:
             picture.put_user(user)
@@ -60,13 +63,13 @@ class Picture:
         return picture
 
     def drop_user(self, user_id: str) -> None:
-        """Show no such user and no edge of it."""
+        """Remove the user and the user's memberships."""
         for group_id in self.group_ids_by_user.get(user_id, ()):
             self.remove_edge(user_id, group_id)
         self._forget_user(user_id)
 
     def put_group(self, group: GroupWithMembers) -> None:
-        """Show `group` with just its members."""
+        """Store `group`, and replace its stored members with `group.members`."""
         old = self.members.get(group.id, set())
         self._show_group(group)
         self.members[group.id] = set(group.members)
@@ -76,35 +79,35 @@ class Picture:
             _remove(self.group_ids_by_user, user_id, group.id)
 
     def drop_group(self, group_id: int) -> None:
-        """Show no such group and no edge of it."""
+        """Remove the group and its memberships."""
         self._forget_group(group_id)
         for user_id in self.members.pop(group_id, ()):
             _remove(self.group_ids_by_user, user_id, group_id)
 
     def has_edge(self, user_id: str, group_id: int) -> bool:
-        """Tell whether the user is shown as a member."""
+        """Return whether the user is a member of the group."""
         return user_id in self.members.get(group_id, ())
 
     def add_edge(self, user_id: str, group_id: int) -> None:
-        """Show the user as a member."""
+        """Add the user to the group's members. Do nothing if the group is unknown."""
         members = self.members.get(group_id)
         if members is not None and user_id not in members:
             members.add(user_id)
             _add(self.group_ids_by_user, user_id, group_id)
 
     def remove_edge(self, user_id: str, group_id: int) -> None:
-        """Show the user as no member."""
+        """Remove the user from the group's members."""
         members = self.members.get(group_id)
         if members is not None and user_id in members:
             members.remove(user_id)
             _remove(self.group_ids_by_user, user_id, group_id)
 
     def put_attribute(self, target: Target, attribute: AttributeSchema) -> None:
-        """Show the attribute in the schema."""
+        """Add or replace the attribute's definition in the user or group schema."""
         self.schemas[target][attribute.name] = attribute
 
     def drop_attribute(self, target: Target, name: str) -> None:
-        """Show no such attribute and no value of it."""
+        """Remove the attribute from the schema, and its values from all users or groups."""
         self.schemas[target].pop(name, None)
         if target is Target.USER:
             for user in [user for user in self.users.values() if name in user.attributes]:
@@ -114,10 +117,11 @@ class Picture:
                 self._show_group(replace(group, attributes=_without(group.attributes, name)))
 
     def put_user(self, user: User) -> None:
-        """Show `user`; its edges stay."""
+        """Add or replace `user`, without changing the user's memberships."""
         self._forget_user(user.id)
         self.users[user.id] = user
-        key = email_key(user.email)  # mostly equal to the address: keep one string, not two
+        # Most addresses are in lower case already. Reusing that string as the key saves memory.
+        key = email_key(user.email)
         self.user_ids_by_email[user.email if key == user.email else key] = user.id
         _add(self.user_ids_by_index, self._index(user.attributes), user.id)
 
@@ -133,7 +137,8 @@ class Picture:
         user = self.users.pop(user_id, None)
         if user is not None:
             key = email_key(user.email)
-            if self.user_ids_by_email.get(key) == user_id:  # it may be another's by now
+            # Another user may have taken over this e-mail address in the meantime.
+            if self.user_ids_by_email.get(key) == user_id:
                 del self.user_ids_by_email[key]
             _remove(self.user_ids_by_index, self._index(user.attributes), user_id)
 
@@ -142,7 +147,8 @@ class Picture:
         if group is None:
             return
         key = group_key(group.display_name)
-        if self.group_ids_by_name.get(key) == group_id:  # it may be another's by now
+        # Another group may have taken over this name in the meantime.
+        if self.group_ids_by_name.get(key) == group_id:
             del self.group_ids_by_name[key]
         _remove(self.group_ids_by_index, self._index(group.attributes), group_id)
 
