@@ -1,9 +1,12 @@
-"""The one place where answers of lldap become errors.
+"""Converts lldap's error responses into the exceptions of `lldap.errors`.
 
-`TABLE` is read from above; the first row whose text fits decides. The texts are lldap's own and
-those of its three databases (SQLite, PostgreSQL, MariaDB/MySQL). A pattern starts at the beginning
-of the text, because further on a text can hold what people wrote. Where no text is known the HTTP
-status decides: try again, and conclude nothing.
+lldap reports most errors only as text. The first row of `TABLE` that matches the HTTP status and
+the text determines the exception. The texts come from lldap and from its databases (SQLite,
+PostgreSQL and MariaDB/MySQL). Patterns are anchored at the start, because the rest of a text can
+contain user input.
+
+If no text matches, the HTTP status determines the exception. An unknown text never becomes NotFound
+or another `Rejected` error, so callers do not treat it as final.
 """
 
 import re
@@ -20,12 +23,17 @@ LOGIN = "/auth/simple/login"
 LOGOUT = "/auth/logout"
 REGISTER_START = "/auth/opaque/register/start"
 
-MAX_TEXT = 400  # characters of an answer that are looked at
+# At most this much of a non-GraphQL error response is matched or kept as an error code.
+MAX_TEXT = 400
 
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """Says what a call asked for: its GraphQL field or path, and the things that it named."""
+    """Describes a request to lldap, so that its errors can be classified.
+
+    `operation` is the GraphQL field or the URL path. The other fields name the user, group or
+    attribute that the request refers to, and are None if it refers to none.
+    """
 
     operation: str
     user: str | None = None
@@ -38,7 +46,11 @@ _Make = Callable[[Asked, re.Match[str]], errors.LldapError | None]
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """Holds one row: `make` gives the error, or None if the text speaks of something else."""
+    """One rule in `TABLE`, which maps HTTP statuses and an error text to an exception.
+
+    `make` builds the exception, or returns None to let later rows try. If `operations` is not None,
+    the rule applies only to those operations.
+    """
 
     statuses: Container[int]
     pattern: re.Pattern[str]
@@ -46,7 +58,7 @@ class Row:
     operations: frozenset[str] | None = None
 
     def error(self, asked: Asked, status: int, text: str) -> errors.LldapError | None:
-        """Return the error, if this row fits."""
+        """Return the exception for this status and error text, or None if the row does not fit."""
         if status not in self.statuses:
             return None
         if self.operations is not None and asked.operation not in self.operations:
@@ -56,14 +68,18 @@ class Row:
 
 
 def graphql_error(asked: Asked, status: int, messages: Iterable[str]) -> errors.LldapError:
-    """Return the least final of the errors that the messages of one GraphQL answer stand for."""
+    """Return the exception for the error messages of one GraphQL response.
+
+    If there are several messages, an error that may be retried wins over a final rejection.
+    """
     return min((_first(asked, status, message) for message in messages), key=_finality)
 
 
 def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
-    """Return the error for an answer that is no GraphQL.
+    """Return the exception for an HTTP error response that is not a GraphQL error.
 
-    Nothing of its body is kept: see `Conflict`.
+    The body may contain secrets, so the exception keeps none of it apart from the error code of a
+    `Conflict` or the name of an attribute.
     """
     if is_intercepted(answer):
         return interception_error(answer)
@@ -75,7 +91,7 @@ def http_error(asked: Asked, answer: Answer) -> errors.LldapError:
 
 
 def interception_error(answer: Answer) -> errors.LldapError:
-    """Return the error for a response that something in front of lldap has written."""
+    """Return the exception for a response that came from a proxy or portal instead of lldap."""
     kind = _INTERCEPTED.get(answer.status, errors.BadAnswer)
     error = kind(describe_interception(answer.status))
     error.intercepted = True
@@ -83,12 +99,16 @@ def interception_error(answer: Answer) -> errors.LldapError:
 
 
 def is_password_refused(answer: Answer) -> bool:
-    """Tell whether lldap itself, and not a proxy before it, has refused a login."""
+    """Return whether lldap itself, and not a proxy in front of it, has refused a login."""
     return answer.status == 401 and bool(re.match(_AUTHENTICATION, answer.body))
 
 
 def logout_error(asked: Asked, answer: Answer) -> errors.LldapError:
-    """Classify a call in another user's name, which says nothing of the operator's login."""
+    """Return the exception for an unexpected response while logging out another user.
+
+    These requests use that user's credentials, so a 401 must not be reported as a problem with the
+    operator's own account.
+    """
     if answer.status == 429 or answer.status >= 500:
         return http_error(asked, answer)
     error = errors.Unclassified(
@@ -108,7 +128,11 @@ def _first(asked: Asked, status: int, text: str) -> errors.LldapError:
 
 
 def _finality(error: errors.LldapError) -> int:
-    """Rank an error. A schema error proves that nothing was done; a final no is believed last."""
+    """Rank one of several errors in a response. The error with the lowest rank is raised.
+
+    Unsupported ranks first, because it shows that lldap did not run the query at all. Rejected
+    ranks last, because callers treat it as final and another error may still allow a retry.
+    """
     if isinstance(error, errors.Unsupported):
         return 0
     return 2 if isinstance(error, errors.Rejected) else 1
@@ -138,7 +162,10 @@ _KEYS: dict[str, Callable[[str], str]] = {
 
 
 def _absent(asked: Asked, found: re.Match[str]) -> errors.LldapError | None:
-    """Return NotFound if the text names only what the call asked for."""
+    """Return NotFound if lldap reports as missing exactly the entry that the request named.
+
+    Return None if the error text names another user, group or attribute.
+    """
     for thing, named in found.groupdict().items():
         wanted = getattr(asked, thing)
         if wanted is None or _KEYS[thing](named) != _KEYS[thing](str(wanted)):
@@ -164,16 +191,21 @@ def _invalid_value(_: Asked, found: re.Match[str]) -> errors.LldapError:
 
 
 _SPEAKING = (200, 400, 500)
-"""Statuses with a text of lldap: GraphQL's are 200, those of /auth the others."""
+"""The HTTP statuses whose responses can contain an error text from lldap.
+
+GraphQL errors usually come with 200. Errors from the /auth endpoints come with 400 or 500.
+"""
 
 _AUTHENTICATION = b"`?Authentication (?:protocol )?error"
 
-_Q = "[`'\"]?"  # some quote or none
+# This matches an optional quotation mark of any kind.
+_Q = "[`'\"]?"
 _ABSENT = f"`?Entity not found: {_Q}"
 _DATABASE = "`?Database (?:transaction )?error: `(?:(?:Execution|Query) Error: )?"
 _FROM_DATABASE = _DATABASE + "error returned from database: "
 
-# SQLite gives its result codes, MySQL and MariaDB their error numbers, PostgreSQL words.
+# These patterns match SQLite's result codes, the error numbers of MySQL and MariaDB, and
+# PostgreSQL's messages.
 _LOCK = (
     r"(?:\(code: (?:5|6|261|517)\)|1020 |1205 |1213 |deadlock detected|could not serialize access"
     "|canceling statement due to lock)"
@@ -197,12 +229,12 @@ _OWN_GUARD = (
 )
 
 TEXTS: tuple[tuple[str, _Make], ...] = (
-    # The operator's own account.
+    # The operator's account lacks a privilege.
     (
         r"Unauthorized |Permission denied: Attribute \S* is not editable by regular users",
         _error(errors.Forbidden, "the operator's account may not do this"),
     ),
-    # What was asked for is not there.
+    # The user, group, membership or attribute in the request does not exist.
     (_ABSENT + f"(?:No such user: {_Q})?(?P<user>.*?){_Q}{_Q}$", _absent),
     (_ABSENT + f"(?:No such group: {_Q})?(?P<group>[0-9]+){_Q}{_Q}$", _absent),
     (
@@ -211,7 +243,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
     ),
     ("Database error: `None of the records are updated`", _not_updated),
     (r"Attribute (?P<attribute>\S*) is not defined in the schema", _absent),
-    # Attributes and their values.
+    # An attribute's name or value is invalid or missing.
     (r"Attribute (?P<name>\S*) is not defined in the schema", _unknown_attribute),
     (
         r"Internal error: `\w+ attribute name (?P<name>\S*) doesn't exist in the schema",
@@ -226,7 +258,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
         "Email is required when creating a new user",
         _error(errors.Rejected, "a user needs an e-mail"),
     ),
-    # lldap's own guards.
+    # lldap protects the logged-in account, the admin group and its built-in attributes.
     (
         _OWN_GUARD,
         _error(errors.Refused, "lldap guards the operator's own account and the admin group"),
@@ -235,7 +267,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
         r"Permission denied: Attribute \S* (?:is read-only|cannot be deleted)",
         _error(errors.Refused, "lldap guards its built-in attributes"),
     ),
-    # The databases.
+    # lldap passes on an error from its database.
     (
         _FROM_DATABASE + _LOCK,
         _error(errors.Transient, "the database gave up waiting for a lock"),
@@ -260,7 +292,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
         _FROM_DATABASE + _UNFIT,
         _error(errors.Rejected, "the database cannot store the value"),
     ),
-    # A server whose schema is another than the one that the documents were made for.
+    # The server's GraphQL schema differs from the one that the queries were built for.
     (
         _OTHER_SCHEMA,
         _error(errors.Unsupported, "this lldap lacks what is needed; use 0.6.0 or newer"),
@@ -276,7 +308,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
 )
 
 _INTERCEPTED: dict[int, type[errors.LldapError]] = {413: errors.Rejected, 429: errors.Unavailable}
-"""The statuses of a proxy that prove that lldap has not carried the request out."""
+"""The exceptions for those statuses of a proxy that mean the request did not reach lldap."""
 
 _STATUSES: tuple[tuple[Container[int], type[errors.LldapError], str], ...] = (
     ((200, 400), errors.Unclassified, "an error that is not known"),

@@ -1,4 +1,4 @@
-"""Where the time comes from."""
+"""A clock that tests can replace, and deadlines that are measured with it."""
 
 import threading
 import time
@@ -6,29 +6,32 @@ from typing import Protocol
 
 
 class Clock(Protocol):
-    """Tells the time. It must be thread-safe."""
+    """A source of monotonic time. Implementations must be thread-safe."""
 
     def monotonic(self) -> float:
-        """Return the seconds on a clock that never goes back."""
+        """Return the current monotonic time in seconds."""
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, held by the caller. This package works with a clock without it."""
+        """Wait on `condition`, whose lock the caller holds, for at most `timeout` seconds.
+
+        Work queues need this method. The lldap package itself does not call it.
+        """
 
 
 class SystemClock:
-    """Tells the time by the machine's own clock."""
+    """The `Clock` that uses the system's real time."""
 
     def monotonic(self) -> float:
-        """Return the seconds on a clock that never goes back."""
+        """Return the current monotonic time in seconds."""
         return time.monotonic()
 
     def wait(self, condition: threading.Condition, timeout: float | None) -> None:
-        """Wait on `condition`, held by the caller, as a work queue needs it."""
+        """Wait on `condition`, whose lock the caller holds, for at most `timeout` seconds."""
         condition.wait(timeout)
 
 
 class Deadline:
-    """Marks the time at which something has to be over."""
+    """The time by which an operation must finish, given as `seconds` from now."""
 
     __slots__ = ("_clock", "_end")
 

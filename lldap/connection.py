@@ -1,4 +1,8 @@
-"""An adapter for requests with a deadline for the whole call and a check before its first byte."""
+"""An adapter for the requests library that enforces one deadline for a whole HTTP call.
+
+The timeouts of requests apply to each socket operation separately, so they do not limit a call. The
+adapter also runs a callback right before it sends the first byte, which can cancel the call.
+"""
 
 import math
 import socket
@@ -22,27 +26,35 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, WriteableBuffer
 
 IDLE_SECONDS = 1.0
-"""lldap closes what was idle for 5 s, and counts the time in which it was too busy to read."""
+"""A keep-alive connection is not reused after it has been idle for this long.
+
+lldap closes idle connections after 5 s. The margin is wide because lldap also counts time during
+which it was too busy to read a request.
+"""
 
 ADDRESS_SECONDS = 1.0
-"""An address that does not answer holds up the next one for so long."""
+"""The connect timeout for each of a host's IP addresses, except for the last address."""
 
 Reach = Callable[[str, int], tuple[str, int]]
-"""Returns the address to connect to for a host and port, such as a tunnel's. Raises OSError."""
+"""A function that maps a host and port to the address to connect to, such as a tunnel's.
+
+It may raise OSError.
+"""
 
 
 def directly(host: str, port: int) -> tuple[str, int]:
-    """Reach a server at its own address."""
+    """Return the host and port unchanged, to connect without a tunnel."""
     return host, port
 
 
 @dataclass(slots=True)
 class Call:
-    """Tracks the limits of a call, and how far it got."""
+    """The deadline and the progress of one HTTP call."""
 
     deadline: Deadline
     before_send: Callable[[float], None] | None
-    stopped: Exception | None = None  # what before_send raised; requests would wrap it
+    # The exception that `before_send` raised. It is saved here because requests would wrap it.
+    stopped: Exception | None = None
     sent: bool = False
     reused: bool = False
     answered: bool = False
@@ -55,11 +67,17 @@ class Call:
 
 
 CALL: ContextVar[Call] = ContextVar("call")
-"""The call of this thread: requests passes no arguments on to a connection."""
+"""The HTTP call that the current thread is making.
+
+It is a context variable because requests cannot pass extra arguments to a connection.
+"""
 
 
 class Adapter(HTTPAdapter):
-    """Sends to the server of `url`, within `CALL`. Raises OSError for a CA file that is none."""
+    """Sends requests to the server at `url`, within the deadline of the current `CALL`.
+
+    The constructor raises OSError if `url` uses HTTPS and `ca_file` cannot be loaded.
+    """
 
     def __init__(
         self, url: str, clock: Clock, ca_file: Path | None, pool_size: int, reach: Reach = directly
@@ -76,7 +94,7 @@ class Adapter(HTTPAdapter):
         self._pool.ConnectionCls = _Connection
 
     def get_connection_with_tls_context(self, *_: object, **__: object) -> HTTPConnectionPool:
-        """Return the only pool."""
+        """Return the adapter's single connection pool, since all requests go to one server."""
         return self._pool
 
     def request_url(self, request: PreparedRequest, *_: object, **__: object) -> str:
@@ -84,13 +102,16 @@ class Adapter(HTTPAdapter):
         return (request.url or "").removeprefix(self._origin)
 
     def build_response(self, req: PreparedRequest, resp: BaseHTTPResponse) -> Response:
-        """Wrap the answer without reading its cookies. Its headers are only in `raw`."""
+        """Wrap urllib3's response without parsing cookies. Read its headers from `raw.headers`."""
         response = Response()
         response.request, response.status_code, response.raw = req, resp.status, resp
         return response
 
     def cert_verify(self, *_: object, **__: object) -> None:
-        """Do nothing: the connections verify, and not with certifi's CAs."""
+        """Skip the TLS setup of requests, which would use certifi's CAs.
+
+        `_Connection` verifies the certificate against the configured CA file or the system's CAs.
+        """
 
     def close(self) -> None:
         """Close idle connections and refuse new calls."""
@@ -98,10 +119,17 @@ class Adapter(HTTPAdapter):
 
 
 class _TimedSocket(socket.socket):
-    """Keeps to the call's deadline, which a server that drips bytes would escape otherwise."""
+    """A socket that sets its timeout to the call's remaining time before each read or write.
+
+    With a fixed timeout, a server that sends its response slowly could exceed the call's deadline.
+    """
 
     def settimeout(self, value: float | None) -> None:
-        """Round long ones down to tenths, so that few differ: setting one switches threads."""
+        """Set the timeout, rounded down to a tenth of a second if it is longer than a second.
+
+        Setting a timeout releases the GIL, which is slow with many threads. Rounding means that the
+        value is often unchanged, so the call can be skipped.
+        """
         rounded = int(value * 10) / 10 if value and value > 1 else value
         if rounded != self.gettimeout():
             super().settimeout(rounded)
@@ -126,7 +154,11 @@ class _TimedTlsSocket(_TimedSocket, ssl.SSLSocket):
 
 
 class _Trust:
-    """Keeps the TLS context for the last good content of a CA file, or for the system's CAs."""
+    """Provides the TLS context, and reloads it when the CA file changes.
+
+    If the file becomes unreadable or invalid, the previous context stays in use. Without a CA file,
+    the context trusts the system's CAs.
+    """
 
     def __init__(self, ca_file: Path | None) -> None:
         self._file = ca_file
@@ -141,9 +173,9 @@ class _Trust:
     def _load(self) -> tuple[bytes, ssl.SSLContext]:
         content = self._file.read_bytes() if self._file else b""
         context = ssl.create_default_context(cafile=self._file)
-        # Python 3.13 sets this flag; it refuses CAs that were made without a key identifier.
+        # Clear this default flag of Python 3.13, because it rejects CAs without a key identifier.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        # As in Python 3.13, the CA may be an intermediate one.
+        # Allow an intermediate CA as the trust anchor, as Python 3.13 does by default.
         context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         context.sslsocket_class = _TimedTlsSocket
         return content, context
@@ -154,7 +186,8 @@ class _Connection(HTTPConnection):
         self, host: str, port: int, *, clock: Clock, trust: _Trust | None, reach: Reach, **_: object
     ) -> None:
         super().__init__(host, port)
-        self._name = host  # self.host drops a last dot, which the resolver needs
+        # Keep the original name, because `self.host` drops a trailing dot that DNS lookups need.
+        self._name = host
         self._clock = clock
         self._trust = trust
         self._reach = reach
@@ -164,7 +197,8 @@ class _Connection(HTTPConnection):
     @property
     def is_connected(self) -> bool:
         if isinstance(self.sock, ssl.SSLSocket) and self.sock.pending():
-            return False  # something came after the end of the last answer
+            # Unexpected bytes arrived after the last response, so do not reuse the connection.
+            return False
         return self._clock.monotonic() - self._used < IDLE_SECONDS and super().is_connected
 
     def connect(self) -> None:
@@ -181,7 +215,9 @@ class _Connection(HTTPConnection):
             try:
                 self.connect()
             except ConnectionError as error:
-                raise OSError from error  # after a reset, urllib3 would look for an answer
+                # Raise a plain OSError. After a connection reset, urllib3 would try to read a
+                # response although nothing was sent.
+                raise OSError from error
         seconds = call.left()
         try:
             if call.before_send:
@@ -192,7 +228,8 @@ class _Connection(HTTPConnection):
         call.sent = True
         try:
             super().request(*args, **kwargs)
-            super().send(b"".join(self._unsent))  # head and body in one write wake lldap once
+            # Send the headers and the body in one write, so that lldap is woken up only once.
+            super().send(b"".join(self._unsent))
         finally:
             self._unsent.clear()
 
@@ -202,15 +239,17 @@ class _Connection(HTTPConnection):
     def getresponse(self) -> HTTPResponse:  # type: ignore[override]  # as in urllib3
         response = super().getresponse()
         CALL.get().answered = True
-        # After a refusal for which it did not read the body, lldap 0.6.2 answers nothing more.
+        # Do not reuse the connection after an HTTP error. If lldap 0.6.2 rejects a request without
+        # reading its body, it stops responding on that connection.
         self._used = self._clock.monotonic() if response.status < 400 else -math.inf
         return response
 
 
 def _connect_to_any(host: str, port: int) -> socket.socket:
-    """Connect to the first address that answers.
+    """Try the host's IP addresses in order, and return a socket to the first that accepts.
 
-    urllib3 would give a dead node, or IPv6 that leads nowhere, all the time of the call.
+    Each address but the last gets a short timeout. urllib3 would spend the call's whole timeout on
+    one unreachable address, such as a dead node or an IPv6 address without a route.
     """
     failure = OSError("the name has no address")
     addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)

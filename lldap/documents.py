@@ -1,6 +1,7 @@
-"""The GraphQL documents: built with sgqlc, so that they fit lldap's schema, and sent as they are.
+"""The GraphQL queries and mutations that the client sends to lldap.
 
-Each asks for one field; its variables have the names of the field's arguments.
+They are built with sgqlc, which checks them against lldap's schema. Except for `directory`, each
+document selects one top-level field, and its variables are named after that field's arguments.
 """
 
 import functools
@@ -16,18 +17,28 @@ from lldap import schema
 from lldap.answers import read, read_in_bulk
 
 MAX_BYTES = 64 * 2**20
-"""One user may have a photo of up to 12 MB in several attributes."""
+"""The default size limit of a response.
+
+It leaves room for one user who has photos of up to 12 MB in several attributes.
+"""
 
 DIRECTORY_MAX_BYTES = 256 * 2**20
-"""For a part of the directory that cannot be split: one account, or all groups."""
+"""The response size limit for a bulk read that cannot be split (one account, or all groups)."""
 
 DIRECTORY_SECONDS = 300.0
-"""For one list of users, lldap takes time that grows with the square of their attribute values."""
+"""The minimum timeout for a request that lists many users.
+
+It is long because lldap's time for a list grows with the square of the attribute values in it.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """Holds a GraphQL document and the limits of its answer. `name` is the field it asks for."""
+    """A GraphQL query or mutation, with the parser and the limits for its response.
+
+    `name` is the top-level field that the document selects, or "directory" for a bulk read.
+    `min_seconds` extends the session's timeout if that is shorter.
+    """
 
     name: str
     text: str
@@ -37,7 +48,7 @@ class Document:
     min_seconds: float = 0.0
 
     def body(self, variables: Mapping[str, Any]) -> bytes:
-        """Return the body of a request."""
+        """Return the JSON body of an HTTP request that runs this document with `variables`."""
         return orjson.dumps({"query": self.text, "variables": variables})
 
 
@@ -55,14 +66,16 @@ _ATTRIBUTE_SCHEMA = (
 
 
 def directory(lists: Iterable[str], *, users_alone: bool = False) -> Document:
-    """Build a query for lists of users, each filtered by the variable of its name.
+    """Build a query with one list of users for each name in `lists`.
 
-    Unless `users_alone`, it asks for all groups and the schema too.
+    Each name is both the alias of its list and the variable that holds the list's filter. Unless
+    `users_alone` is true, the query also selects all groups and the schema.
     """
     return _directory(tuple(lists), users_alone=users_alone)
 
 
-@functools.lru_cache(maxsize=8)  # the same few are asked for again and again
+# Cache the built queries, because successive reads of lldap need the same few queries.
+@functools.lru_cache(maxsize=8)
 def _directory(lists: tuple[str, ...], *, users_alone: bool) -> Document:
     variables = {name: Arg(schema.RequestFilter) for name in lists}
     operation = Operation(schema.Query, variables=variables)
@@ -88,7 +101,8 @@ def _document(root: type, field: str, select: "_Select") -> Document:
         root, variables={name: Arg(arg.type) for name, arg in described.args.items()}
     )
     select(operation[field](**{name: Variable(name) for name in described.args}))
-    reader = orjson.loads if select is _ok else read  # {ok: true} holds no model
+    # A response of `{ok: true}` contains no user or group, so the plain JSON parser is enough.
+    reader = orjson.loads if select is _ok else read
     return Document(described.graphql_name, _text(operation), root is schema.Mutation, reader)
 
 

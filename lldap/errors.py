@@ -1,45 +1,46 @@
-"""What can go wrong with lldap, by what the caller may conclude from it.
+"""The exceptions of the lldap client, grouped by what a caller can conclude from them.
 
     LldapError
-    ├── Unavailable             nothing was learned about lldap's data: look again later
-    │   ├── ConnectionFailed    the request was surely not sent
-    │   └── OutcomeUnknown      it was sent: a write may have been carried out, or not
-    │       ├── BadAnswer       the answer was not understood
-    │       └── AnswerTooLarge  the answer was longer than the call allows
-    ├── Transient               the database gave up on a lock: nothing was written, try again
-    ├── Unclassified            an error text that is in no row of the table: try again
-    │   └── SessionsRemain      a user's tokens were not all ended, and trying again will not help
-    ├── LoginRefused            user name or password of the operator's own account are wrong
-    ├── Forbidden               the operator's own account may not do this
-    │   └── NotAdmin            it is no member of lldap_admin
-    ├── Unsupported             this lldap is too old
-    └── Rejected                a final no: the same call gets the same answer
-        ├── NotFound            what the call asked for is not there
-        ├── ConstraintViolation the database said no: read back, then decide
+    ├── Unavailable             there was no usable response, so retry later
+    │   ├── ConnectionFailed    the request was not sent
+    │   └── OutcomeUnknown      the request was sent, so a write may have been carried out
+    │       ├── BadAnswer       the response was not understood
+    │       └── AnswerTooLarge  the response exceeded the call's size limit
+    ├── Transient               the database rolled back after a lock conflict, so retry
+    ├── Unclassified            `lldap.classify` does not know the error text, so retry
+    │   └── SessionsRemain      some of a user's tokens stay valid, and a retry will not help
+    ├── LoginRefused            lldap refused the operator's username and password
+    │   └── SecondFactorRequired
+    ├── Forbidden               the operator's account lacks a privilege
+    │   └── NotAdmin            the operator's account is not in lldap_admin
+    ├── Unsupported             this version of lldap lacks a required feature
+    └── Rejected                repeating the same request would give the same error
+        ├── NotFound            the entry that the request named does not exist
+        ├── ConstraintViolation the database rejected the write, so read the entries to see why
         │   ├── UniqueViolation
         │   └── ForeignKeyViolation
-        ├── InvalidValue        an attribute's value is not of the attribute's type
-        ├── UnknownAttribute    the schema has no attribute of that name
-        ├── Refused             lldap guards its own account, group or attributes
-        └── Conflict            HTTP 409 with a code
+        ├── InvalidValue        a value does not fit its attribute's type
+        ├── UnknownAttribute    the schema has no attribute with that name
+        ├── Refused             the account, group or attribute is protected
+        └── Conflict            HTTP 409 with an error code
 
-Only `NotFound` says that something is absent, and only the thing that the call asked for. No
-exception holds a body, a token or a password; `server_text` is what lldap said in a GraphQL error,
-cut to 200 characters.
+Conclude that an entry is missing only from `NotFound`, and only for the entry that the request
+named. Exceptions contain no response body, token or password. `server_text` is the message of
+lldap's GraphQL error, cut to 200 characters.
 """
 
-# ruff: noqa: N818  (the names say what happened, as a caller reads them)
+# ruff: noqa: N818  (names such as NotFound read better without the suffix "Error")
 
 MAX_SERVER_TEXT = 200
 
 
 class LldapError(Exception):
-    """A call to lldap did not do what was asked."""
+    """The base class of the errors that a call to lldap raises."""
 
     intercepted = False
-    """Whether something in front of lldap, such as a proxy, has answered instead of lldap.
+    """Whether the response came from something in front of lldap, such as a proxy.
 
-    The message then says so, and says what to do. The class still says what a caller may conclude.
+    If so, the message says this and gives advice. The exception's class keeps its usual meaning.
     """
 
     def __init__(self, message: str, *, server_text: str = "") -> None:
@@ -48,49 +49,56 @@ class LldapError(Exception):
 
 
 class Unavailable(LldapError):
-    """lldap could not be asked. Says nothing about its data."""
+    """lldap gave no usable response. The error implies nothing about the data in lldap."""
 
 
 class ConnectionFailed(Unavailable):
-    """No connection came about: the request was surely not sent."""
+    """The connection to lldap could not be established, so the request was not sent."""
 
 
 class OutcomeUnknown(Unavailable):
-    """The request was sent and no whole answer that was understood came back.
+    """The request was sent, but no complete and valid response arrived.
 
-    A write may have been carried out: read back before anything else.
+    If the request was a write, lldap may have carried it out. Read the entry before writing again.
     """
 
     stale_connection = False
-    """Whether a kept-alive connection was closed instead of answered: a new one may work."""
+    """Whether a reused keep-alive connection was closed before any response arrived.
+
+    A retry on a new connection may succeed.
+    """
 
 
 class BadAnswer(OutcomeUnknown):
-    """An answer came and was not understood, or was a server error."""
+    """The response could not be understood, or was an HTTP server error."""
 
 
 class AnswerTooLarge(OutcomeUnknown):
-    """The answer was longer than the call allows, and was dropped."""
+    """The response exceeded the call's size limit, and was discarded."""
 
 
 class Transient(LldapError):
-    """The database rolled back because of a lock: nothing was written, try again."""
+    """lldap's database rolled back after a lock conflict. Nothing was written, so retry."""
 
 
 class Unclassified(LldapError):
-    """lldap reported an error that the table does not know.
+    """lldap reported an error that `lldap.classify` does not recognize.
 
-    It is no proof that something is absent or final: read back, try again.
+    Do not conclude that an entry is missing or that the failure is permanent. Read the entry again
+    and retry.
     """
 
 
 class SessionsRemain(Unclassified):
-    """A user's tokens were not all ended, and trying again will not help."""
+    """A user's tokens could not all be invalidated, and a retry will not help."""
 
     def __init__(self, message: str, *, needs_second_factor: bool = False) -> None:
         super().__init__(message)
         self.needs_second_factor = needs_second_factor
-        """If not, lldap has carried the logout out, and another of its processes ignores that."""
+        """Whether the logout was impossible because the user's login needs a second factor.
+
+        If False, one lldap replica carried out the logout, but another still accepts the tokens.
+        """
 
 
 class LoginRefused(LldapError):
@@ -102,43 +110,46 @@ class LoginRefused(LldapError):
 
 
 class SecondFactorRequired(LoginRefused):
-    """The operator's own password is right, and lldap asks for a second factor."""
+    """The operator's password is correct, but lldap requires a second factor for its account."""
 
 
 class Forbidden(LldapError):
-    """The operator's own account may not do this, with a token that is fresh."""
+    """The operator's account lacks the privileges for this request. A new login does not help."""
 
 
 class NotAdmin(Forbidden):
-    """lldap's own lists do not show the operator's account in lldap_admin."""
+    """A read of lldap shows that the operator's account is not a member of lldap_admin."""
 
 
 class Unsupported(LldapError):
-    """lldap does not know a field or argument that is needed: it is older than 0.6.0."""
+    """lldap lacks a feature that the request needs, usually because it is older than 0.6.0."""
 
 
 class Rejected(LldapError):
-    """lldap said no, and will say no to the same call again."""
+    """The request was rejected, and repeating it unchanged would give the same error."""
 
 
 class NotFound(Rejected):
-    """What the call asked for, by its name or id, is not in lldap."""
+    """The user, group, membership or attribute that the request named does not exist in lldap."""
 
 
 class ConstraintViolation(Rejected):
-    """The database refused the row. Which constraint it names proves nothing: read back."""
+    """lldap's database rejected the write because of a constraint.
+
+    The error does not reliably identify the cause, so read the affected entries to find it.
+    """
 
 
 class UniqueViolation(ConstraintViolation):
-    """Something of that id, name, e-mail or pair is there, maybe another's."""
+    """The id, name, e-mail address or membership already exists, possibly on another entry."""
 
 
 class ForeignKeyViolation(ConstraintViolation):
-    """The user or the group is not there: lldap does not say which."""
+    """The user or the group in the request does not exist. lldap does not report which."""
 
 
 class InvalidValue(Rejected):
-    """The value of `attribute` is not one of the attribute's type."""
+    """The value of `attribute` is not valid for the attribute's type."""
 
     def __init__(self, attribute: str, reason: str, *, server_text: str = "") -> None:
         super().__init__(f"attribute {attribute}: {reason}", server_text=server_text)
@@ -155,11 +166,14 @@ class UnknownAttribute(Rejected):
 
 
 class Refused(Rejected):
-    """lldap guards its own account, its admin group or a read-only attribute."""
+    """The request would change something that is protected.
+
+    That is the operator's own account, the group lldap_admin or a built-in attribute.
+    """
 
 
 class Conflict(Rejected):
-    """HTTP 409. `error_code` is lldap's word for it, None if it gave none."""
+    """lldap responded with HTTP 409. `error_code` is the code in the response, or None."""
 
     def __init__(self, message: str, error_code: str | None) -> None:
         super().__init__(message)

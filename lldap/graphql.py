@@ -1,4 +1,4 @@
-"""Documents of one's own, for `Session.graphql(request, write=...)`."""
+"""Types for sending a custom GraphQL query with `Session.graphql(request, write=...)`."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -12,7 +12,10 @@ from lldap.documents import MAX_BYTES
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """Holds a GraphQL document whose answer is plain JSON. `name` is the field it asks for."""
+    """A custom GraphQL query or mutation, whose response is parsed as plain JSON by default.
+
+    `name` is the top-level field that the document selects.
+    """
 
     name: str
     text: str
@@ -23,7 +26,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """Holds a document with its variables, and what it asks for."""
+    """A GraphQL document with its variables. `asked` is used to classify the request's errors."""
 
     document: Document
     variables: Mapping[str, Any]

@@ -17,17 +17,18 @@ _OWN_STATUSES = frozenset({200, 400, 404, 405, 408, 409, 431, 500})
 _HTML = re.compile(rb"\s*<(?:!doctype|html|head|body)", re.IGNORECASE)
 # lldap serves its web UI at every path that it does not know.
 _OWN_PAGE = b"<title>LLDAP Administration</title>"
-# Traefik and other proxies that are written in Go send these texts.
+# Traefik and other proxies that are written in Go send these bodies on their error responses.
 _PROXY_TEXTS = frozenset({b"404 page not found", b"Internal Server Error"})
 
 _USE_THE_SERVICE = "LLDAP_URL to the address of lldap's Service"
 
 
 def is_intercepted(answer: Answer) -> bool:
-    """Return whether something in front of lldap has written this unusable response.
+    """Return whether an unexpected response came from a proxy or portal instead of from lldap.
 
-    lldap itself sends an empty 401 for a request without a token. Our requests have a token where
-    they need one, so an empty 401 means that a proxy has refused the request or dropped the token.
+    lldap itself sends an empty 401 for a request without a token. The operator sends a token
+    wherever one is needed, so an empty 401 means that a proxy has refused the request or dropped
+    the token.
     """
     if answer.status == 401:
         return not _OWN_401.match(answer.body)
@@ -39,7 +40,7 @@ def is_intercepted(answer: Answer) -> bool:
 
 
 def describe_interception(status: int) -> str:
-    """Say what the intermediary has answered, and what to do. The response is never quoted."""
+    """Return the error message for a proxy's response with this status, including advice."""
     what = "a web page" if status == 200 else f"HTTP {status}"
     if status == 413:
         advice = "Raise its size limit (in nginx client_max_body_size), or make the picture smaller"

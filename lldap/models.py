@@ -28,7 +28,7 @@ class AttributeType(enum.Enum):
     DATE_TIME = "DATE_TIME"
 
 
-class Digest(str):  # noqa: SLOT000 - a slot can have no default
+class Digest(str):  # noqa: SLOT000 - `size` has a default, which a slot cannot have
     """The SHA-256 hash that replaces an attribute value longer than LARGE_VALUE.
 
     Use `values.equal` to compare it with a real value. It is a separate type so that it cannot be

@@ -1,4 +1,4 @@
-"""How lldap compares names, and the names that it has built in."""
+"""lldap's built-in group and attribute names, and its rules for comparing names."""
 
 from lldap.models import Target
 
@@ -25,43 +25,46 @@ _ASCII_LOWER = {upper: upper + 32 for upper in range(ord("A"), ord("Z") + 1)}
 
 
 def user_key(user_id: str) -> str:
-    """Return the user id as lldap stores it: only ASCII letters lose their case."""
+    """Return the user id as lldap stores it, with only the ASCII letters in lower case."""
     return user_id.lower() if user_id.isascii() else user_id.translate(_ASCII_LOWER)
 
 
 def may_collate_equally(one: str, other: str) -> bool:
-    """Tell whether two stored user ids differ, and a database may still take them for the same.
+    """Return whether two user ids differ, but lldap's database might treat them as equal.
 
-    MariaDB's collations ignore accents and trailing spaces, and some take all emoji for the same.
+    MariaDB's collations ignore accents and trailing spaces, and some treat all emoji as equal. To
+    be safe, any two different ids count if one of them is not ASCII.
     """
     is_plain = one.isascii() and other.isascii()
     return one != other and (not is_plain or one.rstrip(" ") == other.rstrip(" "))
 
 
 def attribute_key(name: str) -> str:
-    """Return the attribute name as lldap stores it: only ASCII letters lose their case."""
+    """Return the attribute name as lldap stores it, with only the ASCII letters in lower case."""
     return user_key(name)
 
 
 def group_key(display_name: str) -> str:
-    """Return the key by which lldap compares group names: their Unicode lower case.
+    """Return the group name in Unicode lower case, which is how lldap compares group names.
 
-    Python and Rust lower alike, final sigma and dotted I included. Rust knows newer letters (55
-    that came after Unicode 14, the one of Python 3.11): names that differ in the case of those
-    alone are different here and the same in lldap, which then refuses the second.
+    Python and Rust, in which lldap is written, agree on lower case, even for the final sigma and
+    the dotted I. The exception is 55 letters that are newer than Python 3.11's Unicode 14. Two
+    names that differ only in the case of such a letter get different keys here, but lldap rejects
+    the second name as a duplicate.
     """
     return display_name.lower()
 
 
 def email_key(email: str) -> str:
-    """Return the key by which lldap compares e-mail addresses: their Unicode lower case."""
+    """Return the e-mail address in Unicode lower case, which is how lldap compares addresses."""
     return email.lower()
 
 
 def member_of_problem(display_name: str) -> str | None:
-    """Say why an LDAP search by `memberOf` finds nobody in a group of this name, or None.
+    """Return a warning if LDAP searches by `memberOf` cannot match this group name, or else None.
 
-    lldap splits the name in a filter at every comma and `=` and trims the parts.
+    lldap splits the group's DN in a search filter at every comma and `=`, and trims the parts. So a
+    name with one of these characters, or with leading or trailing whitespace, never matches.
     """
     if "," in display_name or "=" in display_name:
         cause = "has a comma or ="

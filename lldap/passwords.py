@@ -1,11 +1,16 @@
-"""Passwords over HTTP: registered so that they work, proved without a session.
+"""Sets and verifies the passwords of lldap accounts with the OPAQUE protocol.
 
-- `Passwords.set_password` returns when it is shown that the user can log in: a server takes a
-  registration of the wrong version with no error, and may be upgraded at any moment.
-- `Passwords.has_password` changes nothing, and leaves no session and no token behind.
-- `Passwords.end_sessions` ends the tokens of a user whose password is known.
-- `check_password` and `password_warnings` look at the bytes alone and call nobody.
-- No password is in an exception, a repr or a log. No threads; deadlines are the session's.
+To register a password means to set it. A proof is the first step of a login, which shows whether a
+password is correct without creating a session. lldap speaks OPAQUE 0.7 or 4.0, and accepts a
+registration in the wrong version without an error, although the user then cannot log in. The server
+can also be upgraded at any moment, so its version is checked again after each operation.
+
+- `Passwords.set_password` returns only after verifying that the user can log in.
+- `Passwords.has_password` verifies a password without changing the account.
+- `Passwords.end_sessions` invalidates the tokens of a user whose password is known.
+- `check_password` and `password_warnings` validate a password without calling lldap.
+
+Passwords never appear in exceptions, reprs or logs. Timeouts come from the session.
 """
 
 import base64
@@ -34,19 +39,19 @@ _OLD_RECORD_CODE = "opaque_v07_version"
 
 
 class PasswordRejected(Exception):  # noqa: N818 - as in lldap.errors
-    """The value cannot be a password; the text is the reason, and never quotes the value."""
+    """The value is not usable as a password. The message gives the reason, but not the value."""
 
 
 class PasswordNotConfirmed(LldapError):  # noqa: N818 - as in lldap.errors
-    """What was registered or proved does not show whether the user can log in. Try again."""
+    """Repeated attempts could not establish whether the user can log in. Retry later."""
 
 
 class UnsupportedServer(Unsupported):
-    """The server speaks neither version: no password may be registered there."""
+    """lldap speaks neither OPAQUE 0.7 nor 4.0, so passwords must not be set on this server."""
 
 
 class PasswordWarning(enum.Enum):
-    """Why a password that is accepted may not be the one that was meant."""
+    """A sign that a valid password contains a mistake, such as a trailing newline."""
 
     TRAILING_NEWLINE = "the password ends with a newline, which then is part of it"
     SHORT = f"the password has fewer than {ADVISED_CHARACTERS} characters"
@@ -63,7 +68,7 @@ class PasswordWarning(enum.Enum):
 
 
 def check_password(value: bytes) -> None:
-    """PasswordRejected unless people can type `value`: UTF-8, 1 to 4,096 bytes."""
+    """Raise PasswordRejected unless `value` is UTF-8 text of 1 to 4,096 bytes."""
     if not value:
         raise PasswordRejected("the password is empty")
     if len(value) > MAX_BYTES:
@@ -73,7 +78,7 @@ def check_password(value: bytes) -> None:
 
 
 def password_warnings(value: bytes) -> tuple[PasswordWarning, ...]:
-    """What is odd about a password that passes `check_password`."""
+    """Return the likely mistakes in a password that `check_password` has accepted."""
     text = _text(value) or ""
     line = text.rstrip("\r\n")
     found = {
@@ -94,7 +99,10 @@ def _is_invisible(character: str) -> bool:
 
 
 def _text(value: bytes) -> str | None:
-    """The value as text. Its UnicodeDecodeError would carry the password, so it ends here."""
+    """Decode a password as UTF-8, or return None if it is not valid UTF-8.
+
+    The UnicodeDecodeError must not propagate, because it contains the password.
+    """
     try:
         return value.decode()
     except UnicodeDecodeError:
@@ -107,9 +115,9 @@ class AuthEndpoints(Protocol):
     def post(
         self, path: str, body: Mapping[str, Any], *, authenticated: bool, write: bool
     ) -> dict[str, Any]:
-        """The JSON of an answer 200, {} when that has no body; all else is an error.
+        """POST `body` to `path`, and return the JSON object in the response, or `{}` if empty.
 
-        HTTP 409 is Conflict with lldap's error code.
+        Any status other than 200 raises. HTTP 409 raises Conflict with lldap's error code.
         """
 
 
@@ -117,18 +125,21 @@ class Logins(Protocol):
     """Logs the operator in to lldap. It is thread-safe."""
 
     def login(self) -> object:
-        """The login in force, made if there is none."""
+        """Return the current login. Log in first if there is none yet."""
 
     def renew(self) -> object:
-        """A new login, with the password file read again."""
+        """Read the operator's password again, log in with it, and return the new login."""
 
 
 class PasswordSession(AuthEndpoints, Logins, Protocol):
-    """What registering and proving passwords needs of a session."""
+    """The methods of a `Session` that are needed to set and verify passwords."""
 
 
 def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _T:
-    """An argument that has a default only because an argument has two names."""
+    """Return the value of a required argument, which may have been passed under an alias.
+
+    Such an argument defaults to None in the signature, so raise TypeError here if it is missing.
+    """
     value = by_other_name if value is None else value
     if value is None:
         raise TypeError(f"the argument {name} is missing")
@@ -136,9 +147,10 @@ def _required(name: str, value: _T | None, by_other_name: _T | None = None) -> _
 
 
 class PasswordExchange:
-    """Registers and proves passwords in the version that the caller names. It is thread-safe.
+    """Sets and verifies passwords in the OPAQUE version that the caller chooses.
 
-    Raises InvalidMessage for an answer that is none of the protocol, and what the session raises.
+    Methods raise InvalidMessage if lldap's response is not a valid OPAQUE message. Errors of the
+    session propagate. It is thread-safe.
     """
 
     def __init__(
@@ -148,14 +160,15 @@ class PasswordExchange:
         *,
         endpoints: AuthEndpoints | None = None,
     ) -> None:
-        """`endpoints` is another name for `session`."""
+        """Store `session` (alias `endpoints`) and one OPAQUE client for each version."""
         self._session = _required("session", session, endpoints)
         self._clients = {client.version: client for client in _required("clients", clients)}
 
     def register(self, username: str, password: bytes, version: Version, kept: KeptKey) -> None:
-        """Register `password`. The server takes it in either version: prove it afterwards.
+        """Set the user's password in lldap, using this version of OPAQUE.
 
-        When the answer to the last message is lost, the outcome is not known.
+        lldap also accepts a registration in the wrong version, so verify the password afterwards.
+        If the response to the final request is lost, the password may or may not have been set.
         """
         registration = self._clients[version].begin_registration(password, kept)
         start = {
@@ -180,9 +193,11 @@ class PasswordExchange:
         *,
         by_old_record: bool = True,
     ) -> bool:
-        """Whether `password` is the stored one, in `version`.
+        """Return whether `password` is the user's password, using this version of OPAQUE.
 
-        A server that was upgraded asks for a proof in 0.7 while the user's record still is of 0.7.
+        After an upgrade to 4.0, lldap responds with a conflict if the user's password is still
+        stored in the 0.7 format. The password is then verified with 0.7 if `by_old_record` is true.
+        Otherwise the result is False.
         """
         try:
             return self._proof(LOGIN_START, username, password, version, kept)
@@ -196,7 +211,11 @@ class PasswordExchange:
     def prove_current(
         self, username: str, password: bytes, version: Version, kept: KeptKey
     ) -> bool:
-        """As `prove`, but neither an old record nor an answer that is not understood proves it."""
+        """Return whether `password` is the user's password and is stored in this OPAQUE version.
+
+        Unlike `prove`, this returns False for a password that an upgraded lldap still stores in the
+        0.7 format, and for a response that is not a valid OPAQUE message.
+        """
         try:
             return self.prove(username, password, version, kept, by_old_record=False)
         except InvalidMessage:
@@ -216,7 +235,7 @@ def _encoded(message: bytes) -> str:
 
 
 def decoded_field(answer: dict[str, Any], name: str) -> bytes:
-    """Return a binary field of an answer. Raises InvalidMessage if it is missing or malformed."""
+    """Decode a base64 field of a response. Raises InvalidMessage if it is missing or malformed."""
     try:
         return base64.b64decode(_field(answer, name), validate=True)
     except ValueError:
@@ -231,35 +250,38 @@ def _field(answer: dict[str, Any], name: str) -> str:
 
 
 class OwnCredentials:
-    """Hands credentials to the session's logins and remembers the last. It is thread-safe.
+    """Reads the operator's credentials for each login, and remembers the last ones read.
 
-    Give it to the session as its `credentials`: it then knows what the newest login used. If a
-    login since was refused it knows that one's, and the next login will be refused too.
+    Pass it to `Session` as `credentials`. `ServerVersion` can then use the password that the
+    session has logged in with. The remembered credentials may also be ones that lldap has refused.
+    It is thread-safe.
     """
 
     def __init__(self, read: Callable[[], Credentials]) -> None:
-        """`read` gives the credentials as they are now; it may raise."""
+        """Wrap `read`, a function that returns the current credentials and may raise."""
         self._read = read
         self._last: Credentials | None = None
 
     def __call__(self) -> Credentials:
-        """The credentials as they are now."""
+        """Read the current credentials, remember them and return them."""
         self._last = credentials = self._read()
         return credentials
 
     @property
     def last(self) -> Credentials:
-        """Those of the newest login; only after a login."""
+        """The credentials that the session read most recently. Use this only after a login."""
         assert self._last is not None, "the session does not read its credentials here"
         return self._last
 
 
 class ServerVersion:
-    """Finds the server's version by proofs of the operator's own password. It is thread-safe.
+    """Detects which version of OPAQUE lldap speaks. It is thread-safe.
 
-    The server has just accepted that password, so exactly the version that it speaks proves it;
-    it may be upgraded at any time, so only a proof that began after something shows anything
-    about it.
+    It verifies the operator's own password with each version. lldap has accepted that password at
+    login, so the verification succeeds with exactly the version that lldap speaks.
+
+    lldap can be upgraded at any time. To know which version handled a request, detect the version
+    again after that request.
     """
 
     def __init__(
@@ -270,38 +292,38 @@ class ServerVersion:
         *,
         logins: Logins | None = None,
     ) -> None:
-        """`logins` is another name for `session`."""
+        """Store the three required arguments. `logins` is an alias of `session`."""
         self._session = _required("session", session, logins)
         self._credentials = _required("credentials", credentials)
         self._exchange = _required("exchange", exchange)
         self._moments = itertools.count(1)
-        self._last_proof: tuple[int, Version] | None = None  # when it began, and what it found
+        # The `moment` at which `found_after` last began a detection, and the version it found.
+        self._last_proof: tuple[int, Version] | None = None
         self._last_found: Version | None = None
         self._kept = KeptKey()
 
     def current(self) -> Version:
-        """The version that was found last; looks for it the first time. Raises as `find`."""
+        """Return the most recently detected version, or call `find` if none is known."""
         return self._last_found or self.find()
 
     def moment(self) -> int:
-        """Now, in the order of moments: what happened before is over."""
+        """Return the next value of a counter, which marks the present time for `found_after`."""
         return next(self._moments)
 
     def found_after(self, moment: int) -> Version:
-        """The version, by an own proof that began after `moment`. Raises as `find`."""
+        """Return lldap's OPAQUE version as detected after `moment`, calling `find` if needed."""
         proof = self._last_proof
         if proof is None or proof[0] < moment:
             proof = self._last_proof = (self.moment(), self.find())
         return proof[1]
 
     def find(self) -> Version:
-        """The version, by an own proof that begins now.
+        """Detect lldap's OPAQUE version by verifying the operator's password with each version.
 
-        A failed one counts only after a new login: the password may have been changed, or an
-        upgraded server may still hold the account's record of before, which it re-encodes at the
-        account's next login.
+        If no version works, log in again and retry. The operator's password may have changed. Or an
+        upgraded lldap may still store it in the old format, which lldap converts at the next login.
 
-        Raises UnsupportedServer, and what the session raises.
+        Raises UnsupportedServer if the retry fails too. Errors of the session propagate.
         """
         for log_in in (self._session.login, self._session.renew):
             log_in()
@@ -320,17 +342,17 @@ class ServerVersion:
 
 
 class Passwords:
-    """Registers and proves the passwords of users other than the operator. It is thread-safe.
+    """Sets and verifies the passwords of users other than the operator. It is thread-safe.
 
-    User names are lower-cased as lldap does it. What the session raises passes through, and so
-    do UnsupportedServer and InvalidMessage. Raises PasswordNotConfirmed if lldap is upgraded, or
-    the password changed by somebody else, again and again.
+    Usernames are lower-cased as in lldap. Methods can raise UnsupportedServer, InvalidMessage and
+    the errors of the session. They raise PasswordNotConfirmed if lldap's OPAQUE version changes, or
+    another client changes the password, during each attempt.
     """
 
     def __init__(
         self, session: PasswordSession, credentials: OwnCredentials, clients: Iterable[Client]
     ) -> None:
-        """`credentials` are those that `session` logs in with."""
+        """Use `session`, which must have been created with the same `credentials` object."""
         self._session = session
         self._exchange = PasswordExchange(session, clients)
         self._server = ServerVersion(session, credentials, self._exchange)
@@ -338,19 +360,18 @@ class Passwords:
     def set_password(
         self, username: str, password: bytes, *, registered: Callable[[], None] = lambda: None
     ) -> Version:
-        """Register `password`, so that it is shown that the user can log in with it.
+        """Set the user's password, verify it, and return the OPAQUE version that was used.
 
-        It counts only after a proof of it and a proof of the operator's own password that began
-        after the registration, both in the version used: a server may be upgraded at any time.
-        Else the version is found anew and the password is registered once more.
+        lldap can be upgraded at any time. So after setting and verifying the password, this detects
+        lldap's version again. If the verification failed or the version has changed, the password
+        is set once more.
 
-        Returns the version that it was registered in.
+        The callback `registered` runs after each attempt has set the password, and before the
+        verification. A caller can read the account's password date there. If the verification then
+        succeeds, that date belongs to this password and not to a later change.
 
-        `registered` is called after a registration and before its proof: the date that it reads
-        of the account is that of a password which then was proved.
-
-        Raises PasswordRejected before anything is sent. After any other error the password may be
-        registered or not: prove it.
+        Raises PasswordRejected before anything is sent. After any other error, the password may or
+        may not have been set, so check with `has_password`.
         """
         check_password(password)
 
@@ -364,10 +385,10 @@ class Passwords:
         return self._settled(username, registers)
 
     def has_password(self, username: str, password: bytes) -> bool:
-        """Whether the user can log in with `password`; makes no session and changes nothing.
+        """Return whether the user can log in with `password`, without creating a session.
 
-        False for another password, for a user without one, and for one that was registered in a
-        version that the server does not speak.
+        The result is False for a wrong password, for a user without a password, and for a password
+        that was set with an OPAQUE version that lldap does not speak.
         """
         kept = KeptKey()
 
@@ -377,10 +398,10 @@ class Passwords:
         return self._settled(username, proved)
 
     def is_misregistered(self, username: str, password: bytes) -> bool:
-        """Whether `password` was registered in the version that the server does not speak.
+        """Return whether `password` was set with an OPAQUE version that lldap does not speak.
 
-        Its user cannot log in with it, and a proof in the server's own version fails. It cannot
-        be seen on a server that speaks 0.7, where it is False.
+        The user cannot log in with such a password. The case cannot be detected on a server that
+        speaks 0.7, so the result is False there.
         """
         kept = KeptKey()
 
@@ -395,12 +416,15 @@ class Passwords:
         return self._settled(username, proved_in_another_alone)
 
     def end_sessions(self, user_id: str, password: bytes) -> bool:
-        """End all tokens of the user by logging in as it and out. False: not its password.
+        """Invalidate the user's access tokens by logging in as the user and logging out.
 
-        Its refresh tokens stay, and give new tokens with the groups that it has then. If the user
-        is deleted afterwards, lldap takes its tokens again after a restart, until they expire.
+        Return False if `password` is not the user's password.
 
-        Raises Refused for the operator's own account. It is safe to repeat after any error.
+        The refresh tokens of the user's other logins stay valid. They yield new access tokens with
+        the groups that the user has at that time. If the account is deleted afterwards and lldap
+        restarts, lldap accepts the invalidated tokens again until they expire.
+
+        Raises Refused for the operator's own account. The call is safe to repeat after any error.
         """
         if not isinstance(self._session, Session):
             raise TypeError("only a lldap.Session can end sessions")
@@ -408,7 +432,11 @@ class Passwords:
         return text is not None and self._session.log_out_user(Credentials(user_id, text))
 
     def _settled(self, username: str, ask: Callable[[Version], _T | None]) -> _T:
-        """What `ask` answers in the version that the server still speaks after it."""
+        """Call `ask` with lldap's OPAQUE version, and return its result if that version holds.
+
+        The version is detected again after each call. If it has changed, or if `ask` returned None,
+        try again. Raises PasswordNotConfirmed after `_ATTEMPTS` attempts.
+        """
         version = self._server.current()
         for _ in range(_ATTEMPTS):
             answer = ask(version)

@@ -1,4 +1,4 @@
-"""Calls to lldap in one session that all threads share."""
+"""Sends requests to lldap with one login that all threads share, and renews that login."""
 
 import copy
 import logging
@@ -37,12 +37,13 @@ MAX_AUTH_BYTES = 2**20
 _GRAPHQL = "/api/graphql"
 _REFRESH = "/auth/refresh"
 _JSON = {"Content-Type": "application/json"}
-_TOKEN = re.compile(r"[\x21-\x7e]{1,130000}")  # lldap takes 131,072 bytes of headers
+# The token's length is limited because lldap accepts at most 131,072 bytes of headers.
+_TOKEN = re.compile(r"[\x21-\x7e]{1,130000}")
 
 
 @dataclass(frozen=True, slots=True)
 class Credentials:
-    """User name and password of the operator's own account."""
+    """The username and password of an lldap account, usually the operator's own."""
 
     username: str
     password: str = field(repr=False)
@@ -50,7 +51,11 @@ class Credentials:
 
 @dataclass(frozen=True, slots=True)
 class Login:
-    """One login. Its roles are fixed in the token: a change of roles needs a new one."""
+    """One successful login of the operator, with the HTTP headers that carry its token.
+
+    `generation` numbers the session's logins from 1. lldap stores the account's groups in the
+    token, so a change of the account's privileges takes effect only with a new login.
+    """
 
     generation: int
     username: str
@@ -59,25 +64,30 @@ class Login:
 
     @classmethod
     def of(cls, generation: int, username: str, time: float, token: object) -> "Login":
-        """A login with `token`; BadAnswer if that is no token."""
+        """Create a `Login` from `token`. Raises BadAnswer if the token is missing or malformed."""
         return cls(generation, username, time, _bearer_headers(token))
 
 
 class Metrics(Protocol):
-    """Counts calls and logins.
+    """Records metrics about calls and logins to lldap.
 
-    Any thread calls it, with no lock held. It must not block or raise.
+    The session calls these methods from any thread, without holding a lock. They must not block or
+    raise.
     """
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
-        """One call: GraphQL field or path; "ok" or the name of the error; how long it took."""
+        """Record one call to lldap and its duration.
+
+        `operation` is the GraphQL field or the URL path. `outcome` is "ok" or the exception's class
+        name.
+        """
 
     def observe_login(self, outcome: str) -> None:
-        """One login: "ok" or the name of the error."""
+        """Record one login attempt. `outcome` is "ok" or the exception's class name."""
 
 
 class NoMetrics:
-    """Counts nothing."""
+    """An implementation of `Metrics` that records nothing."""
 
     def observe_call(self, operation: str, outcome: str, seconds: float) -> None:
         """Do nothing."""
@@ -91,7 +101,7 @@ NOOP = NoMetrics()
 
 @dataclass(frozen=True, slots=True)
 class _Call:
-    """What is sent, and its limits: a POST, or a GET if there is no body."""
+    """One HTTP request to lldap. It is a GET if `body` is None, and a POST otherwise."""
 
     asked: Asked
     path: str
@@ -101,21 +111,23 @@ class _Call:
 
 
 class Session:
-    """Sends calls with the operator's token, and logs in when that is needed. It is thread-safe.
+    """Sends requests with the operator's token, and logs in when necessary. It is thread-safe.
 
-    - The first call logs in. A call that is answered 401 was not carried out: it is repeated once,
-      with a login that is newer. A second 401 is Forbidden.
-    - One login is under way at a time, whoever needs it; the password is read anew for each.
-      One that is refused is tried once more if `retry_login()` says so.
-    - A read is repeated once if lldap closes a kept-alive connection instead of answering, or
-      says 408. It does both right after it was busy for some seconds.
-    - Everything a call does, logins included, ends within `call_seconds` (or what the document
-      asks for).
-    - `before_write(seconds)` is called right before a write is sent, which then takes at most that
-      long; what it raises stops the write. A write is sent once (after a 401, once more).
-    - The operator's own account is never logged out: that would end the tokens of all replicas.
+    - The first call logs in. HTTP 401 means that lldap did not carry out the request, so the
+      request is repeated once with a newer login. A second 401 raises Forbidden.
+    - Only one login runs at a time, and other threads wait for its result. Each login calls
+      `credentials` again. A refused login is retried once if `retry_login()` returns true.
+    - A read is repeated once if lldap closes a keep-alive connection without responding, or
+      responds with HTTP 408. lldap does both after it has been busy for a few seconds.
+    - A call, including its logins, ends within `call_seconds`, or within the GraphQL document's
+      `min_seconds` if that is longer.
+    - `before_write(seconds)` is called right before a write is sent, with the time that the write
+      may still take. If it raises, the write is not sent. A write is repeated only after a 401.
+    - The operator's own account is never logged out, because lldap would then invalidate the tokens
+      of all the operator's replicas.
 
-    Raises the errors of `lldap.errors` and what `credentials` and `before_write` raise.
+    Methods raise the exceptions of `lldap.errors`. Exceptions from `credentials` and `before_write`
+    propagate.
     """
 
     def __init__(
@@ -136,38 +148,46 @@ class Session:
         self._call_seconds = call_seconds
         self._before_write = before_write
         self._metrics = metrics
-        self._lock = threading.Lock()  # guards _newest and _under_way
+        # This lock guards `_newest` and `_under_way`.
+        self._lock = threading.Lock()
         self._newest: Login | None = None
         self._under_way: Future[Login] | None = None
-        # The generation of a login that a path of /auth refused right after it was made. There a
-        # 401 can mean "not allowed", in the same words, and then the next login is refused too.
+        # The generation of the last login that got HTTP 401 although it had just been renewed. The
+        # /auth endpoints use the same 401 for a missing privilege as for a bad token. If they
+        # refuse this login again, another renewal would not help and is skipped.
         self._refused_generation = 0
         self._refused: tuple[Credentials, LoginRefused] | None = None
 
     @property
     def generation(self) -> int:
-        """The number of the newest login; 0 before the first."""
+        """The number of successful logins so far, which is also the newest login's number."""
         with self._lock:
             return self._newest.generation if self._newest else 0
 
     @property
     def login_time(self) -> float | None:
-        """When the newest login was made, on the clock's monotonic time; None before the first."""
+        """The monotonic time of the newest login, or None before the first login."""
         with self._lock:
             return self._newest.time if self._newest else None
 
     def refusal(self) -> LoginRefused | None:
-        """Return the error of the last login, if lldap refused the credentials as they are now."""
+        """Return the error of the last login attempt if lldap refused it, or else None.
+
+        Also return None if the credentials have changed since that attempt.
+        """
         refused = self._refused
         return copy.copy(refused[1]) if refused and refused[0] == self._credentials() else None
 
     def renew(self) -> Login:
-        """Log in anew, for instance because roles may have changed; a login under way will do."""
+        """Log in again, for example because the account's privileges may have changed.
+
+        If another thread is already logging in, wait for that login and return it.
+        """
         deadline = Deadline(self._clock, self._call_seconds)
         return self._login_after(self.generation, deadline)
 
     def login(self) -> Login:
-        """The newest login, made if there is none yet."""
+        """Return the newest login. Log in first if there is none yet."""
         return self._login_after(0, Deadline(self._clock, self._call_seconds))
 
     def graphql(
@@ -179,7 +199,10 @@ class Session:
         request: Request | None = None,
         write: bool | None = None,
     ) -> dict[str, Any]:
-        """The `data` of the answer, to `(document, variables, asked)` or `(request, write=)`."""
+        """Send a GraphQL request, and return the `data` of its response.
+
+        Call it either as `graphql(document, variables, asked)` or as `graphql(request, write=...)`.
+        """
         request = document if isinstance(document, Request) else request
         if request is not None and write is not None:
             own, variables, asked = request.document, request.variables, request.asked
@@ -195,9 +218,9 @@ class Session:
     def post(
         self, path: str, body: Mapping[str, Any], *, authenticated: bool, write: bool
     ) -> dict[str, Any]:
-        """The JSON object that `path` of /auth answers, {} for an empty body.
+        """POST `body` to an endpoint under /auth, and return the JSON object in the response.
 
-        HTTP 409 raises Conflict with lldap's error code.
+        An empty response gives `{}`. HTTP 409 raises Conflict with lldap's error code.
         """
         asked = Asked(path, user=body.get("username"))
         call = _Call(asked, path, orjson.dumps(body), MAX_AUTH_BYTES, write)
@@ -210,10 +233,14 @@ class Session:
             return _object(asked, answer)
 
     def log_out_user(self, user: Credentials) -> bool:
-        """Log in as another user and log out. False if lldap refuses the password.
+        """Invalidate another user's tokens by logging in as that user and logging out.
 
-        Both are writes. True only after lldap has refused the token of that login. Raises
-        SessionsRemain if lldap cannot be brought to that.
+        Return False if lldap refuses the password. Return True only after verifying that lldap now
+        rejects the token of that login. The login and the logout count as writes, so `before_write`
+        is called for both.
+
+        Raises SessionsRemain if the user needs a second factor, or if the logout has reached only
+        one of several lldap replicas.
         """
         own = self.login().username
         if user_key(user.username) == user_key(own):
@@ -241,7 +268,9 @@ class Session:
             cookie = _refresh_cookie(tokens)
             expect(200, send(LOGOUT, None, cookie))
             answer = send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token")))
-            # Each process has its own list of ended tokens, but refresh tokens are in the database.
+            # Each lldap replica keeps its own list of invalidated tokens, but refresh tokens are in
+            # the shared database. If the token still works and the refresh token does not, the
+            # logout succeeded on another replica.
             if answer.status == 200 and is_password_refused(send(_REFRESH, None, cookie)):
                 raise SessionsRemain(f"the logout of {user.username} has reached only one replica")
             expect(401, answer)
@@ -259,7 +288,11 @@ class Session:
         return answer
 
     def _is_refused(self, call: _Call, login: Login) -> bool:
-        """Whether a new login is known not to help; a GraphQL 401 is always about the token."""
+        """Return whether logging in again cannot fix the HTTP 401 that `call` received.
+
+        That applies to an /auth endpoint if `login` already got a 401 right after it was made. A
+        401 from GraphQL always means a bad token, so a new login is worth trying.
+        """
         return call.path != _GRAPHQL and login.generation == self._refused_generation
 
     def _send(self, call: _Call, headers: Mapping[str, str], deadline: Deadline) -> Answer:
@@ -287,10 +320,10 @@ class Session:
         )
 
     def _login_after(self, generation: int, deadline: Deadline) -> Login:
-        """A login that is newer than `generation`, made if there is none.
+        """Return a login that is newer than `generation`, and log in if there is none.
 
-        Whoever needs one while another thread logs in waits for that and shares how it ended, a
-        failure included: twenty workers with a wrong password make one login, not twenty.
+        If another thread is already logging in, wait for it and share its result or its exception.
+        So twenty workers with a wrong password cause one failed login instead of twenty.
         """
         with self._lock:
             if self._newest is not None and self._newest.generation > generation:
@@ -298,7 +331,8 @@ class Session:
             under_way, is_ours = self._under_way, self._under_way is None
             if under_way is None:
                 under_way = self._under_way = Future()
-        if deadline.left() > self._call_seconds:  # A long read gives its login no more time.
+        # The login keeps the normal timeout, even for a bulk read with a longer deadline.
+        if deadline.left() > self._call_seconds:
             deadline = Deadline(self._clock, self._call_seconds)
         if is_ours:
             self._log_in(under_way, deadline)
@@ -310,7 +344,7 @@ class Session:
     def _log_in(self, under_way: Future[Login], deadline: Deadline) -> None:
         try:
             login = self._new_login(deadline)
-        except BaseException as error:  # noqa: BLE001 - whoever waits for the login raises it
+        except BaseException as error:  # noqa: BLE001 - the future re-raises it in each waiter
             with self._lock:
                 self._under_way = None
             under_way.set_exception(error)
@@ -323,7 +357,7 @@ class Session:
         try:
             return self._request_login(deadline)
         except (LoginRefused, BadAnswer) as error:
-            # A proxy with its own error pages replaces the text of lldap's refusal.
+            # A proxy may have replaced lldap's "wrong password" response with its own error page.
             may_be_refusal = isinstance(error, LoginRefused) or error.intercepted
             if not (may_be_refusal and self._retry_login()):
                 raise
@@ -338,14 +372,18 @@ class Session:
                 token = _own_token(_object(call.asked, self._send(call, _JSON, deadline)))
             except LoginRefused as error:
                 error.username = credentials.username
-                self._refused = credentials, copy.copy(error)  # The copy has no traceback.
+                # Store a copy of the error, because the copy does not keep the traceback alive.
+                self._refused = credentials, copy.copy(error)
                 raise
             now = self._clock.monotonic()
             return Login.of(self.generation + 1, credentials.username, now, token)
 
     @contextmanager
     def _observed(self, tell: Callable[[str, str, float], None], operation: str) -> Iterator[None]:
-        """Tell what came of a block: ok, or the name of what it raised."""
+        """Report the outcome and the duration of the `with` block to the callback `tell`.
+
+        The outcome is "ok", or the class name of the exception that the block raised.
+        """
         began = self._clock.monotonic()
         try:
             yield
@@ -390,7 +428,12 @@ def _bearer_headers(token: object) -> dict[str, str]:
 
 
 def _refresh_cookie(tokens: Mapping[str, Any]) -> dict[str, str]:
-    """The token ends with the user's id. lldap's header for it takes ASCII only, and is trimmed."""
+    """Return the Cookie header that carries the refresh token from a login response.
+
+    A refresh token ends with the user's id, which may contain spaces or non-ASCII characters.
+    lldap's own header for the token accepts only ASCII and is trimmed, so a percent-encoded cookie
+    is used instead.
+    """
     token = tokens.get("refreshToken")
     if not isinstance(token, str):
         raise BadAnswer("the answer to the login has no refresh token")

@@ -1,4 +1,4 @@
-"""How a call gets to lldap and its answer back, in a time that is that of the whole call."""
+"""Sends HTTP requests to lldap, with one deadline for connecting, sending and reading."""
 
 import gzip
 import io
@@ -17,20 +17,28 @@ from lldap.connection import CALL, Adapter, Call, Reach, directly
 from lldap.errors import AnswerTooLarge, ConnectionFailed, OutcomeUnknown, Unavailable
 
 BeforeSend = Callable[[float], None]
-"""Told how many seconds a call may still take, when all that is left to do is to send it."""
+"""A callback that runs right before a request is sent, with the seconds left until its deadline."""
 
 COMPRESSED_ABOVE = 2**19
-"""Bytes of a body. nginx refuses those of more than 2**20, unless it is told otherwise."""
+"""A request body of more than this many bytes is compressed with gzip.
+
+By default, an nginx proxy in front of lldap rejects bodies of more than 1 MiB.
+"""
 
 _BROKEN = "the connection broke before the whole answer was there"
 _PIECE_BYTES = 2**16
-_OUT_OF_DATE = {9, 10}  # X509_V_ERR_CERT_NOT_YET_VALID, X509_V_ERR_CERT_HAS_EXPIRED
-_OTHER_NAME = {62, 64}  # X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH
+# These are OpenSSL's X509_V_ERR_CERT_NOT_YET_VALID and X509_V_ERR_CERT_HAS_EXPIRED.
+_OUT_OF_DATE = {9, 10}
+# These are OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
+_OTHER_NAME = {62, 64}
 
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """Holds a whole HTTP answer, whatever its status. The body may hold a token: it has no repr."""
+    """A complete HTTP response with any status.
+
+    The body is left out of the repr, because it may contain a token.
+    """
 
     status: int
     content_type: str
@@ -38,7 +46,7 @@ class Answer:
 
 
 class Transport(Protocol):
-    """Sends one HTTP request and reads its answer. It must be thread-safe."""
+    """Sends one HTTP request and reads its response. Implementations must be thread-safe."""
 
     def send(
         self,
@@ -51,25 +59,31 @@ class Transport(Protocol):
         max_bytes: int,
         before_send: BeforeSend | None = None,
     ) -> Answer:
-        """Send once, and never again by itself; follow no redirect.
+        """Send the request once, without retrying and without following redirects.
 
-        `timeout` is the whole call's: seconds until the last byte of the answer. Raises
-        ConnectionFailed (surely not sent), OutcomeUnknown (sent, but no whole answer came) or
-        AnswerTooLarge (a body of more than `max_bytes`).
+        `timeout` is the number of seconds for the whole call, up to the last byte of the response.
+        `before_send` is called once the connection is established, right before the first byte is
+        sent. If it raises, its exception propagates and the request is not sent.
 
-        `before_send` is called when the connection stands, right before the first byte; what it
-        raises comes out of here, and lldap never gets the call.
+        Raises ConnectionFailed if the request was certainly not sent, OutcomeUnknown if it was sent
+        but no complete response arrived, and AnswerTooLarge if the response's body exceeds
+        `max_bytes`.
         """
 
 
 class HttpTransport:
-    """Sends over HTTP/1.1 with kept-alive connections. It is thread-safe.
+    """Sends requests over HTTP/1.1 with keep-alive connections. It is thread-safe.
 
-    `base_url` may have a sub-path. Looks neither at proxies nor at ~/.netrc, sends no cookies.
-    `ca_file` (default: what the system trusts) is read again when it changes; one that is gone or
-    broken leaves the last good one in use. Names are looked up by the system's resolver, which
-    has its own time limit. Raises ValueError for a URL that is none, OSError for a CA file that
-    is none. `reach` may lead through a tunnel; the certificate is still checked for the URL's host.
+    `base_url` may include a path prefix. Proxy variables and ~/.netrc are ignored, and no cookies
+    are stored. Host names are resolved by the system's resolver, which has its own timeout.
+
+    Without `ca_file`, the system's CAs are trusted. The file is reloaded when it changes. If it
+    disappears or becomes invalid, its last valid content stays in use.
+
+    `reach` can redirect connections, for example through a tunnel. The certificate is still
+    verified for the host in `base_url`.
+
+    The constructor raises ValueError for an invalid URL, and OSError for an unusable CA file.
     """
 
     def __init__(
@@ -82,11 +96,13 @@ class HttpTransport:
         reach: Reach = directly,
     ) -> None:
         self._url = _prepare_url(base_url)
-        # A last dot is for the resolver: virtual hosts are named without it.
+        # Remove a trailing dot from the Host header. It matters only for DNS, and virtual hosts are
+        # configured without it.
         host = urlsplit(self._url).netloc.replace(".:", ":").rstrip(".")
         self._headers = {"Host": host, "User-Agent": "lldap-operator"}
         self._clock = clock
-        # No Session: it adds only cookies, redirects and the environment's settings.
+        # Use the adapter directly. A `requests.Session` would add cookies, redirects and settings
+        # from the environment, none of which are wanted here.
         self._adapter = Adapter(self._url, clock, ca_file, pool_size, reach)
 
     def send(
@@ -100,21 +116,24 @@ class HttpTransport:
         max_bytes: int,
         before_send: BeforeSend | None = None,
     ) -> Answer:
-        """Send once, and read the whole answer within `timeout` seconds."""
+        """Send the request once, and read the whole response within `timeout` seconds."""
         call = Call(Deadline(self._clock, timeout), before_send)
         previous = CALL.set(call)
         try:
             request = self._prepare(method, path, headers, body)
             with self._adapter.send(request, stream=True, timeout=call.left()) as response:
                 return _read_answer(response, max_bytes)
-        except (OSError, ValueError, HTTPError) as error:  # those of requests are OSErrors
+        # The exceptions of the requests library are subclasses of OSError.
+        except (OSError, ValueError, HTTPError) as error:
             failure = call.stopped or self._failure(call, _cause(error), timeout)
         finally:
             CALL.reset(previous)
-        raise failure  # outside of the handler, whose context may quote a header
+        # Raise outside the `except` block, so that the original exception is not chained. Its
+        # message may quote a header that contains the token.
+        raise failure
 
     def close(self) -> None:
-        """Close the connections that are idle; the others are closed when their call ends."""
+        """Close the idle connections. A connection that is in use is closed when its call ends."""
         self._adapter.close()
 
     def _prepare(
@@ -128,7 +147,8 @@ class HttpTransport:
             request.headers["Content-Encoding"] = "gzip"
         if body:
             request.headers["Content-Length"] = str(len(body))
-        request.body = body or None  # requests would send an empty one in chunks
+        # Replace an empty body with None, because requests would send it with chunked encoding.
+        request.body = body or None
         return request
 
     def _failure(self, call: Call, cause: BaseException, timeout: float) -> Unavailable:
@@ -150,14 +170,18 @@ def _prepare_url(base_url: str) -> str:
         raise ValueError("the URL of lldap must have no user, no query and no fragment")
     try:
         return (Request("POST", base_url).prepare().url or "").rstrip("/")
-    except ValueError:  # it is an OSError too, which here means the CA file
+    # The error from requests is also an OSError, which callers would mistake for a problem with the
+    # CA file. Raise a plain ValueError instead.
+    except ValueError:
         raise ValueError("the URL of lldap must have a valid host and port") from None
 
 
 def _read_answer(response: Response, max_bytes: int) -> Answer:
-    if response.status_code < 200:  # http.client takes a hint, such as 103, for the answer
+    # http.client mistakes an informational response, such as 103 Early Hints, for the final one.
+    if response.status_code < 200:
         raise OutcomeUnknown(_BROKEN)
-    body = io.BytesIO()  # gives its buffer away without a copy
+    # BytesIO saves memory here, because `getvalue` returns its buffer without copying it.
+    body = io.BytesIO()
     pieces = response.iter_content(_PIECE_BYTES)
     while body.tell() + (response.raw.length_remaining or 0) <= max_bytes:
         if body.write(next(pieces, b"")):
@@ -170,9 +194,10 @@ def _read_answer(response: Response, max_bytes: int) -> Answer:
 
 
 def _broke_off(response: Response) -> bool:
-    """Tell whether an answer without a body has only half a head, which http.client accepts.
+    """Return whether a response without a body was cut off in the middle of its headers.
 
-    Nobody can tell for HTTP/1.0, whose answers may end with the connection.
+    http.client accepts such a response, so it is recognized by the missing Content-Length and
+    Transfer-Encoding. That does not work for HTTP/1.0, where a complete response may lack both.
     """
     headers = response.raw.headers
     says_its_length = "Content-Length" in headers or "Transfer-Encoding" in headers
@@ -188,7 +213,7 @@ def _cause(error: BaseException) -> BaseException:
 
 
 def _describe(error: BaseException) -> str:
-    """Say why no connection came about, without quoting the request."""
+    """Describe why the connection failed, without quoting the request."""
     if isinstance(error, ssl.SSLCertVerificationError):
         wrong = "is not signed by the CA that is trusted here"
         if error.verify_code in _OUT_OF_DATE:

@@ -1,8 +1,10 @@
-"""Attribute values by type: what lldap takes, and which of them are the same.
+"""Parses, formats and compares attribute values in the same way as lldap.
 
-lldap parses values and prints them anew (`+007` comes back as `7`), so texts differ where values
-do not. `parse` takes what lldap takes and refuses, before any call, what lldap would refuse; of a
-photo it sees only that it begins like a JPEG. All functions are pure.
+lldap normalizes the values that it stores. For example, the integer `+007` is read back as `7`, so
+comparing strings would report a difference that does not exist.
+
+`parse` also rejects invalid values before they are sent to lldap. For a photo, it checks only the
+base64 encoding and the first bytes of the JPEG. All functions are pure.
 """
 
 import base64
@@ -25,7 +27,10 @@ class _Instant(NamedTuple):
 
 
 class Instant(_Instant):
-    """Holds a second in UTC, and nanoseconds in it (from 10⁹ on: the leap second after it)."""
+    """A time in UTC, as a whole `second` plus `nanoseconds`.
+
+    A `nanoseconds` value of 10⁹ or more denotes the leap second that follows `second`.
+    """
 
     __slots__ = ()
 
@@ -36,7 +41,7 @@ class Instant(_Instant):
         *,
         seconds: int | None = None,
     ) -> Self:
-        """Take the second as a datetime, or as a number like the property `seconds`."""
+        """Create an instant from a datetime, or from an integer like the `seconds` property."""
         second = seconds if second is None else second
         if second is None:
             raise TypeError("Instant() needs second or seconds")
@@ -46,7 +51,7 @@ class Instant(_Instant):
 
     @property
     def seconds(self) -> int:
-        """Return the date's ordinal times 86,400, plus the seconds of the day."""
+        """The time in whole seconds: `date.toordinal()` times 86,400, plus the time of day."""
         return (self.second - _FIRST_DAY) // datetime.timedelta(seconds=1) + _DAY
 
 
@@ -67,9 +72,10 @@ _JPEG_BEGINS = b"\xff\xd8"
 
 
 def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
-    """Return the value that lldap makes of `values`, or None if they unset the attribute.
+    """Parse an attribute's `values` as lldap would. Return None if they unset the attribute.
 
-    One empty string means unset, for lists too: updateUser takes it so. Raises InvalidValue.
+    lldap's updateUser treats a single empty string as unset, even for a list attribute. Raises
+    InvalidValue if the values do not fit the attribute's type or number of values.
     """
     if list(values) == [""]:
         return None
@@ -84,7 +90,7 @@ def parse(schema: AttributeSchema, values: Sequence[str]) -> Value | None:
 
 
 def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
-    """Write a result of `parse` as lldap prints it. The schema must be the same."""
+    """Format a value as lldap returns it. `value` must come from `parse` with the same `schema`."""
     print_one = _PRINTERS[schema.attribute_type]
     return tuple([print_one(scalar) for scalar in value])
 
@@ -92,11 +98,10 @@ def to_strings(schema: AttributeSchema, value: Value) -> tuple[str, ...]:
 def equal(
     schema: AttributeSchema, wanted: Sequence[str] | None, live: Sequence[str] | None
 ) -> bool:
-    """Tell whether `live`, as read from lldap, is the value of `wanted`.
+    """Return whether an attribute's value in lldap (`live`) equals the desired value (`wanted`).
 
-    None is an unset attribute.
-
-    `live` may hold digests. Raises InvalidValue if `wanted` is none of the type.
+    None stands for an unset attribute. `live` may contain digests in place of long values. Raises
+    InvalidValue if `wanted` is not valid for the attribute's type.
     """
     goal = None if wanted is None else parse(schema, wanted)
     if live is None:
@@ -110,7 +115,11 @@ def equal(
 
 
 def _equals_digests(wanted: Sequence[str], live: Sequence[str]) -> bool:
-    """Compare by digests. Only texts and photos are that long, and lldap prints them as given."""
+    """Return whether `wanted` equals `live`, in which long values are replaced with digests.
+
+    No parsing is needed, because only strings and photos are that long, and lldap returns both
+    unchanged.
+    """
     shortened = [short(text) for text in wanted]
     return shortened == list(live) and list(map(type, shortened)) == list(map(type, live))
 
@@ -120,7 +129,7 @@ def _parse_string(text: str) -> str:
 
 
 def _parse_integer(text: str) -> int:
-    """Parse as Rust reads an i64: one sign, ASCII digits, leading zeros, no blanks."""
+    """Parse a 64-bit integer as lldap does: an optional sign, then ASCII digits, with no spaces."""
     found = _INTEGER.fullmatch(text)
     if found and (number := int(found[1] + found[2])) in _INTEGER_RANGE:
         return number
@@ -128,7 +137,10 @@ def _parse_integer(text: str) -> int:
 
 
 def _parse_date_time(text: str) -> Instant:
-    """Parse as chrono reads RFC 3339: it needs a time zone, and drops digits after the ninth."""
+    """Parse an RFC 3339 timestamp as lldap's date library (chrono) does.
+
+    The time zone is required. Fractional digits after the ninth are dropped.
+    """
     found = _DATE_TIME.fullmatch(text)
     if not found:
         raise ValueError("is not a date and time of RFC 3339, such as 2024-02-29T12:00:00Z")
@@ -162,7 +174,7 @@ def _print_date_time(instant: Instant) -> str:
 
 
 def _fraction(nanoseconds: int) -> str:
-    """Write the fraction of a second in as many groups of three digits as it needs."""
+    """Format the fraction of a second with 3, 6 or 9 digits, or as "" if it is zero."""
     if not nanoseconds:
         return ""
     digits = f"{nanoseconds:09}"
@@ -181,7 +193,7 @@ _PARSERS: dict[AttributeType, Callable[[str], Scalar]] = {
     AttributeType.DATE_TIME: _parse_date_time,
     AttributeType.JPEG_PHOTO: _parse_photo,
 }
-# Each gets what the parser of the same type made.
+# Each function formats a value that the `_PARSERS` entry for the same type has returned.
 _PRINTERS: dict[AttributeType, Callable[..., str]] = {
     AttributeType.STRING: str,
     AttributeType.INTEGER: str,

@@ -1,15 +1,16 @@
-"""OPAQUE as lldap speaks it: passwords are registered and proved without being sent.
+"""The client side of OPAQUE, the protocol with which lldap sets and verifies passwords.
 
-- Two versions, 0.7 and 4.0, whose clients are used alike. Their messages have the same lengths,
-  and a server takes a registration of the wrong version with no error: which version it speaks is
-  found by a proof (`lldap.passwords`), never guessed.
-- A proof shows that a password is the stored one. It makes no session and no token, and leaves
-  nothing behind on the server.
-- A message that is none of the protocol raises `InvalidMessage`, and nothing else is raised for
-  what a server sends.
-- Secrets are compared in constant time, and appear in no repr and no exception.
-- No I/O, no threads, no state outside the objects; randomness is handed in where the library
-  below allows it.
+With OPAQUE, the password itself is never sent to the server. A *registration* sets a password. A
+*proof* is the first step of a login. It shows whether a password is correct, but creates no session
+and no token. For example, `Client.begin_proof(password, kept)` returns a `Proof`. The caller sends
+its `request` to lldap, and passes the response to `Proof.check`. Start with `client.py`.
+
+There are clients for versions 0.7 and 4.0 of opaque-ke, the Rust library that lldap uses. Their
+messages have the same lengths, and lldap accepts a registration in the wrong version without an
+error. `lldap.passwords` therefore detects the server's version first.
+
+A malformed message from the server raises `InvalidMessage`. Secrets are compared in constant time,
+and never appear in a repr or an exception. The package sends no requests and starts no threads.
 """
 
 from lldap.opaque.client import Client, Proof, Registration

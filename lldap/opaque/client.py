@@ -1,4 +1,4 @@
-"""The one interface of both versions: register a password, prove a password."""
+"""The interface for setting and verifying passwords that both OPAQUE versions implement."""
 
 from typing import Protocol, runtime_checkable
 
@@ -7,38 +7,42 @@ from lldap.opaque.v07 import KeptKey
 
 
 class Registration(Protocol):
-    """One registration of one password: for one server, one exchange, one thread."""
+    """The client's state while it sets one password. Use it once, and from one thread."""
 
     @property
     def request(self) -> bytes:
         """The first message to the server."""
 
     def finish(self, response: bytes) -> bytes:
-        """The upload that answers `response`; InvalidMessage if that is none."""
+        """Return the final message for the server, given the server's `response` to `request`.
+
+        Raises InvalidMessage if `response` is malformed.
+        """
 
 
 class Proof(Protocol):
-    """One proof that a password is the stored one: for one exchange, one thread."""
+    """The client's state while it verifies one password. Use it once, and from one thread."""
 
     @property
     def request(self) -> bytes:
         """The message to the server."""
 
     def check(self, response: bytes) -> bool:
-        """Whether the password is the stored one; InvalidMessage if `response` is none.
+        """Return whether the server's `response` shows that the password is correct.
 
-        False for another password, a user without one and no user at all: the server's answers
-        do not tell those apart.
+        The result is False for a wrong password, a user without a password and an unknown user,
+        because the response does not distinguish them. Raises InvalidMessage if `response` is
+        malformed.
         """
 
 
 @runtime_checkable
 class Client(Protocol):
-    """The client's side of one version. It is thread-safe.
+    """The client side of one OPAQUE version. It is thread-safe.
 
-    A password has at most 65,535 bytes. `kept` carries the expensive key from a registration to
-    the proof that follows and from one proof to the next; a version that cannot use it leaves it
-    alone.
+    A password has at most 65,535 bytes. `kept` caches the key that is derived from the password
+    with Argon2, so that later verifications of the same password are cheap. The client for version
+    4.0 ignores `kept`.
     """
 
     @property
@@ -46,7 +50,7 @@ class Client(Protocol):
         """The version that this client speaks."""
 
     def begin_registration(self, password: bytes, kept: KeptKey, /) -> Registration:
-        """Begin to register `password`."""
+        """Start setting `password`. Send the result's `request` to the server."""
 
     def begin_proof(self, password: bytes, kept: KeptKey, /) -> Proof:
-        """Begin to prove `password`."""
+        """Start verifying `password`. Send the result's `request` to the server."""

@@ -1,4 +1,4 @@
-"""What 0.7 and 4.0 share: the parts of their messages, with the same lengths in the same order."""
+"""Parses and validates the server's OPAQUE messages, which have the same layout in 0.7 and 4.0."""
 
 import enum
 from typing import NamedTuple
@@ -15,29 +15,29 @@ MASKED_BYTES = ELEMENT_BYTES + ENVELOPE_BYTES
 
 
 class Version(enum.Enum):
-    """A version of opaque-ke that some lldap speaks."""
+    """A version of opaque-ke, the Rust library with which lldap implements OPAQUE."""
 
     V0_7 = "0.7"
     V4_0 = "4.0"
 
 
 class InvalidMessage(Unsupported):
-    """The other side's message is none of the protocol: too short, or not a group element.
+    """The server's OPAQUE message is malformed, for example because it has the wrong length.
 
-    Says which part is wrong and never quotes a byte of it. Either the server speaks a version
-    of OPAQUE that this client does not know, or what answered is no lldap.
+    Either the server speaks an unknown version of OPAQUE, or it is not lldap. The error names the
+    invalid part, but never quotes its bytes.
     """
 
 
 class RegistrationResponse(NamedTuple):
-    """The server's answer to the start of a registration."""
+    """The server's response to the first message of setting a password."""
 
     evaluated: bytes
     server_public: bytes
 
 
 class CredentialResponse(NamedTuple):
-    """The server's answer to the start of a login."""
+    """The server's response to the first message of a login."""
 
     evaluated: bytes
     masking_nonce: bytes
@@ -48,7 +48,7 @@ class CredentialResponse(NamedTuple):
 
 
 def read_registration_response(message: bytes, request: bytes) -> RegistrationResponse:
-    """The parts of the answer to `request`, the elements checked; else InvalidMessage."""
+    """Parse and validate the response to a registration `request`. Raises InvalidMessage."""
     parts = split(message, "the registration response", ELEMENT_BYTES, ELEMENT_BYTES)
     response = RegistrationResponse(*parts)
     _check_evaluated(response.evaluated, request)
@@ -57,7 +57,7 @@ def read_registration_response(message: bytes, request: bytes) -> RegistrationRe
 
 
 def read_credential_response(message: bytes, request: bytes) -> CredentialResponse:
-    """The parts of the answer to `request`, the elements checked; else InvalidMessage."""
+    """Parse and validate the response to a login `request`. Raises InvalidMessage."""
     parts = split(
         message,
         "the credential response",
@@ -76,13 +76,17 @@ def read_credential_response(message: bytes, request: bytes) -> CredentialRespon
 
 def _check_evaluated(element: bytes, request: bytes) -> None:
     check_element(element, "the evaluated element")
-    # a server that sends back what it got has applied no key: the password alone would decide
+    # A server that echoes the client's element has not applied its secret key. The derived key
+    # would then depend on the password alone.
     if element == request[:ELEMENT_BYTES]:
         raise InvalidMessage("the evaluated element is the one that was sent")
 
 
 def split(message: bytes, what: str, *lengths: int) -> list[bytes]:
-    """The parts of `message`; InvalidMessage names `what` when the total is another."""
+    """Split `message` into parts of the given `lengths`.
+
+    Raises InvalidMessage if the total length differs. `what` names the message in that error.
+    """
     if len(message) != sum(lengths):
         raise InvalidMessage(f"{what} has {len(message)} bytes instead of {sum(lengths)}")
     parts, start = [], 0
@@ -93,6 +97,9 @@ def split(message: bytes, what: str, *lengths: int) -> list[bytes]:
 
 
 def check_element(encoded: bytes, what: str) -> None:
-    """Nothing if `encoded` is an element and not the identity; else InvalidMessage with `what`."""
+    """Raise InvalidMessage unless `encoded` is a ristretto255 element other than the identity.
+
+    `what` names the element in the error.
+    """
     if not ristretto255.is_element(encoded):
         raise InvalidMessage(f"{what} is not an element of ristretto255")

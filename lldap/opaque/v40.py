@@ -1,4 +1,4 @@
-"""OPAQUE as opaque-ke 4.0 speaks it (RFC 9807), which lldap is to move to."""
+"""The OPAQUE client for opaque-ke 4.0 (RFC 9807), to which lldap plans to move."""
 
 from collections.abc import Callable
 from types import ModuleType
@@ -9,32 +9,36 @@ from lldap.opaque.messages import InvalidMessage, Version
 
 
 def _opaque_ke() -> ModuleType:
-    """The library, loaded at first use: most servers do not speak this version."""
-    import opaque_ke_py  # noqa: PLC0415 - see above
+    """Import opaque-ke-py on first use, because most lldap servers do not need OPAQUE 4.0."""
+    import opaque_ke_py  # noqa: PLC0415 - imported on first use
 
     return opaque_ke_py
 
 
 class ClientV40:
-    """The client's side of version 4.0, on opaque-ke-py: used like that of 0.7. It is thread-safe.
+    """The client side of OPAQUE 4.0, implemented with opaque-ke-py. It is thread-safe.
 
-    The library draws its own randomness, and runs Argon2 (19 MiB) inside a call that holds the
-    interpreter's lock for about 20 ms: it needs no permit and has no key to keep.
+    The library generates its own randomness. It runs Argon2 (19 MiB, about 20 ms) while holding the
+    GIL, so calls cannot overlap and need no concurrency limit. It does not expose the derived key,
+    so the `KeptKey` argument is ignored.
     """
 
     version = Version.V4_0
 
     def begin_registration(self, password: bytes, _kept: object, /) -> "RegistrationV40":
-        """Begin to register `password`."""
+        """Start setting `password`. Send the result's `request` to the server."""
         return RegistrationV40(password, _opaque_ke().client_registration_start)
 
     def begin_proof(self, password: bytes, _kept: object, /) -> "ProofV40":
-        """Begin to prove `password`."""
+        """Start verifying `password`. Send the result's `request` to the server."""
         return ProofV40(password, _opaque_ke().client_login_start)
 
 
 class _Exchange:
-    """One exchange with the server; `request` is the message to it. One thread."""
+    """The client's state for one OPAQUE exchange. It is not thread-safe.
+
+    `request` is the first message to send to the server.
+    """
 
     def __init__(self, password: bytes, start: Callable[[bytes], Any]) -> None:
         started = start(password)
@@ -44,10 +48,13 @@ class _Exchange:
 
 
 class RegistrationV40(_Exchange):
-    """One registration of one password."""
+    """The client's state while it sets one password with OPAQUE 4.0."""
 
     def finish(self, response: bytes) -> bytes:
-        """The upload that answers `response`; InvalidMessage if that is none."""
+        """Return the final message for the server, given the server's `response` to `request`.
+
+        Raises InvalidMessage if `response` is malformed.
+        """
         messages.read_registration_response(response, self.request)
         finish = _opaque_ke().client_registration_finish
         try:
@@ -58,11 +65,15 @@ class RegistrationV40(_Exchange):
 
 
 class ProofV40(_Exchange):
-    """One proof that a password is the stored one."""
+    """The client's state while it verifies one password with OPAQUE 4.0."""
 
     def check(self, response: bytes) -> bool:
-        """Whether the password is the stored one; InvalidMessage if `response` is none."""
-        # read first: the library has one ValueError for a bad message and a wrong password
+        """Return whether the server's `response` shows that the password is correct.
+
+        Raises InvalidMessage if `response` is malformed.
+        """
+        # Validate the response first, because the library raises the same ValueError for a
+        # malformed message as for a wrong password.
         messages.read_credential_response(response, self.request)
         try:
             _opaque_ke().client_login_finish(self._password, self._state, response)
