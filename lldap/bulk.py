@@ -128,7 +128,7 @@ class BulkReader:
     def directory(self, known: set[str], cached: Cached | None = None) -> Directory:
         """Read all users, all groups and the schema. `known` holds ids of users that likely exist.
 
-        If `cached` is given, an account with a photo is taken from that cache, unless a query
+        If `cached` is given, an account with a photo may be taken from that cache, unless a query
         without attributes shows that the account has changed.
         """
         found = None
@@ -308,7 +308,7 @@ class BulkReader:
         means that the request cannot be split, so the largest limit applies.
 
         Users whose attributes lldap may have dropped are read again by id. This recursion ends,
-        because a page is only read again if it returned fewer users than it had ids.
+        because the users of a page are read again only if the page had fewer users than ids.
         """
         document = documents.directory(lists, users_alone=users_alone)
         if expected is not None:

@@ -5,8 +5,8 @@ the text determines the exception. The texts come from lldap and from its databa
 PostgreSQL and MariaDB/MySQL). Patterns are anchored at the start, because the rest of a text can
 contain user input.
 
-If no text matches, the HTTP status determines the exception. An unknown text never becomes NotFound
-or another `Rejected` error, so callers do not treat it as final.
+If no text matches, the HTTP status determines the exception. An unknown text never becomes
+NotFound, so callers do not conclude from it that an entry is missing.
 """
 
 import re

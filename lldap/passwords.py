@@ -432,7 +432,7 @@ class Passwords:
         return text is not None and self._session.log_out_user(Credentials(user_id, text))
 
     def _settled(self, username: str, ask: Callable[[Version], _T | None]) -> _T:
-        """Call `ask` with lldap's OPAQUE version, and return its result if that version holds.
+        """Call `ask` with lldap's OPAQUE version, and return the result.
 
         The version is detected again after each call. If it has changed, or if `ask` returned None,
         try again. Raises PasswordNotConfirmed after `_ATTEMPTS` attempts.

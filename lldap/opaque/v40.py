@@ -19,7 +19,7 @@ class ClientV40:
     """The client side of OPAQUE 4.0, implemented with opaque-ke-py. It is thread-safe.
 
     The library generates its own randomness. It runs Argon2 (19 MiB, about 20 ms) while holding the
-    GIL, so calls cannot overlap and need no concurrency limit. It does not expose the derived key,
+    GIL, so calls cannot overlap and need no concurrency limit. It hides the result of Argon2,
     so the `KeptKey` argument is ignored.
     """
 
