@@ -64,7 +64,7 @@ def data_of(asked: Asked, answer: Answer, read: Callable[[bytes], object]) -> di
         raise graphql_error(asked, answer.status, _messages(asked, errors))
     data = document.get("data")
     if answer.status != 200 or not isinstance(data, dict):
-        raise BadAnswer(f"{asked.operation}: an answer without data")
+        raise BadAnswer(f"{asked.operation}: lldap's response has no data")
     return data
 
 
@@ -83,7 +83,7 @@ def json_object(
     if not isinstance(document, dict):
         if is_intercepted(answer):
             raise interception_error(answer)
-        found = f"the answer (HTTP {answer.status}) is no JSON object of the right shape"
+        found = f"lldap's response (HTTP {answer.status}) is not the expected JSON object"
         raise BadAnswer(f"{asked.operation}: {found}")
     return document
 
@@ -94,7 +94,7 @@ def _messages(asked: Asked, errors: object) -> list[str]:
         known = [text for text in texts if isinstance(text, str)]
         if len(known) == len(errors):
             return known
-    raise BadAnswer(f"{asked.operation}: errors without messages")
+    raise BadAnswer(f"{asked.operation}: lldap reported an error without a message")
 
 
 def read(body: bytes) -> object:
@@ -114,7 +114,7 @@ def understood(operation: str, read: Callable[[Any], _Result], found: object) ->
     except WRONG_SHAPE:
         # Raise outside this handler, because the caught exception may quote the response.
         pass
-    raise BadAnswer(f"{operation}: the answer is not what was asked for")
+    raise BadAnswer(f"{operation}: lldap's response does not have the expected content")
 
 
 def listed_users(data: Mapping[str, Any], lists: Iterable[str]) -> list[ListedUser]:

@@ -177,7 +177,7 @@ def _absent(asked: Asked, found: re.Match[str]) -> errors.LldapError | None:
 def _not_updated(asked: Asked, found: re.Match[str]) -> errors.LldapError | None:
     if not asked.operation.startswith("update"):
         return None
-    what = f"{asked.operation}: what should be updated is not there"
+    what = f"{asked.operation}: the user or group to update does not exist"
     return errors.NotFound(what, server_text=found.string)
 
 
@@ -282,7 +282,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
     ),
     (
         _FROM_DATABASE + _UNIQUE,
-        _error(errors.UniqueViolation, "something like it is there already"),
+        _error(errors.UniqueViolation, "the name, e-mail address or membership already exists"),
     ),
     (
         _FROM_DATABASE + _FOREIGN_KEY,
@@ -295,7 +295,7 @@ TEXTS: tuple[tuple[str, _Make], ...] = (
     # The server's GraphQL schema differs from the one that the queries were built for.
     (
         _OTHER_SCHEMA,
-        _error(errors.Unsupported, "this lldap lacks what is needed; use 0.6.0 or newer"),
+        _error(errors.Unsupported, "lldap lacks a required API feature; use 0.6.0 or newer"),
     ),
     (
         r'Variable "\S+" (?:got invalid value|of required type)',
@@ -311,11 +311,11 @@ _INTERCEPTED: dict[int, type[errors.LldapError]] = {413: errors.Rejected, 429: e
 """The exceptions for those statuses of a proxy that mean the request did not reach lldap."""
 
 _STATUSES: tuple[tuple[Container[int], type[errors.LldapError], str], ...] = (
-    ((200, 400), errors.Unclassified, "an error that is not known"),
+    ((200, 400), errors.Unclassified, "lldap reported an unrecognized error"),
     ((401,), errors.Forbidden, "the operator's account may not do this"),
     ((404, 405), errors.BadAnswer, "lldap is not at this URL (HTTP 404)"),
     (range(500, 600), errors.BadAnswer, "a server error (HTTP 5xx)"),
-    (range(1000), errors.BadAnswer, "no answer of lldap"),
+    (range(1000), errors.BadAnswer, "the response has an unexpected HTTP status"),
 )
 
 _ANY_TEXT = re.compile("")

@@ -423,7 +423,7 @@ def _login_body(credentials: Credentials) -> bytes:
 
 def _bearer_headers(token: object) -> dict[str, str]:
     if not isinstance(token, str) or not _TOKEN.fullmatch(token):
-        raise BadAnswer("the answer to the login has no token")
+        raise BadAnswer("lldap's login response has no valid token")
     return {**_JSON, "Authorization": f"Bearer {token}"}
 
 
@@ -436,5 +436,5 @@ def _refresh_cookie(tokens: Mapping[str, Any]) -> dict[str, str]:
     """
     token = tokens.get("refreshToken")
     if not isinstance(token, str):
-        raise BadAnswer("the answer to the login has no refresh token")
+        raise BadAnswer("lldap's login response has no refresh token")
     return {"Cookie": f"refresh_token={quote(token, safe='+')}"}

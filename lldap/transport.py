@@ -190,7 +190,7 @@ def _read_answer(response: Response, max_bytes: int) -> Answer:
             raise OutcomeUnknown(_BROKEN)
         content_type = response.raw.headers.get("Content-Type", "")
         return Answer(response.status_code, content_type, body.getvalue())
-    raise AnswerTooLarge(f"an answer of more than {max_bytes} bytes")
+    raise AnswerTooLarge(f"lldap's response exceeds the limit of {max_bytes} bytes")
 
 
 def _broke_off(response: Response) -> bool:

@@ -151,7 +151,7 @@ def _parse_date_time(text: str) -> Instant:
         local = datetime.datetime.fromisoformat(f"{date}T{minute}:{59 if leap else second}{zone}")
         utc = local.astimezone(datetime.UTC)
     except (ValueError, OverflowError):
-        raise ValueError("is no date of the calendar within the years 1 to 9999") from None
+        raise ValueError("is not a valid date within the years 1 to 9999") from None
     return Instant(utc, int((fraction or "0")[:9].ljust(9, "0")) + leap * _SECOND)
 
 
@@ -161,7 +161,7 @@ def _parse_photo(text: str) -> bytes:
     except (binascii.Error, ValueError):
         raise ValueError("is not base64") from None
     if base64.b64encode(photo).decode() != text:
-        raise ValueError("is not base64 in its one right form")
+        raise ValueError("is not canonical base64: encode the file again")
     if photo and not photo.startswith(_JPEG_BEGINS):
         raise ValueError("is not a JPEG image")
     return photo
