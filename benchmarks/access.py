@@ -73,7 +73,7 @@ def _seed_users(bed: Bed, namespace: str, names: list[str], groups: list[Object]
 
 
 def _mark(obj: Object) -> Object:
-    return {"name": MARK, "value": [objects.mark_of(obj)]}
+    return {"name": MARK, "value": [objects.parse_owner(obj)]}
 
 
 def _record(namespace: str, groups: list[Object]) -> list[str]:

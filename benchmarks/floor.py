@@ -16,8 +16,8 @@ from benchmarks.objects import (
     Object,
     collection,
     in_parallel,
-    mark_of,
     memberships,
+    parse_owner,
     ready_status,
 )
 from controller.api import API_VERSION
@@ -57,7 +57,7 @@ class Worker:
             "id": spec["username"],
             "email": spec["email"],
             "displayName": spec["displayName"],
-            "attributes": [{"name": "kubernetes-owner", "value": [mark_of(obj)]}],
+            "attributes": [{"name": "kubernetes-owner", "value": [parse_owner(obj)]}],
         }
         made = self._lldap.graphql(CREATE_USER, {"user": user})["createUser"]
         for name in spec.get("groups", ()):
@@ -68,8 +68,8 @@ class Worker:
         """Finalizer, group, status."""
         version = self._add_finalizer(obj)
         name = obj["spec"]["displayName"]
-        mark = {"name": "kubernetes-owner", "value": [mark_of(obj)]}
-        group = {"displayName": name, "attributes": [mark]}
+        owner_attr = {"name": "kubernetes-owner", "value": [parse_owner(obj)]}
+        group = {"displayName": name, "attributes": [owner_attr]}
         made = self._lldap.graphql(CREATE_GROUP, {"group": group})["createGroupWithDetails"]
         self._shared.note(made)
         self._apply_status(obj, version, groupId=made["id"], uuid=made["uuid"], origin="Created")

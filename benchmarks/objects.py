@@ -67,7 +67,7 @@ def collection(namespace: str, kind: str) -> str:
     return f"{base}/namespaces/{namespace}/{PLURALS[kind]}"
 
 
-def mark_of(obj: Object) -> str:
+def parse_owner(obj: Object) -> str:
     """The operator's own mark, for a cluster called `benchmark`."""
     metadata = obj["metadata"]
     where = f"{metadata['namespace']}/{metadata['name']}"

@@ -52,7 +52,7 @@ def _account(user: Object) -> Object:
         "id": spec["username"],
         "email": spec["email"],
         "displayName": spec["displayName"],
-        "attributes": [{"name": MARK, "value": [objects.mark_of(user)]}],
+        "attributes": [{"name": MARK, "value": [objects.parse_owner(user)]}],
     }
 
 

@@ -16,7 +16,7 @@ from controller.telemetry.events import EventRecorder
 from controller.watching.reflectors import run_reflectors
 from informers import Reflector, StatusError, StatusKind
 
-__all__ = ["STOP_SECONDS", "Checks", "Manager", "Process", "Stop", "not_to_be_had"]
+__all__ = ["STOP_SECONDS", "Checks", "Manager", "Process", "Stop", "lacks_crd_or_permission"]
 
 _LOG = logging.getLogger("controller.manager")
 
@@ -44,7 +44,7 @@ class Process:
     clock: Clock
     close_lldap: Callable[[], None]
     close_api: Callable[[], None]
-    check_rights: Callable[[], float] | None = None
+    check_permissions: Callable[[], float] | None = None
 
 
 class Manager:
@@ -110,11 +110,11 @@ class Manager:
         runner.watching.run("cluster-id", process.cluster.step)
         if not runner.until(lambda: process.cluster.decided) or process.cluster.value is None:
             return False
-        if process.check_rights is not None:
-            runner.watching.run("rights", process.check_rights)
+        if process.check_permissions is not None:
+            runner.watching.run("rights", process.check_permissions)
         self._operator = operator = process.make_operator(process.cluster.value)
         patience = process.clock.monotonic() + PATIENCE_SECONDS
-        has_looked = partial(self._has_looked, operator, patience)
+        has_looked = partial(self._has_listed, operator, patience)
         if not runner.lead(operator.all_informers, has_looked, run_reflectors):
             return False
         looking = runner.watching.run("gate", operator.gate.step)
@@ -124,14 +124,16 @@ class Manager:
         self._start_workers(operator)
         return True
 
-    def _has_looked(self, operator: Operator, patience: float) -> bool:
+    def _has_listed(self, operator: Operator, patience: float) -> bool:
         """Every kind was listed, or cannot be had: then the others go on without it."""
         if operator.has_synced():
             return True
         if self._process.clock.monotonic() < patience:
             return False
         reflectors = [r for informer in operator.all_informers for r in informer.reflectors]
-        return all(reflector.has_listed or not_to_be_had(reflector) for reflector in reflectors)
+        return all(
+            reflector.has_listed or lacks_crd_or_permission(reflector) for reflector in reflectors
+        )
 
     def _start_workers(self, operator: Operator) -> None:
         operator.compare_all()
@@ -144,7 +146,7 @@ class Manager:
             _LOG.warning("WATCH_NAMESPACES: there is no object in %s; check the spelling", empty)
 
 
-def not_to_be_had(reflector: Reflector) -> bool:
+def lacks_crd_or_permission(reflector: Reflector) -> bool:
     """No CRD, or no right: that may take for ever; everything else passes."""
     error = reflector.last_error
     return isinstance(error, StatusError) and error.kind in _NOT_TO_BE_HAD

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_USER
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.config import harness_config
 from controller.dispatch.connection import Connection
 from controller.dispatch.dispatch import Dispatcher
@@ -37,19 +37,19 @@ from controller.kubernetes.cache import (
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import service
 from controller.kubernetes.secrets import Secrets
-from controller.ownership.binned import index_key
 from controller.ownership.entries import admin_group_key, virtual_groups
-from controller.ownership.mark import SHAPE, OperatorAttribute
+from controller.ownership.ownerattribute import SHAPE, OperatorAttribute
 from controller.ownership.ownership import Ownership, moved_command
 from controller.ownership.pending import PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.recyclestate import index_key
 from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.assembly import Reconcilers
+from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.drift import UndoneChanges
-from controller.reconcilers.common.parts import SharedParts
-from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.entry.objectclasses import add_object_classes
 from controller.reconcilers.login.binding import strong_password
 from controller.telemetry.events import EventRecorder
@@ -76,10 +76,10 @@ WAITED_SECONDS = 0.5  # after lldap is back, until those that waited for it are 
 
 
 @dataclass(frozen=True, kw_only=True)
-class Parts:
+class Dependencies:
     """What the operator is made of and does not make itself."""
 
-    rules: Rules
+    settings: Settings
     rest: RestClient
     session: Session
     passwords: Passwords
@@ -105,13 +105,11 @@ class Operator:
     in turn.
     """
 
-    def __init__(self, parts: Parts) -> None:
-        self._parts = parts
+    def __init__(self, deps: Dependencies) -> None:
+        self._deps = deps
         self._reported_outage = ""
-        self.queues = Queues(
-            clock=parts.clock, metrics=parts.metrics.workqueue, workers=parts.workers
-        )
-        instance = parts.rules.instance
+        self.queues = Queues(clock=deps.clock, metrics=deps.metrics.workqueue, workers=deps.workers)
+        instance = deps.settings.instance
         self.informers = {
             kind.kind: self._informer(
                 GROUP_PATH, kind.plural, stub_foreign(instance), indexes(kind, instance)
@@ -120,68 +118,64 @@ class Operator:
         }
         self.secrets = self._informer("/api/v1", SECRETS, metadata_only, SECRET_INDEXES)
         listers = {name: informer.lister for name, informer in self.informers.items()}
-        self.rules = parts.rules
+        self.settings = deps.settings
         self.cache = Cache(listers, self.secrets.lister)
-        self.kube = Kube(parts.rest)
-        self._guard = UninstallGuard(
-            self.kube, parts.own_namespace, self.cache.deleting, parts.clock
-        )
-        client = parts.client or Client(parts.session, ids_first=True)
-        server_key = ServerKey(parts.session)
-        self.mirror = Mirror(parts.rules.own_user, index_key, clock=parts.clock)
+        self.kube = Kube(deps.rest)
+        self._guard = UninstallGuard(self.kube, deps.own_namespace, self.cache.deleting, deps.clock)
+        client = deps.client or Client(deps.session, ids_first=True)
+        server_key = ServerKey(deps.session)
+        self.mirror = Mirror(deps.settings.own_user, index_key, clock=deps.clock)
         connection = self._connect(client, server_key)
         self.gate = Gate(
             connection.probe,
             connection.check,
             explain=explain_probe,
             opened=self._gate_opened,
-            clock=parts.clock,
-            random=parts.rng,
+            clock=deps.clock,
+            random=deps.rng,
         )
         self.poller = LldapPoller(
             connection,
             self.compare_all,
-            shortest=parts.poll_seconds,
-            resync_seconds=parts.resync_seconds,
-            clock=parts.clock,
+            shortest=deps.poll_seconds,
+            resync_seconds=deps.resync_seconds,
+            clock=deps.clock,
         )
         self.directory = LiveDirectory(
             client=client,
             mirror=self.mirror,
             gate=self.gate,
-            owner_attribute=OperatorAttribute(client, self.mirror, SHAPE, list(Target)),
+            owner_attribute_schema=OperatorAttribute(client, self.mirror, SHAPE, list(Target)),
             server_key=server_key,
             refresh=connection.refresh,
         )
         self.pending = PendingStatuses(self.kube, lambda: self.mirror.server_uuid)
-        self.rate_limiter = DeletionRateLimiter(
-            parts.max_deletions_per_minute, parts.clock.monotonic
-        )
-        signer = Signer(parts.hash_key)
-        self.ownership = Ownership(self.rules, self.cache, self.kube, signer, self.mirror)
+        self.rate_limiter = DeletionRateLimiter(deps.max_deletions_per_minute, deps.clock.monotonic)
+        signer = Signer(deps.hash_key)
+        self.ownership = Ownership(self.settings, self.cache, self.kube, signer, self.mirror)
         self._status = StatusWriter(self.kube, self.pending.note)
-        shared = SharedParts(
-            rules=self.rules,
-            clock=parts.clock,
+        shared = SharedDependencies(
+            settings=self.settings,
+            clock=deps.clock,
             cache=self.cache,
             kube=self.kube,
-            secrets=Secrets(parts.rest, self.kube),
+            secrets=Secrets(deps.rest, self.kube),
             status=self._status,
             queues=self.queues,
             directory=self.directory,
-            passwords=parts.passwords,
-            new_password=parts.new_password,
+            passwords=deps.passwords,
+            new_password=deps.new_password,
             ownership=self.ownership,
             signer=signer,
             pending=self.pending,
             guard=self._guard,
             rate_limiter=self.rate_limiter,
-            publisher=Publisher(
-                parts.events,
-                parts.metrics,
+            telemetry=Telemetry(
+                deps.events,
+                deps.metrics,
                 instance,
                 self.mirror,
-                UndoneChanges(parts.events, self.queues, parts.clock),
+                UndoneChanges(deps.events, self.queues, deps.clock),
             ),
         )
         self.reconcilers = Reconcilers(shared)
@@ -199,26 +193,26 @@ class Operator:
         indexers: Mapping[str, IndexFunction] | None = None,
     ) -> SharedInformer:
         """An informer for the objects `name` under `path`. Of Secrets it reads metadata only."""
-        parts = self._parts
-        watched = parts.rules.namespaces
+        deps = self._deps
+        watched = deps.settings.namespaces
 
         def source(namespace: str | None) -> ListWatch:
             scope = "" if namespace is None else f"/namespaces/{namespace}"
             secrets = name == SECRETS
             return ListWatch(
-                parts.rest, f"{path}{scope}/{name}", metadata_only=secrets, never_older=True
+                deps.rest, f"{path}{scope}/{name}", metadata_only=secrets, never_older=True
             )
 
         return SharedInformer(
             by_namespace(None if watched is None else sorted(watched), source),
-            clock=parts.clock,
-            random=parts.rng,
+            clock=deps.clock,
+            random=deps.rng,
             name=name,
-            relist_seconds=parts.resync_seconds or math.inf,
+            relist_seconds=deps.resync_seconds or math.inf,
             transform=transform,
             indexers=indexers,
-            metrics=parts.metrics.informers,
-            last_answer=lambda: parts.rest.last_answer,
+            metrics=deps.metrics.informers,
+            last_answer=lambda: deps.rest.last_answer,
         )
 
     @property
@@ -237,33 +231,33 @@ class Operator:
     # --- lldap -------------------------------------------------------------------------------
 
     def _connect(self, client: Client, server_key: ServerKey) -> Connection:
-        parts = self._parts
+        deps = self._deps
 
         def after_refresh() -> None:
-            add_object_classes(parts.rules, client)
+            add_object_classes(deps.settings, client)
             try:
                 server_key.refresh()
             except LldapError as error:  # All but passwords works without the paths of OPAQUE.
                 _LOG.warning("lldap's key was not checked: %s", explain_probe(error).message)
 
         handler = DifferenceHandler(
-            self.cache, self.mirror, self.queues, parts.clock, parts.resync_seconds
+            self.cache, self.mirror, self.queues, deps.clock, deps.resync_seconds
         )
         return Connection(
-            parts.session,
+            deps.session,
             client,
             self.mirror,
             expected=self.cache.usernames,
             on_differences=handler.on_differences,
             on_replaced=self.compare_all,
             on_refresh=after_refresh,
-            clock=parts.clock,
+            clock=deps.clock,
         )
 
     def _add_jobs(self) -> None:
         enqueue = partial(self.queues.add, priority=PRIORITY_WAITED)
         uninstall = UninstallPoller(
-            self.cache, self._guard.is_in_progress, enqueue, self._parts.clock
+            self.cache, self._guard.is_in_progress, enqueue, self._deps.clock
         )
         self.gate.set_jobs(
             while_open=[self.poller.step, self.reconcilers.recheck.step],
@@ -275,7 +269,7 @@ class Operator:
         outage, reported = self.gate.outage, self._reported_outage
         self._reported_outage = outage
         if outage and outage != reported:
-            self.queues.add(LLDAP_GROUP.kind, admin_group_key(self.rules), PRIORITY_WAITED)
+            self.queues.add(LLDAP_GROUP.kind, admin_group_key(self.settings), PRIORITY_WAITED)
         return math.inf
 
     def _gate_opened(self, waiting: Collection[WorkKey]) -> None:
@@ -292,7 +286,7 @@ class Operator:
 
         This also creates the virtual groups that are missing.
         """
-        for key in virtual_groups(self.rules):
+        for key in virtual_groups(self.settings):
             self.queues.add(LLDAP_GROUP.kind, key, PRIORITY_LISTED)
         for resource in self._served():
             if (resource.kind, resource.key) not in but:
@@ -304,12 +298,12 @@ class Operator:
         """The objects that concern this instance."""
         for kind in KINDS:
             for resource in self.cache.all(kind):
-                if service(resource, self.rules.instance) is not Service.FOREIGN:
+                if service(resource, self.settings.instance) is not Service.FOREIGN:
                     yield resource
 
     def empty_namespaces(self) -> list[str]:
         """Watched ones without objects. The operator may not ask whether they exist."""
-        named = (self.rules.namespaces or frozenset()) - {self.rules.virtual_group_namespace}
+        named = (self.settings.namespaces or frozenset()) - {self.settings.virtual_group_namespace}
         return sorted(named and named.difference(each.namespace for each in self._served()))
 
     def is_untouched(self) -> bool:
@@ -332,7 +326,7 @@ class Operator:
         for kind in KINDS:
             handler = KindHandler(
                 kind,
-                self.rules.instance,
+                self.settings.instance,
                 cache=cache,
                 queues=self.queues,
                 unless_wrote=self.kube.unless_wrote,
@@ -353,11 +347,11 @@ class Operator:
 
     def _harness(self) -> Harness[object]:
         instances = LabelledInstances(
-            name=self.rules.instance,
-            built_in_groups=virtual_groups(self.rules),
-            events=self._parts.events,
-            metrics=self._parts.metrics,
-            has_mark=self.ownership.has_any,
+            name=self.settings.instance,
+            built_in_groups=virtual_groups(self.settings),
+            events=self._deps.events,
+            metrics=self._deps.metrics,
+            owns_entry=self.ownership.has_any,
             is_contested=self.pending.contested,
             forget=self.reconcilers.forget,
             release_command=moved_command,
@@ -366,12 +360,12 @@ class Operator:
             client=self.directory,
             kube=self.kube,
             status=self._status,
-            clock=self._parts.clock,
+            clock=self._deps.clock,
             gate=self.gate,
             mirror=self.mirror,
             instances=instances,
             failures=lambda each: self.queues[each.kind].num_requeues(each.key),
-            recorder=self._parts.events.record,
+            recorder=self._deps.events.record,
         )
         return Harness(config)
 
@@ -387,7 +381,7 @@ class Operator:
             self._guard.seems_uninstalling,
             self.reconcilers.sweeper.reconcile,
         )
-        measured = self._parts.metrics.reconcile.measured
+        measured = self._deps.metrics.reconcile.measured
         return {
             kind.kind: measured(kind.kind, partial(dispatcher.reconcile, kind)) for kind in KINDS
         }

@@ -127,7 +127,7 @@ class Registration:
             if notification is None:
                 self._synced = True
             else:
-                self._tell(notification)
+                self._notify(notification)
         return math.inf
 
     def stop(self) -> None:
@@ -147,7 +147,7 @@ class Registration:
         """Queue a marker that makes `has_synced` true once all earlier entries are delivered."""
         self._pending.append(None)
 
-    def _tell(self, notification: Notification) -> None:
+    def _notify(self, notification: Notification) -> None:
         try:
             getattr(self._handler, notification.call)(notification.obj, notification.more)
         except Exception as error:  # noqa: BLE001 - A handler's bug must not stop later calls.

@@ -188,10 +188,10 @@ class SharedInformer:
             for key, obj in fresh.items():
                 found += notifications(known.get(key), obj, initial=initial)
             self.store.replace(fresh, prefix)
-            self._tell_locked(found)
+            self._notify_locked(found)
             self._unlisted.discard(namespace)
             if initial and not self._unlisted:
-                self._tell_locked([None])
+                self._notify_locked([None])
         self._wake_handlers()
 
     def _upsert(self, obj: Object) -> None:
@@ -202,7 +202,7 @@ class SharedInformer:
             found = notifications(self.store.get(key), obj)
             if found:
                 self.store.set(key, obj)
-                self._tell_locked(found)
+                self._notify_locked(found)
         self._wake_handlers()
 
     def _delete(self, obj: Object) -> None:
@@ -212,10 +212,10 @@ class SharedInformer:
         with self._lock:
             if self.store.get(key) is not None:
                 self.store.delete(key)
-                self._tell_locked([Notification("on_delete", obj, False)])
+                self._notify_locked([Notification("on_delete", obj, False)])
         self._wake_handlers()
 
-    def _tell_locked(self, found: Sequence[Notification | None]) -> None:
+    def _notify_locked(self, found: Sequence[Notification | None]) -> None:
         for registration in self._registrations:
             registration.enqueue_locked(found)
 

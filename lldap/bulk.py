@@ -20,13 +20,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from lldap import answers, documents
-from lldap.answers import ListedUser, understood
-from lldap.briefs import BriefReader
+from lldap import documents, responses
+from lldap.accountstates import AccountStateReader
 from lldap.classify import Asked
 from lldap.errors import AnswerTooLarge, BadAnswer, OutcomeUnknown, Unavailable
 from lldap.lists import Columns, confirms
 from lldap.models import Directory, Group, User, digested, digested_size
+from lldap.responses import ListedUser, understood
 from lldap.session import Session
 
 PAGED_READ = 500
@@ -99,7 +99,7 @@ class BulkReader:
         self._sizes: dict[str, int] = {}
         self._large_read = threading.Lock()
         self._columns = Columns()
-        self._briefs = BriefReader(session)
+        self._states = AccountStateReader(session)
         # The page size needs no lock either, because a stale value only affects performance.
         self._page = _PAGE
         self._ids_first = ids_first
@@ -146,17 +146,17 @@ class BulkReader:
         self._ids_first = self._was_cut_off = False
         self._page = _page_size(users)
         data["groups"] = self._complete_groups(data)
-        return understood("directory", lambda raw: answers.directory(raw, users), data)
+        return understood("directory", lambda raw: responses.directory(raw, users), data)
 
     def users_with_dates(self, ids: set[str], cached: Cached | None) -> Iterator[ListedUser]:
         """List the users in `ids`, each with the current date of its last password change.
 
         To avoid downloading photos, the other attributes of an account may come from `cached`.
         """
-        if cached and self._briefs.compares_dates:
+        if cached and self._states.compares_dates:
             found = list(self._refreshed(ids & self.photo_sizes().keys(), cached))
             # Check again, because that read may have just found that lldap cannot filter by date.
-            if self._briefs.compares_dates:
+            if self._states.compares_dates:
                 yield from found
                 ids = ids - {user.id for user, _ in found}
         yield from self.users(sorted(ids))
@@ -164,7 +164,7 @@ class BulkReader:
     def needs_photo_for_date(self, user: User) -> bool:
         """Return whether every call of `users_with_dates` has to download this user's photo."""
         has_photo = digested_size(digested(user.attributes)) > PHOTO_BYTES
-        return has_photo and not (self._briefs.read([user]) and self._briefs.compares_dates)
+        return has_photo and not (self._states.read([user]) and self._states.compares_dates)
 
     def _refreshed(self, ids: Iterable[str], cached: Cached) -> Iterator[ListedUser]:
         """Yield the cached accounts in `ids` that still exist, downloading only the changed ones.
@@ -173,27 +173,27 @@ class BulkReader:
         """
         for batch in self._batches(sorted(ids), self._page):
             before = {user.id: (user, groups) for user, groups in map(cached, batch) if user}
-            briefs = self._briefs.read([user for user, _ in before.values()]) if before else []
-            same = {user.id: (user, groups) for user, groups in _unchanged(briefs, before)}
+            states = self._states.read([user for user, _ in before.values()]) if before else []
+            same = {user.id: (user, groups) for user, groups in _unchanged(states, before)}
             yield from same.values()
             changed = list(self.users(sorted(before.keys() - same.keys())))
             yield from changed
-            unlisted = before.keys() - {user.id for user, _ in briefs}
+            unlisted = before.keys() - {user.id for user, _ in states}
             if any(user.id in unlisted and user == before[user.id][0] for user, _ in changed):
                 # The date filter missed an unchanged account, so the database formats dates
                 # differently. Stop using the filter, or every poll would download this photo.
-                self._briefs.compares_dates = False
+                self._states.compares_dates = False
 
     def _complete_groups(self, data: dict[str, Any]) -> list[Group]:
         """Return the groups in `data`, listing them again if lldap may have dropped attributes.
 
         lldap cannot filter groups, so each retry lists all groups.
         """
-        groups = understood("directory", answers.listed_groups, data)
+        groups = understood("directory", responses.listed_groups, data)
         for _ in range(_GROUP_LISTS):
             if not (doubtful := self._columns.unproved_groups(groups)):
                 return groups
-            again = understood("directory", answers.listed_groups, self._groups_and_schema())
+            again = understood("directory", responses.listed_groups, self._groups_and_schema())
             if confirms(again, groups, doubtful):
                 return groups
             groups = again
@@ -236,7 +236,7 @@ class BulkReader:
         named = [*dict.fromkeys([*self._sizes.copy(), *sorted(known)])][:NAMED_IDS]
         filters = {"filters": _all_but(named)}
         listed = self._session.graphql(documents.ALL_IDS, filters, Asked("directory"))
-        ids = named + understood("directory", answers.ids, listed.get("users"))
+        ids = named + understood("directory", responses.ids, listed.get("users"))
         is_small = len(ids) <= _SAMPLED_ABOVE and not self._was_cut_off
         if is_small and (found := self._read_as_planned(known)):
             return found
@@ -315,11 +315,11 @@ class BulkReader:
             document = replace(document, max_bytes=_limit(expected))
         data = self._session.graphql(document, lists, Asked("directory"))
         if not users_alone:
-            self._columns.learn(understood("directory", answers.schema, data.get("schema")))
+            self._columns.learn(understood("directory", responses.schema, data.get("schema")))
         found: list[ListedUser] = []
         doubtful: list[str] = []
         for name, wanted in lists.items():
-            listed = understood("directory", partial(answers.listed_users, data), [name])
+            listed = understood("directory", partial(responses.listed_users, data), [name])
             page = (wanted or {}).get("any")
             # lldap drops attributes when a user is created during the query. That cannot have
             # affected a page that returned a user for each of its ids.
@@ -338,10 +338,10 @@ class BulkReader:
 
 
 def _unchanged(
-    briefs: Iterable[ListedUser], before: dict[str, tuple[User, frozenset[int]]]
+    states: Iterable[ListedUser], before: dict[str, tuple[User, frozenset[int]]]
 ) -> Iterator[ListedUser]:
     """Yield each cached account in `before` whose fields and groups match the newly listed ones."""
-    for listed, groups in briefs:
+    for listed, groups in states:
         user, cached_groups = before.get(listed.id, (None, None))
         is_same = user and user == replace(listed, attributes=user.attributes)
         if user and is_same and cached_groups == frozenset(groups):

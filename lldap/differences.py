@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from lldap.models import AttributeSchema, Group, Target, User
-from lldap.picture import Picture
+from lldap.snapshot import Snapshot
 
 _Key = TypeVar("_Key")
 _Value = TypeVar("_Value")
@@ -42,7 +42,7 @@ class Differences:
     def __bool__(self) -> bool:
         return bool(self.users or self.groups or self.edges or self.attributes)
 
-    def add(self, before: Picture, after: Picture) -> None:
+    def add(self, before: Snapshot, after: Snapshot) -> None:
         """Record every difference between two snapshots of lldap."""
         users, groups = _compare(before.users, after.users), _compare(before.groups, after.groups)
         self.users.update({key: each for key, each in users.items() if not is_same(*each)})

@@ -14,7 +14,7 @@ from sgqlc.operation import Operation, Selector
 from sgqlc.types import Arg, Variable
 
 from lldap import schema
-from lldap.answers import read, read_in_bulk
+from lldap.responses import read, read_in_bulk
 
 MAX_BYTES = 64 * 2**20
 """The default size limit of a response.

@@ -20,7 +20,7 @@ from lldap.models import (
 )
 from lldap.names import LLDAP_ADMIN, attribute_key, email_key, group_key, user_key
 from lldap.operations import Client
-from lldap.picture import Index, Picture
+from lldap.snapshot import Index, Snapshot
 
 SLOW_READ_SECONDS = 2.0
 """After a full read of lldap has taken longer than this, later refreshes may read in pages.
@@ -59,7 +59,7 @@ class _Change(NamedTuple):
 
     kind: str
     name: Any
-    show: Callable[[Picture], None]
+    show: Callable[[Snapshot], None]
 
 
 class Mirror:
@@ -89,7 +89,7 @@ class Mirror:
         self._refreshing = threading.Lock()
         # This lock guards the fields below, including the contents of the snapshot.
         self._lock = threading.Lock()
-        self._picture = Picture(index)
+        self._snapshot = Snapshot(index)
         # The updates stored since the running full read began, or None if no read is running.
         self._changes: list[_Change] | None = None
         self._generation = 0
@@ -155,7 +155,7 @@ class Mirror:
             with self._lock:
                 self._changes = []
                 ids_help = is_poll or self._slow or not self._generation
-                known = [*self._picture.users, *expected] if ids_help else []
+                known = [*self._snapshot.users, *expected] if ids_help else []
             try:
                 if photos or self._shown_since is None:
                     directory, since = reader.read_directory(known), began
@@ -163,7 +163,7 @@ class Mirror:
                     directory = reader.read_directory_without_photos(known, self.user_with_groups)
                     since = self._shown_since
                 self._require_admin(directory)
-                return self._take_over(Picture.of(directory, self._index), since, is_poll=is_poll)
+                return self._take_over(Snapshot.of(directory, self._index), since, is_poll=is_poll)
             finally:
                 with self._lock:
                     self._changes = None
@@ -175,7 +175,7 @@ class Mirror:
                 return
         raise NotAdmin(f"{self._own_user} is not in {LLDAP_ADMIN}")
 
-    def _take_over(self, fresh: Picture, since: float, *, is_poll: bool) -> Refreshed:
+    def _take_over(self, fresh: Snapshot, since: float, *, is_poll: bool) -> Refreshed:
         """Make the newly read snapshot `fresh` the contents of the mirror.
 
         The read may have missed the updates that callers stored while it was running, so those
@@ -187,9 +187,9 @@ class Mirror:
                 change.show(fresh)
             differences, self._differences = self._differences, Differences()
             if self._shown_since is not None:
-                differences.add(self._picture, fresh)
+                differences.add(self._snapshot, fresh)
             # Swap the snapshots, so that the old one is freed only after the lock is released.
-            self._picture, fresh = fresh, self._picture
+            self._snapshot, fresh = fresh, self._snapshot
             self._shown_since = since
             self._generation += not is_poll
             changed = {
@@ -212,23 +212,23 @@ class Mirror:
     def users(self) -> tuple[User, ...]:
         """Return all users."""
         with self._lock:
-            return tuple(self._picture.users.values())
+            return tuple(self._snapshot.users.values())
 
     def groups(self) -> tuple[Group, ...]:
         """Return all groups."""
         with self._lock:
-            return tuple(self._picture.groups.values())
+            return tuple(self._snapshot.groups.values())
 
     def schema(self) -> Schema:
         """Return the definitions of all user and group attributes."""
         with self._lock:
-            schemas = self._picture.schemas
+            schemas = self._snapshot.schemas
             return Schema(dict(schemas[Target.USER]), dict(schemas[Target.GROUP]))
 
     def user(self, user_id: str) -> User | None:
         """Return the cached user with this id, or None."""
         with self._lock:
-            return self._picture.users.get(user_key(user_id))
+            return self._snapshot.users.get(user_key(user_id))
 
     def user_with_groups(self, user_id: str) -> tuple[User | None, frozenset[int]]:
         """Return the cached user with this id (or None), and the ids of the user's groups."""
@@ -237,61 +237,63 @@ class Mirror:
     def group(self, group_id: int) -> Group | None:
         """Return the cached group with this id, or None."""
         with self._lock:
-            return self._picture.groups.get(group_id)
+            return self._snapshot.groups.get(group_id)
 
     def group_by_name(self, display_name: str) -> Group | None:
         """Return the cached group with this display name, or None."""
         key = group_key(display_name)
         with self._lock:
-            found = self._picture.group_ids_by_name.get(key)
-            return None if found is None else self._picture.groups[found]
+            found = self._snapshot.group_ids_by_name.get(key)
+            return None if found is None else self._snapshot.groups[found]
 
     def email_owner(self, email: str) -> str | None:
         """Return the id of the cached user with this e-mail address, or None."""
         key = email_key(email)
         with self._lock:
-            return self._picture.user_ids_by_email.get(key)
+            return self._snapshot.user_ids_by_email.get(key)
 
     def groups_of(self, user_id: str) -> frozenset[int]:
         """Return the ids of the groups that the user is in."""
         key = user_key(user_id)
         with self._lock:
-            return frozenset(self._picture.group_ids_by_user.get(key, ()))
+            return frozenset(self._snapshot.group_ids_by_user.get(key, ()))
 
     def member(self, user_id: str, group_id: int) -> bool:
         """Return whether the user is in the group."""
         key = user_key(user_id)
         with self._lock:
-            return self._picture.has_edge(key, group_id)
+            return self._snapshot.has_edge(key, group_id)
 
     def members(self, group_id: int) -> frozenset[str]:
         """Return the ids of the users in the group."""
         with self._lock:
-            return frozenset(self._picture.members.get(group_id, ()))
+            return frozenset(self._snapshot.members.get(group_id, ()))
 
     def has_members(self, group_id: int) -> bool:
         """Return whether the group has at least one member."""
         with self._lock:
-            return bool(self._picture.members.get(group_id))
+            return bool(self._snapshot.members.get(group_id))
 
     def attribute(self, target: Target, name: str) -> AttributeSchema | None:
         """Return the definition of the user or group attribute `name`, or None."""
         key = attribute_key(name)
         with self._lock:
-            return self._picture.schemas[target].get(key)
+            return self._snapshot.schemas[target].get(key)
 
     def users_by_index(self, value: str) -> tuple[User, ...]:
         """Return the users for which the constructor's `index` function returns `value`."""
         with self._lock:
-            picture = self._picture
-            return tuple(picture.users[found] for found in picture.user_ids_by_index.get(value, ()))
+            snapshot = self._snapshot
+            return tuple(
+                snapshot.users[found] for found in snapshot.user_ids_by_index.get(value, ())
+            )
 
     def groups_by_index(self, value: str) -> tuple[Group, ...]:
         """Return the groups for which the constructor's `index` function returns `value`."""
         with self._lock:
-            picture = self._picture
-            ids = picture.group_ids_by_index.get(value, ())
-            return tuple(picture.groups[found] for found in ids)
+            snapshot = self._snapshot
+            ids = snapshot.group_ids_by_index.get(value, ())
+            return tuple(snapshot.groups[found] for found in ids)
 
     def holders(self, target: Target, name: str) -> list[str]:
         """Return the names of the users or groups that have a value of the attribute."""
@@ -311,13 +313,13 @@ class Mirror:
         shown = replace(user, attributes=digested(user.attributes))
         with self._lock:
             if report:
-                self._differences.add_entry(self._picture.users.get(user_key(user.id)), shown)
-            self._change_locked("users", user.id, lambda picture: picture.put_user(shown))
+                self._differences.add_entry(self._snapshot.users.get(user_key(user.id)), shown)
+            self._change_locked("users", user.id, lambda snapshot: snapshot.put_user(shown))
 
     def drop_user(self, user_id: str) -> None:
         """Remove the user and its memberships."""
         key = user_key(user_id)
-        self._change("users", key, lambda picture: picture.drop_user(key))
+        self._change("users", key, lambda snapshot: snapshot.drop_user(key))
 
     def miss_user(self, user_id: str) -> None:
         """Remove a user from the mirror because a read did not find the user in lldap.
@@ -326,7 +328,7 @@ class Mirror:
         """
         self.set_groups(user_id, ())
         with self._lock:
-            if user := self._picture.users.get(user_key(user_id)):
+            if user := self._snapshot.users.get(user_key(user_id)):
                 self._differences.users[user.id] = Difference(user, None)
         self.drop_user(user_id)
 
@@ -353,16 +355,16 @@ class Mirror:
         """
         shown = replace(group, attributes=digested(group.attributes))
         with self._lock:
-            cached = self._picture.groups.get(group.id)
-            before = self._picture.members.get(group.id, set())
+            cached = self._snapshot.groups.get(group.id)
+            before = self._snapshot.members.get(group.id, set())
             self._differences.add_members(group.id, before, set(group.members))
-            self._change_locked("groups", group.id, lambda picture: picture.put_group(shown))
+            self._change_locked("groups", group.id, lambda snapshot: snapshot.put_group(shown))
             if report:
-                self._differences.add_entry(cached, self._picture.groups[group.id])
+                self._differences.add_entry(cached, self._snapshot.groups[group.id])
 
     def drop_group(self, group_id: int) -> None:
         """Remove the group and its memberships."""
-        self._change("groups", group_id, lambda picture: picture.drop_group(group_id))
+        self._change("groups", group_id, lambda snapshot: snapshot.drop_group(group_id))
 
     def miss_group(self, group_id: int) -> None:
         """Remove a group from the mirror because a read did not find the group in lldap.
@@ -370,43 +372,43 @@ class Mirror:
         Unlike after `drop_group`, the next `refresh` or `poll` reports the deletion.
         """
         with self._lock:
-            if group := self._picture.groups.get(group_id):
+            if group := self._snapshot.groups.get(group_id):
                 self._differences.groups[group_id] = Difference(group, None)
-                self._differences.add_members(group_id, self._picture.members[group_id], set())
+                self._differences.add_members(group_id, self._snapshot.members[group_id], set())
         self.drop_group(group_id)
 
     def add_edge(self, user_id: str, group_id: int) -> None:
         """Store that the user is in the group, unless the group is not cached."""
         key = user_key(user_id)
-        self._change("edges", (key, group_id), lambda picture: picture.add_edge(key, group_id))
+        self._change("edges", (key, group_id), lambda snapshot: snapshot.add_edge(key, group_id))
 
     def remove_edge(self, user_id: str, group_id: int) -> None:
         """Store that the user is not in the group."""
         key = user_key(user_id)
-        self._change("edges", (key, group_id), lambda picture: picture.remove_edge(key, group_id))
+        self._change("edges", (key, group_id), lambda snapshot: snapshot.remove_edge(key, group_id))
 
     def put_attribute(self, target: Target, attribute: AttributeSchema) -> None:
         """Add the attribute to the schema."""
         shown = replace(attribute, name=attribute_key(attribute.name))
         name = (target, shown.name)
-        self._change("attributes", name, lambda picture: picture.put_attribute(target, shown))
+        self._change("attributes", name, lambda snapshot: snapshot.put_attribute(target, shown))
 
     def drop_attribute(self, target: Target, name: str) -> None:
         """Remove the attribute from the cached schema, and from all cached users or groups."""
         key = attribute_key(name)
         self._change(
-            "attributes", (target, key), lambda picture: picture.drop_attribute(target, key)
+            "attributes", (target, key), lambda snapshot: snapshot.drop_attribute(target, key)
         )
 
-    def _change(self, kind: str, name: object, show: Callable[[Picture], None]) -> None:
+    def _change(self, kind: str, name: object, show: Callable[[Snapshot], None]) -> None:
         with self._lock:
             self._change_locked(kind, name, show)
 
-    def _change_locked(self, kind: str, name: object, show: Callable[[Picture], None]) -> None:
+    def _change_locked(self, kind: str, name: object, show: Callable[[Snapshot], None]) -> None:
         """Apply the update `show` to the current snapshot. The caller holds `_lock`.
 
         If a full read is running, the update is also saved, to be applied to that read's result.
         """
-        show(self._picture)
+        show(self._snapshot)
         if self._changes is not None:
             self._changes.append(_Change(kind, name, show))

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, TypedDict, TypeVar, Unpack
 
-from lldap import answers, documents
+from lldap import documents, responses
 from lldap.bulk import BulkReader, Cached
 from lldap.classify import Asked
 from lldap.documents import Document
@@ -145,7 +145,7 @@ class Client:
         """Read the groups of the operator's own account, as a map from group name to uuid."""
         own = self._session.login().username
         return self._call(
-            documents.GROUP_UUIDS_OF_USER, _user_id(own), answers.group_uuids, user=own
+            documents.GROUP_UUIDS_OF_USER, _user_id(own), responses.group_uuids, user=own
         )
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
@@ -160,7 +160,7 @@ class Client:
             user, groups = found
             if isinstance(user, User) and may_collate_equally(user.id, user_key(user_id)):
                 raise NotFound(f"lldap has no user {user_id}, but one with a similar id")
-            return _that_user(user, user_id), answers.group_names(groups)
+            return _that_user(user, user_id), responses.group_names(groups)
 
         with self._bulk.lock_if_large(user_key(user_id)):
             return self._call(documents.USER, _user_id(user_id), read, user=user_id)
@@ -168,12 +168,12 @@ class Client:
     def find_user_by_email(self, email: str) -> str | None:
         """Return the id of the user with that e-mail in any letter case, or None."""
         filters = {"eq": {"field": "email", "value": email}}
-        found = self._call(documents.USER_IDS, {"filters": filters}, answers.ids)
+        found = self._call(documents.USER_IDS, {"filters": filters}, responses.ids)
         return next(iter(found), None)
 
     def find_group_by_name(self, display_name: str) -> int | None:
         """Return the id of the group of that name, in any letter case, or None if there is none."""
-        names = self._call(documents.GROUP_NAMES, {}, answers.group_names)
+        names = self._call(documents.GROUP_NAMES, {}, responses.group_names)
         wanted = group_key(display_name)
         return next((each for each, name in names.items() if group_key(name) == wanted), None)
 
@@ -196,18 +196,18 @@ class Client:
 
     def schema(self) -> Schema:
         """Return the attributes that users and groups may have."""
-        return self._call(documents.SCHEMA, {}, answers.schema)
+        return self._call(documents.SCHEMA, {}, responses.schema)
 
     def object_classes(self) -> dict[Target, list[str]]:
         """Return the LDAP object classes that all users and all groups have."""
         if not self._is_before_0_6_2:
             try:
-                return self._call(documents.OBJECT_CLASSES, {}, answers.object_classes)
+                return self._call(documents.OBJECT_CLASSES, {}, responses.object_classes)
             except Unsupported:
                 # The flag can stay set after an upgrade, because later versions of lldap also
                 # support the older query.
                 self._is_before_0_6_2 = True
-        return self._call(documents.EXTRA_OBJECT_CLASSES, {}, answers.object_classes_before_0_6_2)
+        return self._call(documents.EXTRA_OBJECT_CLASSES, {}, responses.object_classes_before_0_6_2)
 
     # Users
 
@@ -365,7 +365,7 @@ class Client:
     ) -> _Result:
         """Send a GraphQL document, and return its result as converted by the function `read`."""
         data = self._session.graphql(document, variables, Asked(document.name, **named))
-        return answers.understood(document.name, read, data.get(document.name))
+        return responses.understood(document.name, read, data.get(document.name))
 
 
 def _user_id(user_id: str) -> dict[str, str]:

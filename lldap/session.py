@@ -13,7 +13,6 @@ from urllib.parse import quote
 
 import orjson
 
-from lldap.answers import data_of, json_object
 from lldap.classify import LOGIN, LOGOUT, Asked, http_error, is_password_refused, logout_error
 from lldap.clock import Clock, Deadline
 from lldap.documents import API_VERSION, Document
@@ -28,6 +27,7 @@ from lldap.errors import (
 )
 from lldap.graphql import Request
 from lldap.names import user_key
+from lldap.responses import data_of, json_object
 from lldap.transport import Answer, BeforeSend, Transport
 
 _LOG = logging.getLogger("lldap.session")
@@ -263,8 +263,8 @@ class Session:
             expect(200, answer)
             tokens = json_object(asked, answer)
             if _needs_second_factor(tokens):
-                words = f"lldap asks {user.username} for a second factor, so there is no logout"
-                raise SessionsRemain(words, needs_second_factor=True)
+                message = f"lldap asks {user.username} for a second factor, so there is no logout"
+                raise SessionsRemain(message, needs_second_factor=True)
             cookie = _refresh_cookie(tokens)
             expect(200, send(LOGOUT, None, cookie))
             answer = send(_GRAPHQL, API_VERSION.body({}), _bearer_headers(tokens.get("token")))

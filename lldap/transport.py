@@ -122,7 +122,7 @@ class HttpTransport:
         try:
             request = self._prepare(method, path, headers, body)
             with self._adapter.send(request, stream=True, timeout=call.left()) as response:
-                return _read_answer(response, max_bytes)
+                return _read_response(response, max_bytes)
         # The exceptions of the requests library are subclasses of OSError.
         except (OSError, ValueError, HTTPError) as error:
             failure = call.stopped or self._failure(call, _cause(error), timeout)
@@ -176,7 +176,7 @@ def _prepare_url(base_url: str) -> str:
         raise ValueError("the URL of lldap must have a valid host and port") from None
 
 
-def _read_answer(response: Response, max_bytes: int) -> Answer:
+def _read_response(response: Response, max_bytes: int) -> Answer:
     # http.client mistakes an informational response, such as 103 Early Hints, for the final one.
     if response.status_code < 200:
         raise OutcomeUnknown(_BROKEN)

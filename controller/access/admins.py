@@ -1,8 +1,8 @@
 """Finds the people who can still administer lldap."""
 
 from controller.access.specs import has_disabled_address
-from controller.ownership.binned import binned
 from controller.ownership.notes import was_last_admin
+from controller.ownership.recyclestate import recycle_state
 from lldap import Mirror
 from lldap.names import LLDAP_ADMIN
 
@@ -26,5 +26,5 @@ def is_last_admin(mirror: Mirror, own_user: str, user_id: str) -> bool:
     group, user = mirror.group_by_name(LLDAP_ADMIN), mirror.user(user_id)
     was_last = group is not None and user is not None and was_last_admin(group, user)
     return (user_id in admins or was_last) and all(
-        map(binned, filter(None, map(mirror.user, admins - {user_id})))
+        map(recycle_state, filter(None, map(mirror.user, admins - {user_id})))
     )

@@ -39,6 +39,6 @@ class Edge:
         status["groupId"], status["groupUuid"] = self.group_id, self.group_uuid
 
     @property
-    def sealed_values(self) -> list[object]:
+    def signed_values(self) -> list[object]:
         """Return what the seal covers."""
         return [self.user_uuid, self.group_id, self.group_uuid]

@@ -32,7 +32,7 @@ def _once_applied(plan: AccessPlan) -> AccountFacts:
         groups[key] = replace(
             group,
             is_member=key in joined or (group.is_member and each.verdict is not Verdict.LEAVE),
-            reasons=tuple(r for r in each.reasons if r not in group.foreign_reasons),
+            grants=tuple(r for r in each.grants if r not in group.foreign_grants),
         )
     return replace(plan.facts, groups=groups)
 

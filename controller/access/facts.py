@@ -29,7 +29,7 @@ class SpecName(NamedTuple):
     generated: Resource | None = None
 
 
-class Written(NamedTuple):
+class ExplicitMembership(NamedTuple):
     """Describes an LldapMembership that a person wrote for the account and a group."""
 
     resource: Resource
@@ -73,11 +73,11 @@ class GroupFacts:
     """The name under which the group can be joined now. It has none while it is being renamed."""
     names: tuple[str, ...] = ()
     """All names that mean the group for this account, as lldap compares them."""
-    reasons: tuple[Grant, ...] = ()
+    grants: tuple[Grant, ...] = ()
     """The recorded reasons that this operator answers for."""
-    foreign_reasons: tuple[Grant, ...] = ()
+    foreign_grants: tuple[Grant, ...] = ()
     spec_name: SpecName | None = None
-    memberships: tuple[Written, ...] = ()
+    memberships: tuple[ExplicitMembership, ...] = ()
     inclusions: tuple[Inclusion, ...] = ()
     new_for_seconds: float = 0.0
     """For so long the LldapGroup is so new that a restore or a move may still be under way."""
@@ -98,13 +98,13 @@ class GroupFacts:
         """Tell whether they may join it under this name, which is as lldap compares it."""
         return name == self.joinable_name and self.accepts(namespace)
 
-    def reason_of(self, source: Source) -> Grant | None:
+    def grant_of(self, source: Source) -> Grant | None:
         """Return a recorded reason of the source. spec.groups has at most one."""
-        return next((each for each in self.reasons if each.source is source), None)
+        return next((each for each in self.grants if each.source is source), None)
 
     def granted_to(self, namespace: str) -> Grant | None:
         """Return a recorded reason by which the namespace itself has put the account here."""
-        direct = (each for each in self.reasons if each.source is not Source.INCLUDE)
+        direct = (each for each in self.grants if each.source is not Source.INCLUDE)
         return next((each for each in direct if each.namespace == namespace), None)
 
     def replaceable_by(self, namespace: str) -> Grant | None:
@@ -114,7 +114,7 @@ class GroupFacts:
         """
         granted = self.granted_to(namespace)
         if granted is None and self.owner is None and self.is_member and not self.is_returning:
-            included = self.reason_of(Source.INCLUDE)
+            included = self.grant_of(Source.INCLUDE)
             return included and replace(
                 included, namespace=namespace, shared=included.namespace != namespace
             )
@@ -123,11 +123,11 @@ class GroupFacts:
     @property
     def was_given(self) -> bool:
         """Tell whether the operator added the member, or is about to."""
-        if self.reasons or self.foreign_reasons:
-            return all(each.given for each in (*self.reasons, *self.foreign_reasons))
+        if self.grants or self.foreign_grants:
+            return all(each.given for each in (*self.grants, *self.foreign_grants))
         return not self.is_member
 
-    def new_reason(
+    def new_grant(
         self,
         source: Source,
         author: Author,
@@ -177,13 +177,13 @@ class AccountFacts:
     """It is in the recycle bin, and the deletion delay is not over."""
     new_for_seconds: float = 0.0
     """For so long the LldapUser is so new that the rest of a restore may still follow."""
-    claimed_from: frozenset[str] = frozenset()
+    waiting_namespaces: frozenset[str] = frozenset()
     """These namespaces have an LldapUser that waits for the account."""
     joining_blocked: Cause | None = None
     """This keeps the account from joining any group."""
     is_from_other_namespace: bool = False
     """It was adopted without a hand-over or invitation, so it joins no built-in group."""
-    rights_namespace: str = ""
+    privileged_namespace: str = ""
     """This is LLDAP_VIRTUAL_GROUP_NAMESPACE."""
 
     @property
@@ -195,7 +195,7 @@ class AccountFacts:
 
     def after_leaving(self, group_ids: Collection[int]) -> Self:
         """Return the facts as they are once the account has left these groups."""
-        left = {key: replace(self.groups[key], is_member=False, reasons=()) for key in group_ids}
+        left = {key: replace(self.groups[key], is_member=False, grants=()) for key in group_ids}
         return replace(self, groups={**self.groups, **left})
 
     def once_admitted(self) -> Self:
@@ -224,5 +224,5 @@ class AccountFacts:
         )
 
 
-def _without_user(membership: Written) -> Written:
+def _without_user(membership: ExplicitMembership) -> ExplicitMembership:
     return membership._replace(may_name_user=False)

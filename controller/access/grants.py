@@ -81,39 +81,39 @@ class Grant:
 class GrantRecord:
     """Holds all that is recorded for one account. Both mappings are by the id of the group."""
 
-    reasons: Mapping[int, tuple[Grant, ...]] = field(default_factory=dict)
+    grants: Mapping[int, tuple[Grant, ...]] = field(default_factory=dict)
     sessions: Mapping[int, Grant] = field(default_factory=dict)
     """Notes on built-in groups that the account has left without a logout."""
     revision: int = 0
     """It grows when a membership's reason is erased, so an older copy has a lower one."""
 
-    def reasons_for(self, group: Group) -> tuple[Grant, ...]:
+    def grants_for(self, group: Group) -> tuple[Grant, ...]:
         """Return the reasons for this very group. lldap may give its id to a later group."""
-        found = self.reasons.get(group.id)
+        found = self.grants.get(group.id)
         return tuple(each for each in found if each.group_uuid == group.uuid) if found else ()
 
-    def all_reasons(self) -> Iterator[Grant]:
+    def all_grants(self) -> Iterator[Grant]:
         """Yield the reasons for all groups."""
-        for reasons in self.reasons.values():
-            yield from reasons
+        for grants in self.grants.values():
+            yield from grants
 
     @property
     def group_ids(self) -> set[int]:
         """Return the ids of the groups for which there is a reason or a session note."""
-        return {*self.reasons, *self.sessions}
+        return {*self.grants, *self.sessions}
 
     def without(self, group_ids: set[int]) -> Self:
         """Return a copy that says nothing about these groups."""
         return replace(
             self,
-            reasons={key: each for key, each in self.reasons.items() if key not in group_ids},
+            grants={key: each for key, each in self.grants.items() if key not in group_ids},
             sessions={key: each for key, each in self.sessions.items() if key not in group_ids},
         )
 
-    def says_the_same(self, other: "GrantRecord") -> bool:
+    def is_equivalent(self, other: "GrantRecord") -> bool:
         """Compare without regard to order, which two operators need not agree on."""
         return (self.revision, self.sessions) == (other.revision, other.sessions) and (
-            self.reasons == other.reasons or set(self.all_reasons()) == set(other.all_reasons())
+            self.grants == other.grants or set(self.all_grants()) == set(other.all_grants())
         )
 
 
@@ -162,15 +162,15 @@ def parse_record(values: tuple[str, ...]) -> GrantRecord:
                 authors[reference].append(Author(found[1], found[2]))
         elif found := _REVISION.fullmatch(text):
             revision = int(found[1])
-    reasons: dict[int, tuple[Grant, ...]] = {}
+    grants: dict[int, tuple[Grant, ...]] = {}
     sessions = {}
     for grant in filter(None, map(parse_grant, values)):
         if grant.source is Source.SESSION:
             sessions[grant.group_id] = grant
             continue
         signed = [replace(grant, author=each) for each in authors.get(_reference(grant.key), ())]
-        reasons[grant.group_id] = (*reasons.get(grant.group_id, ()), *(signed or [grant]))
-    return GrantRecord(reasons, sessions, revision)
+        grants[grant.group_id] = (*grants.get(grant.group_id, ()), *(signed or [grant]))
+    return GrantRecord(grants, sessions, revision)
 
 
 def stored_values(user: User) -> tuple[str, ...]:
@@ -180,14 +180,14 @@ def stored_values(user: User) -> tuple[str, ...]:
 
 def format_record(record: GrantRecord, stored: Iterable[str] = ()) -> tuple[str, ...]:
     """Return the values of the attribute, with those of `stored` that are not understood."""
-    reasons = sorted(record.all_reasons(), key=_position)
+    grants = sorted(record.all_grants(), key=_position)
     references = defaultdict(list)
-    for each in reasons:
+    for each in grants:
         if each.author is not None:
             references[each.author].append(_reference(each.key))
     return (
-        *dict.fromkeys(map(str, reasons)),
-        *(str(note) for key, note in sorted(record.sessions.items()) if key not in record.reasons),
+        *dict.fromkeys(map(str, grants)),
+        *(str(note) for key, note in sorted(record.sessions.items()) if key not in record.grants),
         *(" ".join(("author", *author, *refs)) for author, refs in sorted(references.items())),
         *([f"revision {record.revision}"] if record.revision else []),
         *(text for text in stored if not _is_understood(text)),

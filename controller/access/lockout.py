@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.specs import has_disabled_address
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
@@ -10,8 +10,8 @@ from controller.harness import Resource, ready_of
 from controller.kubernetes.resource import in_dry_run
 from controller.login.disabled import disabled_reason
 from controller.login.record import is_password_revoked, read_record
-from controller.ownership.binned import binned_entries
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.recyclestate import recycled_entries
 from lldap import User
 
 
@@ -25,40 +25,40 @@ def seems_locked_out(user: User) -> bool:
     return is_locked_out(user) or (has_disabled_address(user) and read_record(user) is None)
 
 
-def accounts_to_lock_out(declared: Declarations) -> Iterator[User]:
+def accounts_to_lock_out(view: CacheView) -> Iterator[User]:
     """Yield the accounts that are disabled, expired, or past their delay in the recycle bin."""
-    names = set(map(claim_of, _disabled_objects(declared)))
-    for user in filter(None, map(declared.mirror.user, names)):
-        if declared.active_owner(user) is not None:
+    names = set(map(lldap_name_of, _disabled_objects(view)))
+    for user in filter(None, map(view.mirror.user, names)):
+        if view.active_owner(user) is not None:
             yield user
-    yield from _due_in_bin(declared)
+    yield from _due_in_bin(view)
 
 
-def count_pending_lock_outs(declared: Declarations) -> int:
+def count_pending_lock_outs(view: CacheView) -> int:
     """Count the accounts that must be locked out and are not, also in an outage or a pause."""
-    mirror = declared.mirror
+    mirror = view.mirror
 
     def is_open(user: User | None) -> bool:
         return user is not None and (not is_locked_out(user) or bool(mirror.groups_of(user.id)))
 
     unconfirmed = {
-        claim_of(each)
-        for each in _disabled_objects(declared)
+        lldap_name_of(each)
+        for each in _disabled_objects(view)
         if ready_of(each.recorded).get("reason") not in {Reason.DISABLED, Reason.EXPIRED}
     }
     if not mirror.loaded:
         return len(unconfirmed)
-    return sum(map(is_open, (*map(mirror.user, unconfirmed), *_due_in_bin(declared))))
+    return sum(map(is_open, (*map(mirror.user, unconfirmed), *_due_in_bin(view))))
 
 
-def _disabled_objects(declared: Declarations) -> Iterator[Resource]:
-    for each in declared.cache.users_that_end():
-        if disabled_reason(each, declared.now) and not in_dry_run(each):
+def _disabled_objects(view: CacheView) -> Iterator[Resource]:
+    for each in view.cache.users_that_end():
+        if disabled_reason(each, view.now) and not in_dry_run(each):
             yield each
 
 
-def _due_in_bin(declared: Declarations) -> Iterator[User]:
-    if RECYCLE_BIN_ATTRIBUTE in declared.mirror.schema().user:
-        for user, state in binned_entries(declared.mirror.users(), declared.rules):
-            if isinstance(user, User) and state.lock_out_at <= declared.now:
+def _due_in_bin(view: CacheView) -> Iterator[User]:
+    if RECYCLE_BIN_ATTRIBUTE in view.mirror.schema().user:
+        for user, state in recycled_entries(view.mirror.users(), view.settings):
+            if isinstance(user, User) and state.lock_out_at <= view.now:
                 yield user

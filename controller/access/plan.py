@@ -3,8 +3,8 @@
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 
+from controller.access.cacheview import Account, CacheView
 from controller.access.decision import decide, decide_all
-from controller.access.declarations import Account, Declarations
 from controller.access.facts import AccountFacts
 from controller.access.gather import gather_facts
 from controller.access.grants import (
@@ -14,9 +14,9 @@ from controller.access.grants import (
     parse_record,
     stored_values,
 )
-from controller.access.privileges import gives_rights, is_protected
-from controller.access.verdict import Cause, Decision, State, Verdict
-from controller.ownership.entries import claim_of, name_of
+from controller.access.privileges import gives_privileges, is_protected
+from controller.access.verdict import Cause, Decision, GrantState, Verdict
+from controller.ownership.entries import lldap_name_of, name_of
 from lldap import Group, User
 
 
@@ -37,7 +37,7 @@ class AccessPlan:
     @property
     def changes_record(self) -> bool:
         """Tell whether the attribute has to be written."""
-        return not self.record.says_the_same(parse_record(stored_values(self.account.user)))
+        return not self.record.is_equivalent(parse_record(stored_values(self.account.user)))
 
     @property
     def joined_groups(self) -> set[str]:
@@ -70,7 +70,7 @@ class AccessPlan:
         """Return what keeps the account from joining the group of one of its decisions."""
         if name_of(decision.group) not in self.facts.groups[decision.group.id].names:
             return Cause.FORMER_NAME
-        is_asked = any(each.state is State.ASKS for each in decision.answers)
+        is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
         is_held = is_asked and decision.verdict is Verdict.KEEP
         return decision.cause if is_held or decision.cause is Cause.UNADMITTED else Cause.NONE
 
@@ -95,14 +95,14 @@ class AccessPlan:
         return bool(self.leave or self.join) or self.changes_record
 
 
-def decide_one(declared: Declarations, account: Account, group: Group) -> Decision:
+def decide_one(view: CacheView, account: Account, group: Group) -> Decision:
     """Decide a single group for the account."""
-    facts = gather_facts(declared, account, [group])
+    facts = gather_facts(view, account, [group])
     return decide(facts, facts.groups[group.id])
 
 
 def plan_access(
-    declared: Declarations,
+    view: CacheView,
     user: User,
     groups: Collection[Group] | None = None,
     *,
@@ -112,13 +112,13 @@ def plan_access(
 
     `overdue` is a group whose object named the account for removal a minute ago.
     """
-    account = declared.account(user)
+    account = view.account(user)
     scope = _with_including_groups(
-        declared, account, _groups_of(declared, account) if groups is None else groups
+        view, account, _groups_of(view, account) if groups is None else groups
     )
-    facts = gather_facts(declared, account, scope, overdue)
+    facts = gather_facts(view, account, scope, overdue)
     decisions = decide_all(facts, (group.id for group in scope))
-    reasons, sessions = dict(account.record.reasons), dict(account.record.sessions)
+    grants, sessions = dict(account.record.grants), dict(account.record.sessions)
     leave: list[Decision] = []
     join: list[Decision] = []
     for decision in sorted(decisions, key=lambda each: each.cause is Cause.INCLUDED):
@@ -126,35 +126,35 @@ def plan_access(
         is_member = group_id in account.group_ids
         has_left = not is_member and _is_left_over(account, decision)
         if decision.verdict is Verdict.LEAVE or has_left:
-            if is_member or has_left or account.record.reasons_for(decision.group):
+            if is_member or has_left or account.record.grants_for(decision.group):
                 leave.append(decision)
             continue
         if decision.verdict is Verdict.JOIN and not is_member:
-            if (due := _due(declared, account, decision, join)) is None:
+            if (due := _due(view, account, decision, join)) is None:
                 continue
             join.append(due)
-        if decision.reasons:
-            reasons[group_id] = decision.reasons
+        if decision.grants:
+            grants[group_id] = decision.grants
             sessions.pop(group_id, None)
-        elif account.record.reasons_for(decision.group):
-            del reasons[group_id]
-    record = GrantRecord(reasons, sessions, account.record.revision)
+        elif account.record.grants_for(decision.group):
+            del grants[group_id]
+    record = GrantRecord(grants, sessions, account.record.revision)
     return AccessPlan(account, facts, decisions, leave, join, record)
 
 
-def open_sessions(declared: Declarations, account: Account) -> list[Decision]:
+def open_sessions(view: CacheView, account: Account) -> list[Decision]:
     """Return the built-in groups that the account has left without a logout."""
     noted = account.record.sessions.keys() - account.group_ids
-    return [Decision(group, Verdict.LEAVE) for group in declared.groups(noted)]
+    return [Decision(group, Verdict.LEAVE) for group in view.groups(noted)]
 
 
-def lost_groups(declared: Declarations, user: User) -> list[str]:
+def lost_groups(view: CacheView, user: User) -> list[str]:
     """Return the groups of the account that no manifest would bring back once it has left them."""
-    account = declared.account(user)
-    groups = declared.groups(account.group_ids)
-    unrecorded = (group.id for group in groups if not account.record.reasons_for(group))
-    kept = frozenset(unrecorded if is_protected(declared, account) else ())
-    facts = gather_facts(declared, replace(account, disabled=False, group_ids=kept), groups)
+    account = view.account(user)
+    groups = view.groups(account.group_ids)
+    unrecorded = (group.id for group in groups if not account.record.grants_for(group))
+    kept = frozenset(unrecorded if is_protected(view, account) else ())
+    facts = gather_facts(view, replace(account, disabled=False, group_ids=kept), groups)
     facts = replace(facts, joining_blocked=None)  # That wait ends when the account is enabled.
     decisions = (decide(facts, facts.groups[group.id]) for group in groups if group.id not in kept)
     return [
@@ -165,31 +165,31 @@ def lost_groups(declared: Declarations, user: User) -> list[str]:
 def _is_left_over(account: Account, decision: Decision) -> bool:
     """Tell whether what is recorded for a group that the account is not in is a revocation's."""
     group = decision.group
-    if not account.record.reasons_for(group):
+    if not account.record.grants_for(group):
         note = account.record.sessions.get(group.id)
         return note is not None and (note.by, note.group_uuid) == (LOGOUT_DUE, group.uuid)
-    if not decision.reasons and gives_rights(group):
+    if not decision.grants and gives_privileges(group):
         return True  # Only a revocation may erase it, because sessions may still be open.
     # Memory and status may still have the last grant when the operator itself has erased it.
     return decision.verdict is not Verdict.JOIN and not stored_values(account.user)
 
 
 def _due(
-    declared: Declarations, account: Account, decision: Decision, joined: list[Decision]
+    view: CacheView, account: Account, decision: Decision, joined: list[Decision]
 ) -> Decision | None:
     """Return the decision as this pass carries it out, or None if another pass has to.
 
     Any pass revokes. But a pass grants only what its own object asks for, and what follows.
     """
-    for each in decision.answers:
-        if each.state is not State.ASKS:
+    for each in decision.evaluations:
+        if each.state is not GrantState.ACTIVE:
             continue
         if each.through is not None:
             through = each.through.id
             is_due = through in account.group_ids or any(d.group.id == through for d in joined)
         else:
-            is_due = declared.is_subject(each.source) or (
-                each.cause is Cause.GROUPS and declared.is_subject(account.owner)
+            is_due = view.is_subject(each.source) or (
+                each.cause is Cause.GROUPS and view.is_subject(account.owner)
             )
         if is_due and each.source is decision.source and each.through is decision.through:
             return decision
@@ -198,19 +198,19 @@ def _due(
     return None
 
 
-def _groups_of(declared: Declarations, account: Account) -> list[Group]:
-    named = map(declared.mirror.group_by_name, account.named)
-    return [*declared.groups(account.group_ids | account.record.group_ids), *filter(None, named)]
+def _groups_of(view: CacheView, account: Account) -> list[Group]:
+    named = map(view.mirror.group_by_name, account.named)
+    return [*view.groups(account.group_ids | account.record.group_ids), *filter(None, named)]
 
 
 def _with_including_groups(
-    declared: Declarations, account: Account, groups: Collection[Group]
+    view: CacheView, account: Account, groups: Collection[Group]
 ) -> Collection[Group]:
     if not groups:
         return ()
-    above = declared.cache.groups_above(map(name_of, groups))
-    including = filter(None, (declared.mirror.group_by_name(claim_of(each)) for each in above))
-    granted = (r.group_id for r in account.record.all_reasons() if r.source is Source.INCLUDE)
+    above = view.cache.groups_above(map(name_of, groups))
+    including = filter(None, (view.mirror.group_by_name(lldap_name_of(each)) for each in above))
+    granted = (r.group_id for r in account.record.all_grants() if r.source is Source.INCLUDE)
     # A dry run passes a group with the name that it is going to have, so the caller's version wins.
-    found = (*groups, *including, *declared.groups(granted), *groups)
+    found = (*groups, *including, *view.groups(granted), *groups)
     return {each.id: each for each in found}.values()

@@ -85,21 +85,21 @@ class GrantRecords:
             return set(self._holders.get(group_id, ()))
 
     def _index_locked(self, user: User) -> None:
-        for group_id in parse_record(stored_values(user)).reasons:
+        for group_id in parse_record(stored_values(user)).grants:
             self._holders.setdefault(group_id, set()).add(user.id)
 
     def copy_to_status(self, user: User, owner: Resource) -> None:
         """Write the signed copy. It omits local LldapMemberships, whose own status says as much."""
         record = self.read(user, owner)
-        reasons = {
+        grants = {
             group_id: tuple(
                 replace(each, author=None)
-                for each in reasons
+                for each in grants
                 if each.source is not Source.MEMBERSHIP or each.shared
             )
-            for group_id, reasons in record.reasons.items()
+            for group_id, grants in record.grants.items()
         }
-        values = list(format_record(replace(record, reasons=reasons)))
+        values = list(format_record(replace(record, grants=grants)))
         signature = values and self._signer.sign(owner.uid, self._instance, _signed(user, values))
         for field, value in (("grants", values), ("grantsSeal", signature)):
             if signature:
@@ -119,20 +119,20 @@ class GrantRecords:
 
 def next_revision(before: GrantRecord, after: GrantRecord) -> int:
     """Return the revision to write. It grows when a membership's reason is erased or replaced."""
-    kept = {(each.key, each.author) for each in after.all_reasons()}
+    kept = {(each.key, each.author) for each in after.all_grants()}
     erased = any(
-        each.has_membership and (each.key, each.author) not in kept for each in before.all_reasons()
+        each.has_membership and (each.key, each.author) not in kept for each in before.all_grants()
     )
     return max(before.revision, after.revision) + erased
 
 
 def _distrust(record: GrantRecord, revision: int) -> GrantRecord:
     """In an older copy, a missing LldapMembership may have been revoked since the backup."""
-    reasons = {
-        group_id: tuple(replace(r, owner_uid=ENDED) if r.has_membership else r for r in reasons)
-        for group_id, reasons in record.reasons.items()
+    grants = {
+        group_id: tuple(replace(r, owner_uid=ENDED) if r.has_membership else r for r in grants)
+        for group_id, grants in record.grants.items()
     }
-    return replace(record, reasons=reasons, revision=revision)
+    return replace(record, grants=grants, revision=revision)
 
 
 def _revision_in_status(owner: Resource) -> int:

@@ -13,9 +13,9 @@ from controller.kubernetes.cache import names_in
 from controller.kubernetes.resource import in_dry_run
 from controller.ownership.entries import (
     DISABLED_DOMAIN,
-    claim_of,
     is_disabled_address,
     is_reserved,
+    lldap_name_of,
     name_of,
 )
 from lldap import Group, User
@@ -34,7 +34,7 @@ def named_groups(user: Resource) -> dict[str, str]:
 def included_groups(group: Resource) -> list[str]:
     """Return spec.includeGroups. A built-in group has none: its members are named one by one."""
     names = names_in(group.spec, "includeGroups")
-    return [] if names and is_reserved(claim_of(group)) else names
+    return [] if names and is_reserved(lldap_name_of(group)) else names
 
 
 def allows(group: Resource, namespace: str) -> bool:
@@ -43,7 +43,7 @@ def allows(group: Resource, namespace: str) -> bool:
         return True
     listed = names_in(group.spec, ALLOWED_NAMESPACES)
     return namespace in listed or (
-        ALL_NAMESPACES in listed and claim_of(group) not in NEVER_FOR_ALL
+        ALL_NAMESPACES in listed and lldap_name_of(group) not in NEVER_FOR_ALL
     )
 
 
@@ -62,12 +62,12 @@ def says_retain(resource: Resource) -> bool:
     return resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
 
 
-def spares(membership: Resource, owner: Resource, group: Group) -> bool:
+def exempts(membership: Resource, owner: Resource, group: Group) -> bool:
     """Tell whether a written, unexpired membership protects its user from exactMembers."""
-    return would_spare(membership, owner, group) and not in_dry_run(membership)
+    return would_exempt(membership, owner, group) and not in_dry_run(membership)
 
 
-def would_spare(membership: Resource, owner: Resource, group: Group) -> bool:
+def would_exempt(membership: Resource, owner: Resource, group: Group) -> bool:
     """Tell whether the membership would protect its user from exactMembers, dry-run aside."""
     is_named = group_key(group_name_of(membership)) == name_of(group)
     was_named = membership.recorded.get("groupUuid") == group.uuid

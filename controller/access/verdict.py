@@ -9,11 +9,11 @@ from controller.harness import Resource
 from lldap import Group
 
 
-class State(enum.Enum):
+class GrantState(enum.Enum):
     """Says how a source answers for one of its reasons."""
 
-    ASKS = enum.auto()  # The account is to be a member.
-    HOLDS = enum.auto()  # A member stays, but nobody is added.
+    ACTIVE = enum.auto()  # The account is to be a member.
+    KEEP_ONLY = enum.auto()  # A member stays, but nobody is added.
     ENDED = enum.auto()  # The member leaves, unless another reason asks or holds.
 
 
@@ -60,14 +60,14 @@ class Cause(enum.StrEnum):
 _UNDECLARED = frozenset({Cause.RETAINED, Cause.LEFT_BEHIND, Cause.UNADMITTED})
 
 
-class Answer(NamedTuple):
+class Evaluation(NamedTuple):
     """Holds what a source says about one reason."""
 
-    state: State
+    state: GrantState
     cause: Cause
     source: Resource | None = None
     """The object that says so."""
-    reason: Grant | None = None
+    grant: Grant | None = None
     """What the record is to say while this answer counts."""
     namespace: str = ""
     """The group has to allow this namespace. It is empty if the group has no say."""
@@ -85,7 +85,7 @@ class Answer(NamedTuple):
     @property
     def is_declared(self) -> bool:
         """Tell whether an object stands for the membership."""
-        return self.state is not State.ENDED and self.cause not in _UNDECLARED
+        return self.state is not GrantState.ENDED and self.cause not in _UNDECLARED
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,9 +97,9 @@ class Decision:
     cause: Cause = Cause.NONE
     source: Resource | None = None
     """The object that says so."""
-    reasons: tuple[Grant, ...] = ()
+    grants: tuple[Grant, ...] = ()
     """What the record is to say."""
-    answers: tuple[Answer, ...] = ()
+    evaluations: tuple[Evaluation, ...] = ()
     """The answers from which the verdict follows."""
     through: Group | None = None
     """The included group by which the account gets in."""
@@ -109,11 +109,11 @@ class Decision:
     @property
     def is_declared(self) -> bool:
         """Tell whether an object stands for the membership."""
-        return any(each.is_declared for each in self.answers)
+        return any(each.is_declared for each in self.evaluations)
 
     @property
     def valid_seconds(self) -> float | None:
         """Return after how long the verdict may change by itself."""
         return min(
-            (each.valid_seconds for each in self.answers if each.valid_seconds), default=None
+            (each.valid_seconds for each in self.evaluations if each.valid_seconds), default=None
         )

@@ -8,7 +8,7 @@ from typing import Any, TextIO
 
 from controller.commands.table import COMMANDS
 from controller.commands.terminal.output import Stream
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 
 _WITH_CLUSTER = "|".join(name for name, each in COMMANDS.items() if each.takes("kubeconfig"))
 _VERBS = "get|describe|delete|patch|annotate|label|create|logs|version"

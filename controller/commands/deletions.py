@@ -8,19 +8,25 @@ from controller.access.lockout import seems_locked_out
 from controller.api import LLDAP_GROUP, RECONCILE_AT_ANNOTATION
 from controller.api.commands import command_line, folder_command
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.commands.checks.marks import describe_coming_loss
+from controller.commands.checks.owners import describe_coming_loss
 from controller.commands.cluster.connections import admins_of
 from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import name_or_placeholder, printable, quoted, table
+from controller.commands.terminal.text import name_or_placeholder, printable, quoted, table
 from controller.configuration.config import CredentialsError
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.kubernetes.client import Kube
-from controller.ownership.binned import Binned, binned, binned_entries, describe_binned, format_time
 from controller.ownership.entries import Entry, admin_group_key, name_of
 from controller.ownership.formerowner import noted_owner
+from controller.ownership.recyclestate import (
+    RecycleState,
+    describe_recycled,
+    format_time,
+    recycle_state,
+    recycled_entries,
+)
 from controller.reconcilers.recyclebin.massdeletion import deleted_near
 from informers import ApiFailure, PatchType
 from lldap import Directory, LldapError, User
@@ -29,7 +35,7 @@ from lldap.names import group_key
 NOT_HELD: Final = 1
 ERROR: Final = 2
 
-Held = tuple[Entry, Binned]
+Held = tuple[Entry, RecycleState]
 
 
 class NotHeldError(Exception):
@@ -53,12 +59,12 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
 
 
 def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) -> int:
-    rules = servers.rules
+    settings = servers.settings
     entries: list[Entry] = [*directory.users, *directory.groups]
-    found = sorted(((e, s) for e in entries if (s := binned(e)) and s.held), key=_full_name)
-    held = [each for each in found if each[1].is_of(rules)]
-    foreign = [each for each in found if not each[1].is_of(rules)]
-    retained = _retained_with(held, directory, rules)
+    found = sorted(((e, s) for e in entries if (s := recycle_state(e)) and s.held), key=_full_name)
+    held = [each for each in found if each[1].is_of(settings)]
+    foreign = [each for each in found if not each[1].is_of(settings)]
+    retained = _retained_with(held, directory, settings)
     names = [n for n in arguments.confirm or () if n.lower().removeprefix("user/") not in retained]
     if chosen := {_full_name(each): each for each in (_find(held, name) for name in names)}:
         _confirm(servers, list(chosen.values()))
@@ -67,13 +73,15 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     elif arguments.confirm_all:
         _confirm(servers, held)
     else:
-        _list(held, directory, rules.instance)
-    for entry, state in binned_entries(entries, rules):
+        _list(held, directory, settings.instance)
+    for entry, state in recycled_entries(entries, settings):
         if not (state.held or state.is_locked_out):
             loss = describe_coming_loss(entry, state)
-            complain(printable(f"{describe_binned(entry, state)} is not held: {loss}."))
+            complain(printable(f"{describe_recycled(entry, state)} is not held: {loss}."))
     if retained:
-        disable = folder_command("disable", name_or_placeholder(retained), instance=rules.instance)
+        disable = folder_command(
+            "disable", name_or_placeholder(retained), instance=settings.instance
+        )
         complain(
             printable(
                 f"Deleted with them, but retained: {', '.join(retained)}. These accounts keep "
@@ -84,26 +92,28 @@ def _run(arguments: argparse.Namespace, servers: Servers, directory: Directory) 
     return 0 if names == (arguments.confirm or []) else NOT_HELD
 
 
-def _retained_with(held: Sequence[Held], directory: Directory, rules: Rules) -> list[str]:
+def _retained_with(held: Sequence[Held], directory: Directory, settings: Settings) -> list[str]:
     """Name the accounts that stay in use although their objects went in a held deletion."""
     users = [each for each in directory.users if noted_owner(each) and not seems_locked_out(each)]
     moments = {state.deleted_at for _, state in held}
-    return sorted({name_of(e) for at in moments for _, e in deleted_near(rules, users, at)})
+    return sorted({name_of(e) for at in moments for _, e in deleted_near(settings, users, at)})
 
 
 def _list_foreign(foreign: Sequence[Held], servers: Servers) -> None:
     holders: dict[tuple[str, str], list[Held]] = {}
     for entry, state in foreign:
-        holders.setdefault((state.mark.cluster, state.mark.instance), []).append((entry, state))
+        holders.setdefault((state.owner_attr.cluster, state.owner_attr.instance), []).append(
+            (entry, state)
+        )
     for (cluster, instance), held in holders.items():
         names = ", ".join(map(_full_name, held))
-        is_same = instance == servers.rules.instance
+        is_same = instance == servers.settings.instance
         advice = f" {how_to_replace(servers.operator, cluster)}." if is_same else ""
         complain(printable(f"Cluster {cluster}, instance {instance}, holds {names}.{advice}"))
 
 
 def _full_name(held: Held) -> str:
-    return describe_binned(*held).replace(" ", "/", 1)
+    return describe_recycled(*held).replace(" ", "/", 1)
 
 
 def _find(held: Sequence[Held], name: str) -> Held:
@@ -123,11 +133,16 @@ def _list(held: Sequence[Held], directory: Directory, instance: str) -> None:
     admins = admins_of(directory)
     rows = [("NAME", "OBJECT", "DELETED", "STATE")]
     for entry, state in held:
-        words = "can still log in" if isinstance(entry, User) else "keeps its members"
-        words += ", as an admin" if entry.id in admins else ""
-        words += f"; {describe_coming_loss(entry, state)}"
+        message = "can still log in" if isinstance(entry, User) else "keeps its members"
+        message += ", as an admin" if entry.id in admins else ""
+        message += f"; {describe_coming_loss(entry, state)}"
         rows.append(
-            (_full_name((entry, state)), state.mark.key, format_time(state.deleted_at), words)
+            (
+                _full_name((entry, state)),
+                state.owner_attr.key,
+                format_time(state.deleted_at),
+                message,
+            )
         )
     for line in table(rows):
         say(line)
@@ -150,17 +165,17 @@ def _confirm(servers: Servers, held: Sequence[Held]) -> None:
             servers.client.update_group(entry.id, insert=values)
         say(
             printable(
-                f"{describe_binned(entry, state)} is being "
+                f"{describe_recycled(entry, state)} is being "
                 f"{'disabled' if isinstance(entry, User) else 'emptied'} now, and is deleted at "
                 f"{format_time(confirmed.delete_at)}"
             )
         )
-    _wake_operator(servers)
+    _request_full_refresh(servers)
 
 
-def _wake_operator(servers: Servers) -> None:
+def _request_full_refresh(servers: Servers) -> None:
     """Have all of lldap read now, since a poll skips the attributes of accounts with photos."""
-    path = Kube(servers.rest).path(LLDAP_GROUP.kind, *admin_group_key(servers.rules).split("/"))
+    path = Kube(servers.rest).path(LLDAP_GROUP.kind, *admin_group_key(servers.settings).split("/"))
     body = {"metadata": {"annotations": {RECONCILE_AT_ANNOTATION: servers.clock.now().isoformat()}}}
     try:
         servers.rest.patch(path, body, content_type=PatchType.MERGE, field_manager="kubectl-lldap")

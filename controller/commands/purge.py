@@ -11,23 +11,23 @@ from controller.commands.cluster.installers import how_to_replace
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
 from controller.configuration.config import CredentialsError
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, reserves_name
 from controller.kubernetes.secrets import Secrets, is_generated
 from controller.login.record import is_password_revoked
-from controller.ownership.binned import (
-    Binned,
-    binned,
-    claim_in_bin,
-    describe_binned,
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
+from controller.ownership.recyclestate import (
+    RecycleState,
+    describe_recycled,
     describe_stay,
     is_past_delay,
     leftover_attributes,
+    lldap_name_in_bin,
+    recycle_state,
 )
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
 from controller.ownership.returning import is_other_person
 from controller.reconcilers.login.binding import strong_password
 from controller.reconcilers.login.sessions import describe_deleted
@@ -53,7 +53,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
         return FAILED
     client = Client(servers.session)
     purge = Purge(
-        servers.rules,
+        servers.settings,
         servers.rest,
         client,
         servers.passwords,
@@ -69,7 +69,7 @@ class Purge:
 
     def __init__(
         self,
-        rules: Rules,
+        settings: Settings,
         rest: RestClient,
         client: Client,
         passwords: Passwords,
@@ -79,7 +79,7 @@ class Purge:
         operator: OperatorDeployment | None = None,
     ) -> None:
         self._operator = operator
-        self._rules = rules
+        self._settings = settings
         self._rest = rest
         self._kube = Kube(rest)
         self._secrets = Secrets(rest, self._kube)
@@ -92,13 +92,13 @@ class Purge:
         self, *, user: str | None = None, group: str | None = None, dry_run: bool = False
     ) -> int:
         """Delete the named user or group, and return the exit code."""
-        words = f"group {group}" if user is None else f"user {user}"
+        label = f"group {group}" if user is None else f"user {user}"
         try:
             entry = self._find_group(group or "") if user is None else self._find_user(user)
-            state = binned(entry) if entry else None
+            state = recycle_state(entry) if entry else None
             if entry is None or state is None:
-                doctor = command_line("doctor", instance=self._rules.instance)
-                self._complain(f"{words} is not in the recycle bin; {doctor} lists what is")
+                doctor = command_line("doctor", instance=self._settings.instance)
+                self._complain(f"{label} is not in the recycle bin; {doctor} lists what is")
                 return FAILED
             if refusal := self._refusal(entry, state):
                 self._complain(f"nothing was deleted: {refusal}")
@@ -106,10 +106,10 @@ class Purge:
             if not dry_run:
                 self._delete(entry)
         except (LldapError, CredentialsError) as error:
-            self._complain(f"{words} may still be in lldap: {explain_probe(error).message}")
+            self._complain(f"{label} may still be in lldap: {explain_probe(error).message}")
             return FAILED
         verb = "would be deleted" if dry_run else "was deleted"
-        self._say(f"{describe_binned(entry, state)} of {state.mark.key} {verb} in lldap")
+        self._say(f"{describe_recycled(entry, state)} of {state.owner_attr.key} {verb} in lldap")
         done = [
             self._delete_attribute(entry, each, dry_run=dry_run)
             for each in leftover_attributes(entry, state)
@@ -127,51 +127,55 @@ class Purge:
 
     def _find_group(self, name: str) -> Entry | None:
         """Find the group by its former or present name: the last deleted, preferably ours."""
-        states = ((each, binned(each)) for each in self._client.read_directory().groups)
+        states = ((each, recycle_state(each)) for each in self._client.read_directory().groups)
         found = [
-            (state.is_of(self._rules), state.deleted_at, group.id)
+            (state.is_of(self._settings), state.deleted_at, group.id)
             for group, state in states
             if state and group_key(name) in {group_key(state.name), name_of(group)}
         ]
         return self._client.group(max(found)[-1]) if found else None
 
-    def _refusal(self, entry: Entry, state: Binned) -> str:
+    def _refusal(self, entry: Entry, state: RecycleState) -> str:
         """Say why the entry must stay, or return an empty text."""
-        stay, mark = describe_stay(entry, state), state.mark
-        if mark.instance != self._rules.instance:
+        stay, owner_attr = describe_stay(entry, state), state.owner_attr
+        if owner_attr.instance != self._settings.instance:
             # The flag also names the default instance, because LLDAP_INSTANCE may say another.
-            words = *entry_option(kind_of(entry), state.name), "--lldap-instance", mark.instance
-            return f"{stay}. For that instance, run {command_line('purge', *words)}"
-        if not state.is_of(self._rules):
-            advice = how_to_replace(self._operator, mark.cluster)
+            command_args = (
+                *entry_option(kind_of(entry), state.name),
+                "--lldap-instance",
+                owner_attr.instance,
+            )
+            return f"{stay}. For that instance, run {command_line('purge', *command_args)}"
+        if not state.is_of(self._settings):
+            advice = how_to_replace(self._operator, owner_attr.cluster)
             return f"{stay}, which is another cluster: run this command there. {advice}"
         try:
-            claimant = next(self._claimants(entry, state), None)
+            candidate = next(self._restore_candidates(entry, state), None)
         except ApiFailure as error:
             return f"an object may have come to restore it: {explain_probe(error).message}"
-        if claimant is None:
+        if candidate is None:
             return ""
         return (
-            f"{stay}, and {claimant.kind} {claimant.key} has come to restore it. To keep it, see "
+            f"{stay}, and {candidate.kind} {candidate.key} has come to restore it. To keep it, see "
             "what that object's condition Ready says. Otherwise delete that object first"
         )
 
-    def _claimants(self, entry: Entry, state: Binned) -> Iterator[Resource]:
+    def _restore_candidates(self, entry: Entry, state: RecycleState) -> Iterator[Resource]:
         """Yield the objects that will restore the entry, also after a pause."""
-        namespaces = {state.mark.namespace, state.successor.partition("/")[0]} - {""}
-        claim = claim_in_bin(entry, state)
-        for namespace in filter(self._rules.watches, sorted(namespaces)):
+        namespaces = {state.owner_attr.namespace, state.successor.partition("/")[0]} - {""}
+        lldap_name = lldap_name_in_bin(entry, state)
+        for namespace in filter(self._settings.watches, sorted(namespaces)):
             for each in map(Resource, self._kube.iter_objects(kind_of(entry).kind, namespace)):
                 uuid = each.recorded.get("uuid")
                 has_other_group = uuid is not None and not isinstance(entry, User)
                 is_meant = uuid == entry.uuid or (
-                    claim_of(each) == claim
+                    lldap_name_of(each) == lldap_name
                     and not (has_other_group or is_other_person(each, entry))
                 )
                 if (
                     is_meant
                     and state.is_for(each)
-                    and instance_of(each.raw) == self._rules.instance
+                    and instance_of(each.raw) == self._settings.instance
                     and reserves_name(each, is_named=each.key == state.successor)
                 ):
                     yield each
@@ -216,22 +220,22 @@ class Purge:
     def _is_declared(self, target: Target, name: str) -> bool:
         return any(
             (each.spec["target"].upper(), each.spec["attributeName"].lower()) == (target.name, name)
-            for namespace in self._rules.namespaces or [None]
+            for namespace in self._settings.namespaces or [None]
             for kind, each in listed(self._rest, namespace)
-            if kind is LLDAP_ATTRIBUTE_SCHEMA and instance_of(each.raw) == self._rules.instance
+            if kind is LLDAP_ATTRIBUTE_SCHEMA and instance_of(each.raw) == self._settings.instance
         )
 
-    def _delete_secret(self, state: Binned, *, dry_run: bool) -> bool:
-        words = f"Secret {state.mark.namespace}/{state.secret}"
+    def _delete_secret(self, state: RecycleState, *, dry_run: bool) -> bool:
+        label = f"Secret {state.owner_attr.namespace}/{state.secret}"
         try:
-            found = self._secrets.read(state.mark.namespace, state.secret)
+            found = self._secrets.read(state.owner_attr.namespace, state.secret)
             if found is not None and is_generated(secret := Resource(found)):
-                account = f"{self._rules.instance}/{state.name}"
+                account = f"{self._settings.instance}/{state.name}"
                 if secret.annotations.get(ACCOUNT_ANNOTATION) == account:
                     if not dry_run:
                         self._secrets.delete(secret)
-                    self._say(f"{words} {'would be' if dry_run else 'was'} deleted")
+                    self._say(f"{label} {'would be' if dry_run else 'was'} deleted")
         except ApiFailure as error:
-            self._complain(f"{words} is left for you to delete: {explain_probe(error).message}")
+            self._complain(f"{label} is left for you to delete: {explain_probe(error).message}")
             return False
         return True

@@ -9,10 +9,10 @@ from controller.api.commands import account_command, folder_command, user_comman
 from controller.commands.cluster.connections import is_forbidden
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
-from controller.commands.terminal.words import name_or_placeholder, printable
+from controller.commands.terminal.text import name_or_placeholder, printable
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from informers import ApiFailure
 
 FAILED: Final = 1
@@ -73,7 +73,7 @@ def _report(error: RefusedError | ApiFailure) -> int:
 
 def command_for(command: str, *users: Resource) -> str:
     """Return one of these commands for the account, or for any one of several."""
-    name, instance = name_or_placeholder([*map(claim_of, users)]), instance_of(users[0].raw)
+    name, instance = name_or_placeholder([*map(lldap_name_of, users)]), instance_of(users[0].raw)
     if len({each.namespace for each in users}) > 1:
         return account_command(command, name, instance=instance)
     return user_command(command, name, users[0].namespace, instance)
@@ -81,4 +81,4 @@ def command_for(command: str, *users: Resource) -> str:
 
 def enable_command(user: Resource) -> str:
     """Return the command that ends the lock-out, also in the account's file."""
-    return folder_command("enable", claim_of(user), instance=instance_of(user.raw))
+    return folder_command("enable", lldap_name_of(user), instance=instance_of(user.raw))

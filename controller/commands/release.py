@@ -8,7 +8,7 @@ from urllib.parse import quote
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import ACCOUNT_ANNOTATION
 from controller.api.passwordsecret import password_secret_ref
-from controller.commands.checks.marks import invited, marked, words_of
+from controller.commands.checks.owners import invited, label_of, owned_entries
 from controller.commands.cluster.connections import listed
 from controller.commands.plugin.discovery import NoOperatorError
 from controller.commands.plugin.reader import DiscoveryError
@@ -33,9 +33,9 @@ from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.login.record import GENERATING
-from controller.ownership.binned import binned, describe_binned
-from controller.ownership.entries import claim_of, kind_of
-from controller.ownership.mark import Invitation, Mark, mark_of
+from controller.ownership.entries import kind_of, lldap_name_of
+from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import describe_recycled, recycle_state
 from informers import ApiFailure, RestClient, StatusError, StatusKind
 from lldap import Client, Group, LldapError, NotFound, Unavailable, User
 
@@ -80,11 +80,11 @@ def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, compl
     )
     verb = "to withdraw" if arguments.dry_run else "withdrawn"
     if arguments.invitations:
-        release.remove_marks(servers.client, None)
+        release.remove_owner_attributes(servers.client, None)
         say(f"invitations {verb}: {release.withdrawn}")
         return FAILED if release.failed else 0
     try:
-        _remove_marks(release, servers, say)
+        _remove_owner_attributes(release, servers, say)
         release.release_objects()
         held = 0 if arguments.dry_run else release.count_held()
     except ApiFailure as error:
@@ -100,7 +100,7 @@ def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, compl
         f"objects and owner attributes {'to release' if arguments.dry_run else 'released'}: "
         f"{release.done}"
     )
-    if release.has_left_marks:
+    if release.is_unfinished:
         complain("owner attributes are left in lldap: run this again when lldap can be changed")
     if held:
         complain(
@@ -111,14 +111,14 @@ def run_release(arguments: argparse.Namespace, servers: Servers, say: Say, compl
     return FAILED if held or release.failed else 0
 
 
-def _remove_marks(release: "Release", servers: Servers, say: Say) -> None:
+def _remove_owner_attributes(release: "Release", servers: Servers, say: Say) -> None:
     if not servers.knows_lldap:
         say("LLDAP_URL is not set: the owner attributes in lldap stay as they are")
     elif (cluster := servers.cluster).value is None:
         why = cluster.mistake or cluster.check()
-        release.leave_marks(f"the owner attributes in lldap stay: {why}")
+        release.report_unfinished(f"the owner attributes in lldap stay: {why}")
     else:
-        release.remove_marks(servers.client, cluster.value)
+        release.remove_owner_attributes(servers.client, cluster.value)
 
 
 def _is_missing(rest: RestClient, namespace: str | None) -> bool:
@@ -152,7 +152,7 @@ class Release:
         complain: Say | None = None,
     ) -> None:
         self.done = self.failed = self.withdrawn = 0
-        self.has_left_marks = False
+        self.is_unfinished = False
         self._only = only
         self._complain = complain or say
         self._rest = rest
@@ -168,7 +168,7 @@ class Release:
 
     # --- lldap -------------------------------------------------------------------------------
 
-    def remove_marks(self, client: Client, cluster: str | None) -> None:
+    def remove_owner_attributes(self, client: Client, cluster: str | None) -> None:
         """Remove the invitations from lldap, and with `cluster` the marks of its objects too.
 
         If lldap cannot be worked with they stay, and that holds up nothing. Raises what the REST
@@ -177,41 +177,45 @@ class Release:
         moved = {(kind.kind, each.key) for kind, each in self._moved_objects()}
         try:
             directory = client.read_directory()
-            for target, mark in marked(directory, self._instance, {cluster} if cluster else ()):
+            for target, owner_attr in owned_entries(
+                directory, self._instance, {cluster} if cluster else ()
+            ):
                 kind = kind_of(target)
-                if self._selects(kind, mark.namespace, mark.name) and (
-                    not self._moved or (kind.kind, mark.key) in moved
+                if self._selects(kind, owner_attr.namespace, owner_attr.name) and (
+                    not self._moved or (kind.kind, owner_attr.key) in moved
                 ):
-                    self._remove_mark(client, target, mark)
+                    self._remove_owner_attribute(client, target, owner_attr)
             for target, invitation in () if self._moved else invited(directory, self._instance):
                 if self._selects(kind_of(target), invitation.namespace, invitation.name):
                     self._withdraw(client, target, invitation)
         except (LldapError, CredentialsError) as error:
             why = explain_probe(error).message
-            self.leave_marks(f"the other owner attributes in lldap stay: {why}")
+            self.report_unfinished(f"the other owner attributes in lldap stay: {why}")
 
-    def leave_marks(self, why: str) -> None:
+    def report_unfinished(self, why: str) -> None:
         """Report that the work in lldap was not finished."""
         self.failed += 1
-        self.has_left_marks = True
+        self.is_unfinished = True
         self._complain(why)
 
     def _withdraw(self, client: Client, target: User | Group, invitation: Invitation) -> None:
-        if self._dry_run or _unmarked(client, target, invitation):
+        if self._dry_run or _without_owner_attribute(client, target, invitation):
             verb = "would no longer be" if self._dry_run else "is no longer"
-            self._say(f"{words_of(target)} in lldap {verb} kept for {invitation.key}")
+            self._say(f"{label_of(target)} in lldap {verb} kept for {invitation.key}")
             self.withdrawn += 1
 
-    def _remove_mark(self, client: Client, target: User | Group, mark: Mark) -> None:
-        words = f"{words_of(target)} in lldap"
-        if state := binned(target):
-            locked = f" and stays locked out as {words_of(target)}" if state.is_locked_out else ""
-            words = f"{describe_binned(target, state)} (it leaves the recycle bin{locked})"
+    def _remove_owner_attribute(
+        self, client: Client, target: User | Group, owner_attr: OwnerAttribute
+    ) -> None:
+        label = f"{label_of(target)} in lldap"
+        if state := recycle_state(target):
+            locked = f" and stays locked out as {label_of(target)}" if state.is_locked_out else ""
+            label = f"{describe_recycled(target, state)} (it leaves the recycle bin{locked})"
         try:
             if self._dry_run:
-                self._say(f"{words} would no longer be owned by {mark.key}")
-            elif _unmarked(client, target, mark):
-                self._say(f"{words} is no longer owned by {mark.key}")
+                self._say(f"{label} would no longer be owned by {owner_attr.key}")
+            elif _without_owner_attribute(client, target, owner_attr):
+                self._say(f"{label} is no longer owned by {owner_attr.key}")
             else:
                 return
             self.done += 1
@@ -219,7 +223,7 @@ class Release:
             raise
         except LldapError as error:
             self.failed += 1
-            self._complain(f"{words} keeps its owner attribute: {explain_probe(error).message}")
+            self._complain(f"{label} keeps its owner attribute: {explain_probe(error).message}")
 
     # --- objects -----------------------------------------------------------------------------
 
@@ -258,7 +262,7 @@ class Release:
         metadata: Object = {}
         if owners_but_users(secret) != secret.owners:
             metadata["ownerReferences"] = owners_but_users(secret)
-        if secret.annotations.get(ACCOUNT_ANNOTATION) == f"{self._instance}/{claim_of(user)}":
+        if secret.annotations.get(ACCOUNT_ANNOTATION) == f"{self._instance}/{lldap_name_of(user)}":
             metadata["annotations"] = {ACCOUNT_ANNOTATION: None}  # another instance may come next
         if metadata:
             secrets.patch(secret, metadata)
@@ -289,11 +293,13 @@ class Release:
                 yield kind, each
 
 
-def _unmarked(client: Client, target: User | Group, mark: Mark | Invitation) -> bool:
+def _without_owner_attribute(
+    client: Client, target: User | Group, owner_attr: OwnerAttribute | Invitation
+) -> bool:
     """Read the target again by itself, and write only if that mark still stands there."""
     try:
         now = client.user(target.id) if isinstance(target, User) else client.group(target.id)
-        if mark_of(now.attributes) != mark:
+        if parse_owner(now.attributes) != owner_attr:
             return False
         if isinstance(target, User):
             client.update_user(target.id, remove=(MARK_ATTRIBUTE,))

@@ -23,7 +23,7 @@ from controller.commands.cluster.connections import (
     opaque_clients,
     own_credentials,
 )
-from controller.commands.cluster.rights import DeletionRightsCheck
+from controller.commands.cluster.permissions import DeletionPermissionsCheck
 from controller.configuration.config import (
     Config,
     ConfigError,
@@ -32,11 +32,11 @@ from controller.configuration.config import (
     load,
     mistaken,
 )
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.configuration.values import Address, read_hash_key
 from controller.kubernetes.cluster import ClusterId, connect
 from controller.manager import Checks, Manager, Process, Stop
-from controller.operator import Operator, Parts
+from controller.operator import Dependencies, Operator
 from controller.process.clock import SystemClock
 from controller.process.election import (
     Election,
@@ -125,7 +125,7 @@ class Assembly:
             clock=self._clock,
             close_lldap=self._lldap.close,
             close_api=self._api.close,
-            check_rights=DeletionRightsCheck(self._config, self._unchecked).step,
+            check_permissions=DeletionPermissionsCheck(self._config, self._unchecked).step,
         )
         return Manager(process, self._stop)
 
@@ -170,8 +170,8 @@ class Assembly:
             metrics=self._metrics.lldap,
             retry_login=own.switch_reading,
         )
-        parts = Parts(
-            rules=Rules.of(config, cluster),
+        parts = Dependencies(
+            settings=Settings.of(config, cluster),
             rest=self._unchecked.fenced(self._elector.check_lease),
             session=session,
             passwords=RedactedPasswords(session, own, self._opaque),
@@ -204,16 +204,16 @@ class Assembly:
         metrics.poll_interval.set_function(
             lambda: operator.poller.interval if operator.mirror.loaded else math.nan
         )
-        metrics.dead_marks.set_function(operator.ownership.count_dead_marks)
+        metrics.dead_marks.set_function(operator.ownership.count_dead_owners)
         recycle_bin = operator.reconcilers.sweeper.bin
         metrics.recycle_bin_entries.set_function(lambda: len(recycle_bin.entries()))
         metrics.held_deletions.set_function(recycle_bin.count_held)
         metrics.pending_lockouts.set_function(
-            lambda: count_pending_lock_outs(operator.reconcilers.declarations())
+            lambda: count_pending_lock_outs(operator.reconcilers.cache_view())
         )
         metrics.deletions_waiting.set_function(lambda: operator.rate_limiter.waiting)
         metrics.undeclared_privileged.set_function(
-            lambda: count_undeclared_privileged(operator.reconcilers.declarations())
+            lambda: count_undeclared_privileged(operator.reconcilers.cache_view())
         )
         metrics.objects.count = operator.states
 

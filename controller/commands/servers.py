@@ -31,11 +31,11 @@ from controller.commands.plugin.reader import DiscoveryError, Reader
 from controller.commands.plugin.settings import operator_environ
 from controller.commands.terminal import colour
 from controller.commands.terminal.progress import Progress
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from controller.configuration import values
 from controller.configuration.config import Config, ConfigError, detect, load, load_some, mistaken
 from controller.configuration.contradictions import Mistake
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.kubernetes.cluster import ClusterId, connect, current_context
 from controller.kubernetes.context import Context
 from controller.process.clock import Clock, SystemClock
@@ -95,13 +95,13 @@ class Servers:
 
     # --- settings ----------------------------------------------------------------------------
 
-    def settings(self, *names: str) -> Mapping[str, Any]:
+    def read_settings(self, *names: str) -> Mapping[str, Any]:
         """Return some settings, whatever mistakes the others have."""
         return load_some(names, self.environ, self.flags, self._detected)
 
     def setting(self, name: str) -> Any:  # noqa: ANN401 - the type of that field of Config
         """Return one setting, whatever mistakes the others have."""
-        return self.settings(name)[name]
+        return self.read_settings(name)[name]
 
     @cached_property
     def config(self) -> Config:
@@ -131,7 +131,7 @@ class Servers:
         if self.knows_lldap and not own_url:
             why = "is set, so --operator-namespace would have no effect. Leave one of them out."
             raise mistaken("LLDAP_URL", why)
-        own = self.settings("kubeconfig", "call_seconds", "lldap_instance")
+        own = self.read_settings("kubeconfig", "call_seconds", "lldap_instance")
         try:
             context = self.context.name if self.context else None
         except ConfigError as error:
@@ -188,9 +188,9 @@ class Servers:
         return cluster
 
     @property
-    def rules(self) -> Rules:
+    def settings(self) -> Settings:
         """The operator's rules. If the cluster's name is unknown, no entry counts as its own."""
-        return Rules.of(self.config, self.cluster.value or "")
+        return Settings.of(self.config, self.cluster.value or "")
 
     @cached_property
     def _api(self) -> ApiClientTransport:

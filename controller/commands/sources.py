@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from functools import cache, partial
 from typing import Final, NoReturn
 
-from controller.access.declarations import RESTORE_SECONDS
+from controller.access.cacheview import RESTORE_SECONDS
 from controller.commands.cluster.connections import OperatorDeployment
-from controller.commands.cluster.rights import may_create_secrets
+from controller.commands.cluster.permissions import may_create_secrets
 from controller.commands.servers import Servers
 from controller.configuration.config import mistaken, require_own_namespace
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.configuration.values import read_hash_key
 from informers import ApiFailure, RestClient
 from lldap import Session
@@ -28,7 +28,7 @@ BIND_THE_ROLE: Final = (
 class Sources:
     """The real cluster and lldap, behind clients that refuse writes, and the settings."""
 
-    rules: Rules
+    settings: Settings
     rest: RestClient
     session: Session
     passwords: Passwords
@@ -43,7 +43,7 @@ class Sources:
 def connect_sources(servers: Servers) -> Iterator[Sources]:
     """Connect when the block begins. Raises ConfigError and ApiFailure."""
     servers.use_operator()
-    servers.before_lldap_write = refuse_write
+    servers.before_lldap_write = raise_on_write
     key_file = servers.config.lldap_password_hash_key_file
     require_own_namespace(servers.environ, servers.flags)
     if servers.cluster.mistake is not None:
@@ -52,8 +52,8 @@ def connect_sources(servers: Servers) -> Iterator[Sources]:
     if servers.cluster.value is None:
         raise ApiFailure(servers.cluster.check())
     yield Sources(
-        rules=servers.rules,
-        rest=servers.rest.fenced(refuse_write),
+        settings=servers.settings,
+        rest=servers.rest.fenced(raise_on_write),
         session=servers.session,
         passwords=servers.passwords,
         hash_key=None if key_file is None else read_hash_key(key_file),
@@ -70,7 +70,7 @@ def _may_create_secrets(servers: Servers, namespace: str) -> bool:
         return True
 
 
-def refuse_write(_seconds: float) -> NoReturn:
+def raise_on_write(_seconds: float) -> NoReturn:
     """Stop a request that would write, before it is sent."""
     raise RuntimeError("plan writes nothing")
 

@@ -33,7 +33,7 @@ class Mistake(NamedTuple):
 
 def contradictions(found: Found) -> Iterator[Mistake]:
     """What does not go together among the values that are there."""
-    rules: tuple[tuple[tuple[str, ...], Callable[..., Iterator[Mistake]]], ...] = (
+    settings: tuple[tuple[tuple[str, ...], Callable[..., Iterator[Mistake]]], ...] = (
         (("lldap_admin_password", "lldap_admin_password_file"), _one_password),
         (("lldap_cluster_id", "lldap_dead_clusters"), _alive_and_dead),
         (
@@ -51,7 +51,7 @@ def contradictions(found: Found) -> Iterator[Mistake]:
         (("metrics_tls_cert_file", "metrics_tls_key_file"), _certificate_and_key),
         (("metrics_tls_cert_file", "metrics_auth"), _tokens_over_tls),
     )
-    for fields, rule in rules:
+    for fields, rule in settings:
         if all(field in found for field in fields):
             yield from rule(*(found[field] for field in fields))
 

@@ -335,10 +335,10 @@ def boolean(text: str) -> bool:
 
 def choice(kind: type[E], **synonyms: E) -> Callable[[str], E]:
     """A parser for the words of `kind`; letter case, dashes and underscores do not count."""
-    words = {word.lower(): word for word in kind} | synonyms
+    choices = {word.lower(): word for word in kind} | synonyms
 
     def parse(text: str) -> E:
-        found = words.get(re.sub("[-_ ]", "", text).lower())
+        found = choices.get(re.sub("[-_ ]", "", text).lower())
         if found is None:
             raise ValueError(f"{text!r} is not one of {', '.join(kind)}. Write one of these.")
         return found

@@ -68,8 +68,8 @@ def log_pass(resource: Resource, result: Result) -> None:
     if not _LOG.isEnabledFor(logging.DEBUG):
         return
     reason = ready_of(resource.status).get("reason", "none")
-    words = f"{resource.kind} {resource.key}: reason {reason}, {_next(result)}"
-    _LOG.debug("%s", words, extra=about(resource, reason))
+    message = f"{resource.kind} {resource.key}: reason {reason}, {_next(result)}"
+    _LOG.debug("%s", message, extra=about(resource, reason))
 
 
 def _next(result: Result) -> str:

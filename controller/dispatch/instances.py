@@ -20,7 +20,7 @@ class LabelledInstances:
     """The keys of their LldapGroups."""
     events: EventRecorder
     metrics: Metrics
-    has_mark: Callable[[Resource], bool]
+    owns_entry: Callable[[Resource], bool]
     """Whether an account or group of our lldap names the object as its owner."""
     is_contested: Callable[[Resource], bool]
     """Whether a second operator of this instance, with another lldap, writes the status."""
@@ -40,7 +40,7 @@ class LabelledInstances:
     def service(self, resource: Resource) -> Service:
         """Say whether this instance serves the object, or leaves it to another."""
         found = Service.SERVED if self.is_ours_by_name(resource) else service(resource, self.name)
-        if found is Service.HELD and self.has_mark(resource):
+        if found is Service.HELD and self.owns_entry(resource):
             found = Service.SERVED  # a status can be forged, or restored from a backup
         if found is Service.FOREIGN:
             self.forget(resource.uid)

@@ -15,10 +15,10 @@ from controller.process.sharedcall import SharedCall
 from informers import ApiFailure, StatusError, StatusKind
 
 POLL_SECONDS = 5.0
-ANSWER_SECONDS = 1.0  # So long one answer serves the deletions that were waiting for a worker.
+RESULT_SECONDS = 1.0  # So long one answer serves the deletions that were waiting for a worker.
 
 
-class _Answer(NamedTuple):
+class _CachedResult(NamedTuple):
     """Says that there was no uninstall after these objects had been deleted."""
 
     uids: set[str]
@@ -34,7 +34,7 @@ class UninstallGuard:
         """`deleting` returns the cached objects that wait for the operator's finalizer."""
         self._deleting = deleting
         self._clock = clock
-        self._answers: dict[str, _Answer] = {}  # by kind
+        self._answers: dict[str, _CachedResult] = {}  # by kind
         self._kube = kube
         self._namespace = namespace
         self._ask = {kind.kind: SharedCall(partial(self._read, kind)) for kind in KINDS}
@@ -52,20 +52,20 @@ class UninstallGuard:
         An uninstall begins before the deletions that it causes. So an answer counts for the
         objects that were deleted before it was asked for, and for each of them once.
         """
-        if self._take_answer(kind, resource):
+        if self._store_result(kind, resource):
             return False
         found = self.uninstalling(kind)
-        self._take_answer(kind, resource)
+        self._store_result(kind, resource)
         return found
 
-    def _take_answer(self, kind: Kind, resource: Resource) -> bool:
-        answer = self._valid_answer(kind)
+    def _store_result(self, kind: Kind, resource: Resource) -> bool:
+        answer = self._cached_result(kind)
         if answer is None or resource.uid not in answer.uids:
             return False
         answer.uids.discard(resource.uid)
         return True
 
-    def _valid_answer(self, kind: Kind) -> _Answer | None:
+    def _cached_result(self, kind: Kind) -> _CachedResult | None:
         answer = self._answers.get(kind.kind)
         return answer if answer and self._clock.monotonic() < answer.valid_until else None
 
@@ -84,8 +84,8 @@ class UninstallGuard:
             return False
 
     def _read(self, kind: Kind) -> bool:
-        answer = self._valid_answer(kind) or _Answer(
-            {each.uid for each in self._deleting(kind)}, self._clock.monotonic() + ANSWER_SECONDS
+        answer = self._cached_result(kind) or _CachedResult(
+            {each.uid for each in self._deleting(kind)}, self._clock.monotonic() + RESULT_SECONDS
         )
         try:
             found = self._definition_goes(kind, if_gone=True) or self._namespace_goes()

@@ -75,11 +75,11 @@ class Cache:
         found = self._listers[kind.kind].get(namespace, name)
         return None if found is None else Resource(found)
 
-    def claimants(self, kind: Kind, target: str) -> list[Resource]:
+    def active_by_lldap_name(self, kind: Kind, target: str) -> list[Resource]:
         """Return this instance's objects that claim `target`. Those in dry-run claim nothing."""
-        return [rival for rival in self.rivals(kind, target) if not in_dry_run(rival)]
+        return [rival for rival in self.by_lldap_name(kind, target) if not in_dry_run(rival)]
 
-    def rivals(self, kind: Kind, target: str) -> list[Resource]:
+    def by_lldap_name(self, kind: Kind, target: str) -> list[Resource]:
         """Return all objects of this instance that name `target` as theirs."""
         return [Resource(found) for found in self._listers[kind.kind].by_index(TARGET, target)]
 
@@ -147,19 +147,19 @@ class Cache:
 
     def naming_attribute(self, target: str, name: str) -> list[Resource]:
         """Return the users (or groups) whose spec names the attribute."""
-        return self.naming(attribute_claim(target, name))
+        return self.naming(attribute_index_key(target, name))
 
-    def naming(self, claim: str) -> list[Resource]:
+    def naming(self, lldap_name: str) -> list[Resource]:
         """Return the users or groups that name the attribute of this claim."""
         return [
             Resource(found)
             for kind in (LLDAP_USER, LLDAP_GROUP)
-            for found in self._listers[kind.kind].by_index(ATTRIBUTE, claim)
+            for found in self._listers[kind.kind].by_index(ATTRIBUTE, lldap_name)
         ]
 
     def schemas(self, target: str, name: str) -> list[Resource]:
         """Return the attribute schemas that declare the attribute."""
-        return self.claimants(LLDAP_ATTRIBUTE_SCHEMA, attribute_claim(target, name))
+        return self.active_by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, attribute_index_key(target, name))
 
     def all(self, kind: Kind) -> list[Resource]:
         """Return every object of the kind, other instances' stubs included."""
@@ -252,14 +252,14 @@ def pair(user: str, group: str) -> str:
     return f"{user_key(user)}\n{group_key(group)}"
 
 
-def attribute_claim(target: str, name: str) -> str:
+def attribute_index_key(target: str, name: str) -> str:
     """Return the claim of an attribute schema."""
     return f"{target}/{attribute_key(name)}"
 
 
-def on_other_target(claim: str) -> str:
+def on_other_target(lldap_name: str) -> str:
     """Return the claim for groups of a user attribute's name, and the other way round."""
-    target, _, name = claim.partition("/")
+    target, _, name = lldap_name.partition("/")
     return f"{Target.GROUP if target == Target.USER else Target.USER}/{name}"
 
 
@@ -332,7 +332,7 @@ def _awaited_finalizers(obj: Object) -> Iterable[str]:
 def _schema(obj: Object) -> Iterable[str]:
     spec = _spec(obj)
     name, target = _text(spec.get("attributeName")), _text(spec.get("target"))
-    return () if name is None or target is None else (attribute_claim(target, name),)
+    return () if name is None or target is None else (attribute_index_key(target, name),)
 
 
 def _secret(obj: Object) -> Iterable[str]:
@@ -351,7 +351,7 @@ def _attributes(target: Target) -> IndexFunction:
         for entry in entries:
             name = _text(entry.get("name")) if isinstance(entry, dict) else None
             if name is not None:
-                yield attribute_claim(target, name)
+                yield attribute_index_key(target, name)
 
     return function
 

@@ -30,7 +30,7 @@ _LOG = logging.getLogger("controller.cluster")
 RETRY_SECONDS = 2.0
 TOLD_EVERY = 15  # tries, which is half a minute or more
 KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
-_NO_RIGHT = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}  # a retry would not help
+_NO_PERMISSION = {StatusKind.FORBIDDEN, StatusKind.NOT_FOUND}  # a retry would not help
 
 
 def connect(
@@ -110,7 +110,7 @@ class ClusterId:
         try:
             self.value = self._read()
         except StatusError as error:
-            if error.kind not in _NO_RIGHT:
+            if error.kind not in _NO_PERMISSION:
                 return self._later(str(error))
             self.mistake = _unreadable(error)
         except ApiFailure as error:

@@ -18,7 +18,7 @@ class Notice(NamedTuple):
     """A Warning about the account."""
 
     reason: EventReason
-    words: str
+    description: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ def _not_set_notice(facts: LoginFacts) -> Notice:
 def decide_amendment(facts: LoginFacts) -> Amend | None:
     """Apply each rule to the result of the one before, and return the outcome as one write."""
     amended: Amend | None = None
-    for rule in (_follow_dates, _withdraw, _answer_reset, _take_key_from_status, _note_cause):
+    for rule in (_follow_dates, _withdraw, _acknowledge_reset, _take_key_from_status, _note_cause):
         if (found := rule(facts)) is not None:
             facts = facts.with_record(found.record)
             amended = Amend(found.record, (*(amended.warnings if amended else ()), *found.warnings))
@@ -84,7 +84,7 @@ def _withdraw(facts: LoginFacts) -> Amend | None:
     if not is_first and (record.result is ResetResult.BEGUN or (record.resets and not record.key)):
         return None if facts.sets_once and facts.is_reset_newest else Amend(withdrawn)
     is_late = not facts.has_dates and abs(facts.now - record.since) > LAPSE_SECONDS
-    if not (facts.sets_once and is_late) or facts.is_reset_asked:
+    if not (facts.sets_once and is_late) or facts.is_reset_requested:
         return None
     return Amend(withdrawn, (_not_set_notice(facts),))
 
@@ -95,8 +95,8 @@ def _is_reset_unsent(facts: LoginFacts, record: PasswordRecord) -> bool:
     return record.stage is Stage.RESET
 
 
-def _answer_reset(facts: LoginFacts) -> Amend | None:
-    if facts.sets_once and facts.is_reset_asked:
+def _acknowledge_reset(facts: LoginFacts) -> Amend | None:
+    if facts.sets_once and facts.is_reset_requested:
         return None
     result, record = decide_result(facts), facts.record
     is_recorded = facts.reset_result if facts.reset_value else record and record.result
@@ -107,8 +107,8 @@ def _answer_reset(facts: LoginFacts) -> Amend | None:
     if facts.is_reset_undone:
         if not is_due:
             warnings = (undone_notice(facts),)
-    elif (words := describe_result(facts, result)) and facts.reset_value != facts.status.reset_at:
-        warnings = (Notice(EventReason.RESET_IGNORED, words),)
+    elif (message := describe_result(facts, result)) and facts.reset_value != facts.status.reset_at:
+        warnings = (Notice(EventReason.RESET_IGNORED, message),)
     return Amend(with_result(facts.implied_record, facts, result), warnings)
 
 

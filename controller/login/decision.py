@@ -97,7 +97,7 @@ def decide_by_policy(facts: LoginFacts) -> PasswordAction | None:
         return None if facts.is_secret_settled else Enforce()
     if not facts.sets_once:
         return None
-    if facts.is_reset_asked:
+    if facts.is_reset_requested:
         return SetFirst(begins_reset=True)
     if facts.is_first_password_due:
         return SetFirst()
@@ -115,10 +115,10 @@ def describe(facts: LoginFacts, action: PasswordAction) -> str:
         case Enforce():
             return "compare the password with the Secret and set it if it differs"
         case SetFirst():
-            words = "make a first password and its Secret"
-            words = words if is_generated else "set the first password from the Secret"
-            reset = f"reset the password: {words}, and revoke its tokens"
-            return reset if action.begins_reset else words
+            description = "make a first password and its Secret"
+            description = description if is_generated else "set the first password from the Secret"
+            reset = f"reset the password: {description}, and revoke its tokens"
+            return reset if action.begins_reset else description
     return ""
 
 
@@ -157,7 +157,7 @@ def _has_left_former_key(facts: LoginFacts) -> bool:
     if facts.is_disabled:
         return True
     if not facts.has_dates:  # Only a person can say that the password works again.
-        return invalid_date is not None and facts.is_full_pass
+        return invalid_date is not None and facts.is_full_reconcile
     return not facts.has_date(invalid_date or facts.date) or facts.stage in WITHOUT_PASSWORD
 
 

@@ -21,7 +21,7 @@ from controller.login.record import (
     reset_digest,
 )
 from controller.login.status import PasswordStatus, as_word
-from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_owner
 from lldap import User
 
 WITHOUT_PASSWORD: Final = frozenset({Stage.NONE, Stage.DUE, Stage.LOST})
@@ -43,7 +43,7 @@ class LoginFacts:
     """The value of the annotation reset-password-at."""
     is_new_spec: bool = False
     """Whether no reconcile has acted on this generation of the object."""
-    is_full_pass: bool = False
+    is_full_reconcile: bool = False
     """Whether the annotation reconcile-at has a new value."""
     now: int = 0
     """The operator's clock, in Unix time."""
@@ -68,7 +68,7 @@ class LoginFacts:
     """Whether the spec names a Secret that was not generated for this account."""
     is_secret_checked: bool = True
     """Whether this process has compared a generated Secret with its settings."""
-    is_proved_since_resync: bool = True
+    is_verified_since_resync: bool = True
     is_locked_since_resync: bool = True
 
     @classmethod
@@ -165,8 +165,8 @@ class LoginFacts:
     @property
     def is_created(self) -> bool:
         """Return whether the owner attribute says that the operator created the account."""
-        mark = mark_of(self.user.attributes)
-        return isinstance(mark, Mark) and mark.origin is Origin.CREATED
+        owner_attr = parse_owner(self.user.attributes)
+        return isinstance(owner_attr, OwnerAttribute) and owner_attr.origin is Origin.CREATED
 
     @cached_property
     def stage(self) -> Stage | None:
@@ -220,7 +220,7 @@ class LoginFacts:
         return is_recorded and self.has_date(self.status.revoked_date)
 
     @property
-    def is_reset_asked(self) -> bool:
+    def is_reset_requested(self) -> bool:
         """Return whether the annotation reset-password-at has a value that is new.
 
         The value that an object has when it first sees its account is not new: the object may be a
@@ -264,13 +264,13 @@ class LoginFacts:
         return done is not None and not (self.record and done in self.record.resets)
 
     @property
-    def is_proof_recent(self) -> bool:
+    def is_recently_verified(self) -> bool:
         """Return whether lldap still has the password that was proved last."""
-        if self.is_full_pass or not self.has_date(self.status.date):
+        if self.is_full_reconcile or not self.has_date(self.status.date):
             return False
         if self.server_key not in {None, self.status.server_key}:
             return False
-        return self.has_dates or self.is_proved_since_resync
+        return self.has_dates or self.is_verified_since_resync
 
     @property
     def is_secret_settled(self) -> bool:
@@ -279,6 +279,6 @@ class LoginFacts:
             self.secret_version is not None
             and self.status.secret == self.secret_version
             and self.status.hash is not None
-            and self.is_proof_recent
+            and self.is_recently_verified
             and self.is_secret_checked
         )

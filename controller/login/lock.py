@@ -84,7 +84,7 @@ def voids_generated_password(facts: LoginFacts, action: Enable) -> bool:
 
 
 def _is_lock_out_confirmed(facts: LoginFacts) -> bool:
-    if not facts.has_disabled_address or facts.is_full_pass:
+    if not facts.has_disabled_address or facts.is_full_reconcile:
         return False
     # Without dates lldap does not show a new password, so each resync replaces the password.
     return (facts.has_dates or facts.is_locked_since_resync) and facts.is_revoked

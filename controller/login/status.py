@@ -84,7 +84,7 @@ class PasswordStatus:
         """Return a status that can be changed without changing this one."""
         return PasswordStatus(dict(self.fields))
 
-    def forget_proof(self) -> None:
+    def forget_verification(self) -> None:
         """Stop saying that the Secret's password works."""
         self.hash = self.secret = None
 
@@ -93,7 +93,7 @@ class PasswordStatus:
         if policy is PasswordPolicy.IGNORE:
             self.date = None
         if policy is PasswordPolicy.IGNORE or (policy is PasswordPolicy.INITIAL_ONLY and self.date):
-            self.forget_proof()
+            self.forget_verification()
 
     def forget_account(self) -> None:
         """Drop what is said of password and lock-out, which was about another account."""

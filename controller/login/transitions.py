@@ -16,8 +16,8 @@ class Transition(enum.Enum):
 
     BEGIN_RESET = enum.auto()
     SEND_FIRST = enum.auto()
-    PROVE_FIRST = enum.auto()  # The Secret's password works.
-    DISPROVE_FIRST = enum.auto()  # The Secret's password has stopped working.
+    VERIFY_FIRST = enum.auto()  # The Secret's password works.
+    INVALIDATE_FIRST = enum.auto()  # The Secret's password has stopped working.
     GIVE_UP = enum.auto()  # The person may have a password by now.
     WITHDRAW_FIRST = enum.auto()
     WITHDRAW_RESET = enum.auto()
@@ -46,8 +46,8 @@ _WITHOUT_FIRST: Final = frozenset(
 TRANSITIONS: Final[dict[Transition, tuple[frozenset[Stage | None], Stage]]] = {
     Transition.BEGIN_RESET: (_ANY, Stage.RESET),
     Transition.SEND_FIRST: (_WITHOUT_FIRST, Stage.SETTING),
-    Transition.PROVE_FIRST: (_ANY, Stage.FIRST),
-    Transition.DISPROVE_FIRST: (_ANY, Stage.OWN),
+    Transition.VERIFY_FIRST: (_ANY, Stage.FIRST),
+    Transition.INVALIDATE_FIRST: (_ANY, Stage.OWN),
     Transition.GIVE_UP: (frozenset({Stage.SETTING}), Stage.UNKNOWN),
     Transition.WITHDRAW_FIRST: (frozenset({Stage.DUE}), Stage.NONE),
     Transition.WITHDRAW_RESET: (frozenset({Stage.RESET, Stage.SETTING}), Stage.UNKNOWN),

@@ -24,7 +24,7 @@ SESSIONS_REMAIN: Final = {
 """What to tell, by the record's word `sessions`."""
 
 
-class PasswordStanding(enum.Enum):
+class PasswordSyncState(enum.Enum):
     """How the password compares with the spec."""
 
     AS_DECLARED = enum.auto()  # For a disabled account this means that the password is revoked.
@@ -36,7 +36,7 @@ class PasswordStanding(enum.Enum):
 class PasswordVerdict(NamedTuple):
     """A standing, and sentences for the Ready message. The note has no final period."""
 
-    standing: PasswordStanding
+    sync_state: PasswordSyncState
     note: str = ""
     command: str = ""
     """A sentence with a command, which is left out if it would crowd out a note."""
@@ -54,14 +54,14 @@ def derive_status(facts: LoginFacts) -> PasswordStatus:
     is_open = facts.is_first_password_due or stage in {Stage.NONE, Stage.DUE}
     if facts.sets_once and facts.policy is PasswordPolicy.INITIAL_ONLY and not is_open:
         status.date = facts.date
-        status.forget_proof()
+        status.forget_verification()
     return status
 
 
 def _derive_resets(facts: LoginFacts, status: PasswordStatus) -> None:
     value, is_done = facts.reset_value, facts.reset_result is ResetResult.DONE
     observed = facts.observed_reset
-    if value and not (facts.sets_once and facts.is_reset_asked):
+    if value and not (facts.sets_once and facts.is_reset_requested):
         observed = reset_digest(value)
     done = observed if is_done else status.done_reset
     is_replaced = facts.enforces or facts.is_disabled
@@ -88,18 +88,20 @@ def judge_password(facts: LoginFacts) -> PasswordVerdict:
     status = facts.status
     if facts.is_disabled:
         is_done = facts.is_revoked
-        standing = PasswordStanding.AS_DECLARED if is_done else PasswordStanding.NOT_REVOKED
-        return PasswordVerdict(standing, SESSIONS_REMAIN.get(facts.implied_record.sessions, ""))
+        sync_state = PasswordSyncState.AS_DECLARED if is_done else PasswordSyncState.NOT_REVOKED
+        return PasswordVerdict(sync_state, SESSIONS_REMAIN.get(facts.implied_record.sessions, ""))
     if facts.enforces:
-        is_proved = status.hash and facts.has_date(status.date)
-        return PasswordVerdict(PasswordStanding.AS_DECLARED if is_proved else PasswordStanding.DUE)
+        is_verified = status.hash and facts.has_date(status.date)
+        return PasswordVerdict(
+            PasswordSyncState.AS_DECLARED if is_verified else PasswordSyncState.DUE
+        )
     if facts.sets_once and facts.is_first_password_due:
-        return PasswordVerdict(PasswordStanding.DUE)
+        return PasswordVerdict(PasswordSyncState.DUE)
     if facts.invalid_date:
-        return PasswordVerdict(PasswordStanding.KEY_CHANGED, key_changed_note(facts))
+        return PasswordVerdict(PasswordSyncState.KEY_CHANGED, key_changed_note(facts))
     if facts.stage is Stage.FIRST and facts.policy is PasswordPolicy.GENERATE_ONCE:
         return _judge_generated_password(facts)
-    return PasswordVerdict(PasswordStanding.AS_DECLARED, _describe_password(facts))
+    return PasswordVerdict(PasswordSyncState.AS_DECLARED, _describe_password(facts))
 
 
 def describe_obstacles(facts: LoginFacts) -> str:
@@ -134,26 +136,26 @@ def _describe_password(facts: LoginFacts) -> str:
     if stage is Stage.LOST:
         return f"Its password was replaced when it was disabled. For a new one, {advice}"
     if policy is PasswordPolicy.IGNORE:
-        words = f"It has no password yet. For a first one, {advice}"
+        message = f"It has no password yet. For a first one, {advice}"
         if not facts.has_dates:
-            words = f"The operator created it without a password. If it still has none, {advice}"
-        return words if stage in WITHOUT_PASSWORD else ""
+            message = f"The operator created it without a password. If it still has none, {advice}"
+        return message if stage in WITHOUT_PASSWORD else ""
     if stage in {Stage.FIRST, Stage.OWN, Stage.MANAGED} or facts.implied_record.was == Stage.FIRST:
         return ""
     if not facts.is_created and stage not in WITHOUT_PASSWORD:
         return f"It keeps its old password. If its owner forgot that, {advice}"
-    words = f"The account may have a password of its own, so {policy} sets none"
-    return f"{words}. If it needs one, {advice}"
+    message = f"The account may have a password of its own, so {policy} sets none"
+    return f"{message}. If it needs one, {advice}"
 
 
 def _judge_generated_password(facts: LoginFacts) -> PasswordVerdict:
     if not facts.status.generated_secret:
         advice = _how_to_get_password(facts)
         note = f"The Secret with its first password is gone. If it needs a new one, {advice}"
-        return PasswordVerdict(PasswordStanding.AS_DECLARED, note)
+        return PasswordVerdict(PasswordSyncState.AS_DECLARED, note)
     show = user_command("password", facts.user.id, facts.namespace, facts.instance)
     return PasswordVerdict(
-        PasswordStanding.AS_DECLARED, command=f"For its first password, run {show}"
+        PasswordSyncState.AS_DECLARED, command=f"For its first password, run {show}"
     )
 
 
@@ -168,7 +170,7 @@ def _how_to_get_password(facts: LoginFacts) -> str:
 
 def how_to_generate(facts: LoginFacts) -> str:
     """Return the steps that get the account a generated password, however late they are taken."""
-    words = "set passwordPolicy to GenerateOnce"
+    message = "set passwordPolicy to GenerateOnce"
     is_imagined = not facts.user.uuid  # A dry run has not created the account.
     is_enough = is_imagined or (facts.has_dates and facts.stage in WITHOUT_PASSWORD)
-    return words if is_enough else f"{words} and run {facts.reset_command()}"
+    return message if is_enough else f"{message} and run {facts.reset_command()}"

@@ -6,26 +6,31 @@ from collections.abc import Callable
 from controller.api import LLDAP_GROUP, MARK_ATTRIBUTE, DeletionPolicy, webui
 from controller.api.commands import invite_command
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.configuration.values import Adoption
 from controller.harness import ReasonedError, Resource, bounded, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
-from controller.ownership.binned import binned
-from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import (
     NAME_FREED_SECONDS,
     Entry,
-    claim_of,
     describe_entry,
     is_reserved,
     kind_of,
+    lldap_name_of,
     name_of,
     page_of,
 )
 from controller.ownership.formerowner import former_owner, noted_owner, was_of_namespace
-from controller.ownership.mark import Invitation, Mark, UnknownMark, mark_of
+from controller.ownership.ownerattribute import (
+    Invitation,
+    OwnerAttribute,
+    UnknownOwner,
+    parse_owner,
+)
 from controller.ownership.ownership import Ownership, moved_command
+from controller.ownership.ranking import rank_candidates
+from controller.ownership.recyclestate import recycle_state
 from controller.ownership.returning import (
     in_bin_error,
     is_other_person,
@@ -38,7 +43,7 @@ from controller.ownership.transfer import Transfers, how_to_move
 _WAIT_FOR_DELETION = "That object is being deleted: wait, or see what its condition Ready says"
 
 
-class Standing(enum.Enum):
+class AdoptionState(enum.Enum):
     """How an object relates to the entry that it names, if it may have the entry at all."""
 
     FREE = enum.auto()  # There is no such entry, so it is created.
@@ -57,132 +62,144 @@ class AdoptionRules:
 
     def __init__(
         self,
-        rules: Rules,
+        settings: Settings,
         cache: Cache,
         ownership: Ownership,
         transfers: Transfers,
         privilege: Callable[[str, Entry], str],
     ) -> None:
-        self._rules = rules
+        self._settings = settings
         self._cache = cache
         self._ownership = ownership
         self._transfers = transfers
         self._privilege = privilege
 
-    def standing(self, resource: Resource, entry: Entry | None) -> Standing:
+    def adoption_state(self, resource: Resource, entry: Entry | None) -> AdoptionState:
         """Return how the object relates to `entry`, which has the name that it claims.
 
         Raises ReasonedError: Conflict naming the owner, or NotAdopted; and what the REST client
         raises, if the API server did not say whether the owner lives.
         """
         if entry is None:
-            self.refuse_if_claimed(resource, None)
-            return Standing.FREE
-        if self._ownership.marked_ours(resource, entry):
-            return Standing.OURS
+            self.raise_if_name_taken(resource, None)
+            return AdoptionState.FREE
+        if self._ownership.is_named_as_owner(resource, entry):
+            return AdoptionState.OURS
         if self._ownership.is_ours(resource, entry):
-            return Standing.UNMARKED
+            return AdoptionState.UNMARKED
         if self._ownership.is_namesake(resource, entry):
             raise namesake_error(resource, entry)
-        if (state := binned(entry)) is not None:
+        if (state := recycle_state(entry)) is not None:
             if not self._may_adopt(resource, entry):
-                raise in_bin_error(self._rules, resource, entry, state)
-            self.refuse_if_claimed(resource, entry)
-            self._refuse_other_person(resource, entry)
-            return Standing.RESTORE
-        self._refuse_if_marked(resource, entry)
-        self.refuse_if_claimed(resource, entry)
+                raise in_bin_error(self._settings, resource, entry, state)
+            self.raise_if_name_taken(resource, entry)
+            self._raise_if_other_person(resource, entry)
+            return AdoptionState.RESTORE
+        self._raise_if_owned(resource, entry)
+        self.raise_if_name_taken(resource, entry)
         if not self._may_adopt(resource, entry):
             raise self._not_adopted_error(resource, entry)
-        self._refuse_other_person(resource, entry)
-        return Standing.TAKE_BACK if self._may_take_back(resource, entry) else Standing.ADOPT
+        self._raise_if_other_person(resource, entry)
+        return (
+            AdoptionState.TAKE_BACK if self._may_take_back(resource, entry) else AdoptionState.ADOPT
+        )
 
-    def refuse_if_claimed(self, resource: Resource, entry: Entry | None) -> None:
+    def raise_if_name_taken(self, resource: Resource, entry: Entry | None) -> None:
         """Raise Conflict if another object of this instance has the better claim to the name."""
-        claim = claim_of(resource)
-        rivals = [r for r in self._cache.rivals(kind_of(resource), claim) if r.uid != resource.uid]
-        if not rivals:
+        lldap_name = lldap_name_of(resource)
+        competitors = [
+            r
+            for r in self._cache.by_lldap_name(kind_of(resource), lldap_name)
+            if r.uid != resource.uid
+        ]
+        if not competitors:
             return
-        owners = [r for r in rivals if entry and self._ownership.is_ours(r, entry)]
-        living = [resource, *filter(reserves_name, rivals)]
+        owners = [r for r in competitors if entry and self._ownership.is_ours(r, entry)]
+        living = [resource, *filter(reserves_name, competitors)]
         eligible = [
             r
             for r in living
             if entry is None or (self._may_adopt(r, entry) and not self._is_other_person(r, entry))
         ]
-        ranked = owners or rank_claimants(eligible, lambda r: _is_named(r, entry))
+        ranked = owners or rank_candidates(eligible, lambda r: _is_named(r, entry))
         if ranked and ranked[0] is not resource:
             advice = _WAIT_FOR_DELETION if ranked[0].deleting else "Delete one of the two objects"
             raise fail(
                 Reason.CONFLICT,
-                f"{resource.kind} {ranked[0].key} holds {claim}: {resource.key} changes nothing. "
-                f"{advice}",
+                f"{resource.kind} {ranked[0].key} holds {lldap_name}: {resource.key} changes "
+                f"nothing. {advice}",
                 after=NAME_FREED_SECONDS if ranked[0].deleting else None,  # So it is not Stalled.
             )
 
     def retry_after(self, entry: Entry) -> float | None:
         """Return the seconds until the next attempt, if the owner is about to free the name."""
         owner = self._ownership.owner(entry)
-        leaving = owner is not None and (owner.deleting or claim_of(owner) != name_of(entry))
+        leaving = owner is not None and (owner.deleting or lldap_name_of(owner) != name_of(entry))
         return NAME_FREED_SECONDS if leaving else None
 
     def _may_adopt(self, resource: Resource, entry: Entry) -> bool:
-        if (state := binned(entry)) is not None:
+        if (state := recycle_state(entry)) is not None:
             return self._ownership.may_restore(resource, entry, state)
         if self._ownership.is_namesake(resource, entry):
             return False
         if _is_named(resource, entry) or self._may_take_back(resource, entry):
             return True
         privileged = bool(self._privilege(resource.namespace, entry))
-        return self._rules.may_adopt(resource.namespace, privileged=privileged)
+        return self._settings.may_adopt(resource.namespace, privileged=privileged)
 
     def _is_other_person(self, resource: Resource, entry: Entry) -> bool:
         is_own = self._ownership.has_signed_status(resource, entry.uuid)
         return not is_own and is_other_person(resource, entry)
 
-    def _refuse_other_person(self, resource: Resource, entry: Entry) -> None:
+    def _raise_if_other_person(self, resource: Resource, entry: Entry) -> None:
         if self._is_other_person(resource, entry):
             raise other_person_error(resource, entry)
 
     def _may_take_back(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the namespace had the entry last. A group may have been renamed since."""
         if kind_of(entry) is LLDAP_GROUP and is_reserved(name_of(entry)):
-            return isinstance(mark_of(entry.attributes), Mark) and _is_named(resource, entry)
-        return was_of_namespace(self._rules, resource, former_owner(resource, entry))
+            return isinstance(parse_owner(entry.attributes), OwnerAttribute) and _is_named(
+                resource, entry
+            )
+        return was_of_namespace(self._settings, resource, former_owner(resource, entry))
 
-    def _refuse_if_marked(self, resource: Resource, entry: Entry) -> None:
+    def _raise_if_owned(self, resource: Resource, entry: Entry) -> None:
         """Raise Conflict unless the mark is missing or dead, or invites this very object."""
-        match mark := mark_of(entry.attributes):
-            case Mark() if not self._ownership.dead(kind_of(entry), mark):
-                raise self._owned_error(resource, entry, mark)
-            case Invitation() if (mark.instance, mark.key) != (self._rules.instance, resource.key):
+        match owner_attr := parse_owner(entry.attributes):
+            case OwnerAttribute() if not self._ownership.dead(kind_of(entry), owner_attr):
+                raise self._owned_error(resource, entry, owner_attr)
+            case Invitation() if (owner_attr.instance, owner_attr.key) != (
+                self._settings.instance,
+                resource.key,
+            ):
                 kept = (
-                    f"{describe_entry(entry)} is kept for {mark.key} of instance {mark.instance} "
-                    f"by an invitation in lldap: {resource.key} changes nothing. To replace it, "
+                    f"{describe_entry(entry)} is kept for {owner_attr.key} of instance "
+                    f"{owner_attr.instance} by an invitation in lldap: {resource.key} changes "
+                    "nothing. To replace it, "
                 )
-                raise fail(Reason.CONFLICT, with_invitation(kept, self._rules, resource))
-            case UnknownMark():
+                raise fail(Reason.CONFLICT, with_invitation(kept, self._settings, resource))
+            case UnknownOwner():
                 raise fail(
                     Reason.CONFLICT,
                     f"{describe_entry(entry)} has an owner that this operator does not know "
-                    f'("{mark}"): {resource.key} changes nothing. If it has none, '
+                    f'("{owner_attr}"): {resource.key} changes nothing. If it has none, '
                     + webui.clear_field(page_of(entry), "it", MARK_ATTRIBUTE),
                 )
 
-    def _owned_error(self, resource: Resource, entry: Entry, mark: Mark) -> ReasonedError:
-        words, foreign = describe_entry(entry), mark.cluster != self._rules.cluster
-        if mark.key == resource.key and not foreign:  # from when another instance served it
+    def _owned_error(
+        self, resource: Resource, entry: Entry, owner_attr: OwnerAttribute
+    ) -> ReasonedError:
+        label, foreign = describe_entry(entry), owner_attr.cluster != self._settings.cluster
+        if owner_attr.key == resource.key and not foreign:  # from when another instance served it
             return fail(
                 Reason.CONFLICT,
-                f"{words} is still owned by instance {mark.instance} for {mark.key}: this object "
-                "changes nothing. Unless an operator of that instance still serves it, release "
-                f"it, with LLDAP_URL set: {moved_command(mark.instance, resource)}",
+                f"{label} is still owned by instance {owner_attr.instance} for {owner_attr.key}: "
+                "this object changes nothing. Unless an operator of that instance still serves it, "
+                f"release it, with LLDAP_URL set: {moved_command(owner_attr.instance, resource)}",
             )
         advice = "Delete one of the two objects"
-        if foreign and mark.instance == self._rules.instance:
-            advice = (
-                f"{rebuild_advice(mark)}. If that cluster still runs, delete one of the two objects"
-            )
+        if foreign and owner_attr.instance == self._settings.instance:
+            advice = f"{rebuild_advice(owner_attr)}. If that cluster still runs, delete one of the two objects"
         owner = self._ownership.owner(entry)
         if owner is not None and owner.deleting:
             advice = _WAIT_FOR_DELETION
@@ -195,17 +212,17 @@ class AdoptionRules:
                 advice += f". To share it, add {resource.namespace} to its spec.allowedNamespaces"
         return fail(
             Reason.CONFLICT,
-            f"{words} belongs to {resource.kind} {mark.key} of cluster {mark.cluster}, "
-            f"instance {mark.instance}: {resource.key} changes nothing. {advice}",
+            f"{label} belongs to {resource.kind} {owner_attr.key} of cluster {owner_attr.cluster}, "
+            f"instance {owner_attr.instance}: {resource.key} changes nothing. {advice}",
             after=self.retry_after(entry),
         )
 
     def _not_adopted_error(self, resource: Resource, entry: Entry) -> ReasonedError:
-        rules = self._rules
-        cautious = rules.adoption is Adoption.IF_UNPRIVILEGED
+        settings = self._settings
+        cautious = settings.adoption is Adoption.IF_UNPRIVILEGED
         why = self._privilege(resource.namespace, entry) if cautious else "is in lldap already"
         refusal = (
-            f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={rules.adoption} "
+            f"{describe_entry(entry)} {why} and has no owner. LLDAP_ADOPTION={settings.adoption} "
             "does not allow adopting it. "
         )
         if self._ownership.namesake_in_bin(resource, entry):
@@ -216,22 +233,24 @@ class AdoptionRules:
             )
         else:
             refusal += "To allow it for this object, "
-        return fail(Reason.NOT_ADOPTED, with_invitation(refusal, rules, resource))
+        return fail(Reason.NOT_ADOPTED, with_invitation(refusal, settings, resource))
 
 
-def last_owner(entry: Entry) -> Mark | None:
+def last_owner(entry: Entry) -> OwnerAttribute | None:
     """Return the owner that lldap names, or else the one that left the entry there."""
-    mark = mark_of(entry.attributes)
-    return mark if isinstance(mark, Mark) else noted_owner(entry)
+    owner_attr = parse_owner(entry.attributes)
+    return owner_attr if isinstance(owner_attr, OwnerAttribute) else noted_owner(entry)
 
 
-def with_invitation(beginning: str, rules: Rules, resource: Resource) -> str:
+def with_invitation(beginning: str, settings: Settings, resource: Resource) -> str:
     """Complete a message with the ways to invite an LldapUser or LldapGroup.
 
     A message that is too long loses its middle, so a way that does not fit is left out.
     """
-    command = invite_command(kind_of(resource), claim_of(resource), resource.key, rules.instance)
-    invitation = Invitation(rules.instance, resource.namespace, resource.name)
+    command = invite_command(
+        kind_of(resource), lldap_name_of(resource), resource.key, settings.instance
+    )
+    invitation = Invitation(settings.instance, resource.namespace, resource.name)
     by_hand = f'have an lldap admin set its attribute kubernetes-owner to "{invitation}"'
     messages = (f"{beginning}run {command}, or {by_hand}", f"{beginning}run {command}")
     return next((each for each in messages if bounded(each) == each), beginning + by_hand)
@@ -239,5 +258,5 @@ def with_invitation(beginning: str, rules: Rules, resource: Resource) -> str:
 
 def _is_named(resource: Resource, entry: Entry | None) -> bool:
     """Tell whether the entry's mark or invitation has the namespace and name of the object."""
-    mark = mark_of(entry.attributes) if entry else None
-    return isinstance(mark, (Mark, Invitation)) and mark.key == resource.key
+    owner_attr = parse_owner(entry.attributes) if entry else None
+    return isinstance(owner_attr, (OwnerAttribute, Invitation)) and owner_attr.key == resource.key

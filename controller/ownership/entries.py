@@ -2,7 +2,7 @@
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, Kind, webui
 from controller.api.names import RESERVED_GROUP_PREFIX
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource, bounded
 from lldap import Group, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, group_key, user_key
@@ -27,7 +27,7 @@ def name_of(entry: Entry) -> str:
     return entry.id if isinstance(entry, User) else group_key(entry.display_name)
 
 
-def claim_of(resource: Resource) -> str:
+def lldap_name_of(resource: Resource) -> str:
     """Return the name that an LldapUser or LldapGroup asks for, even in an invalid spec."""
     is_user, spec = resource.kind == LLDAP_USER.kind, resource.spec
     field, key = ("username", user_key) if is_user else ("displayName", group_key)
@@ -52,17 +52,17 @@ def virtual_name(instance: str, group: str) -> str:
     return f"{instance}--{group.replace('_', '-')}"
 
 
-def virtual_groups(rules: Rules) -> dict[str, str]:
+def virtual_groups(settings: Settings) -> dict[str, str]:
     """Map the key of each built-in group's object to the name of that group."""
     return {
-        f"{rules.virtual_group_namespace}/{virtual_name(rules.instance, group)}": group
+        f"{settings.virtual_group_namespace}/{virtual_name(settings.instance, group)}": group
         for group in sorted(BUILT_IN_GROUPS)
     }
 
 
-def admin_group_key(rules: Rules) -> str:
+def admin_group_key(settings: Settings) -> str:
     """Return `namespace/name` of the object of lldap_admin."""
-    return f"{rules.virtual_group_namespace}/{virtual_name(rules.instance, LLDAP_ADMIN)}"
+    return f"{settings.virtual_group_namespace}/{virtual_name(settings.instance, LLDAP_ADMIN)}"
 
 
 def is_built_in(group: str) -> bool:

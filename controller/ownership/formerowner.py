@@ -12,11 +12,11 @@ from typing import Final
 
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.api.shared import parse_expiry
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource
-from controller.ownership.binned import binned, format_time
 from controller.ownership.entries import Entry
-from controller.ownership.mark import Invitation, Mark, mark_of, parse
+from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse, parse_owner
+from controller.ownership.recyclestate import format_time, recycle_state
 from lldap import AttributeSchema, AttributeType, User
 
 FORMER_OWNER_SHAPE: Final = AttributeSchema(
@@ -30,10 +30,14 @@ _DELETED_AT_PREFIX: Final = "deleted-at "
 
 
 def former_owner_values(
-    mark: Mark | None, taken_from: str | None, email: str = ""
+    owner_attr: OwnerAttribute | None, taken_from: str | None, email: str = ""
 ) -> tuple[str, ...]:
     """Return the values of the attribute."""
-    values = (mark, email and _EMAIL_PREFIX + email, taken_from and _TAKEN_FROM_PREFIX + taken_from)
+    values = (
+        owner_attr,
+        email and _EMAIL_PREFIX + email,
+        taken_from and _TAKEN_FROM_PREFIX + taken_from,
+    )
     return tuple(str(each) for each in values if each)
 
 
@@ -50,10 +54,10 @@ def deletion_values(moment: datetime.datetime | None) -> tuple[str, ...]:
     return (_DELETED_AT_PREFIX + format_time(moment),) if moment else ()
 
 
-def retained_at(rules: Rules, entry: Entry) -> datetime.datetime | None:
+def retained_at(settings: Settings, entry: Entry) -> datetime.datetime | None:
     """Return when an object of this operator left the entry behind, if the guard noted that."""
     owner = noted_owner(entry)
-    is_ours = owner is not None and rules.answers_for(owner.cluster, owner.instance)
+    is_ours = owner is not None and settings.is_responsible_for(owner.cluster, owner.instance)
     return parse_expiry(_find(entry, _DELETED_AT_PREFIX)) if is_ours else None
 
 
@@ -65,47 +69,53 @@ def former_emails(entry: Entry) -> set[str]:
 def is_retained(entry: Entry) -> bool:
     """Tell whether a deleted object has left the entry, and nothing has claimed it since."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
-    return mark_of(entry.attributes) is None and any(isinstance(each, Mark) for each in noted)
+    return parse_owner(entry.attributes) is None and any(
+        isinstance(each, OwnerAttribute) for each in noted
+    )
 
 
-def former_owner(resource: Resource, entry: Entry) -> Mark | None:
+def former_owner(resource: Resource, entry: Entry) -> OwnerAttribute | None:
     """Return the owner that the entry had before `resource`, if lldap still names it."""
-    mark = mark_of(entry.attributes)
-    if isinstance(mark, Mark) and (mark.uid != resource.uid or binned(entry)):
-        return mark
+    owner_attr = parse_owner(entry.attributes)
+    if isinstance(owner_attr, OwnerAttribute) and (
+        owner_attr.uid != resource.uid or recycle_state(entry)
+    ):
+        return owner_attr
     return noted_owner(entry)
 
 
-def noted_owner(entry: Entry) -> Mark | None:
+def noted_owner(entry: Entry) -> OwnerAttribute | None:
     """Return the owner that left the entry in lldap when it was deleted."""
     noted = map(parse, entry.attributes.get(FORMER_OWNER_ATTRIBUTE, ()))
-    return next((each for each in noted if isinstance(each, Mark)), None)
+    return next((each for each in noted if isinstance(each, OwnerAttribute)), None)
 
 
-def was_of_namespace(rules: Rules, resource: Resource, former: Mark | None) -> bool:
+def was_of_namespace(settings: Settings, resource: Resource, former: OwnerAttribute | None) -> bool:
     """Tell whether the former owner was an object of this instance in the same namespace."""
     return (
         former is not None
         and former.namespace == resource.namespace
-        and rules.answers_for(former.cluster, former.instance)
+        and settings.is_responsible_for(former.cluster, former.instance)
     )
 
 
-def taken_from(rules: Rules, owner: Resource, entry: Entry) -> str | None:
+def taken_from(settings: Settings, owner: Resource, entry: Entry) -> str | None:
     """Return the other namespace that an account came from without a hand-over or an invitation.
 
     The answer is the same before and after `owner` adopts the account. It makes no call.
     """
-    mark = mark_of(entry.attributes)
-    if not isinstance(entry, User) or (isinstance(mark, Invitation) and mark.key == owner.key):
+    owner_attr = parse_owner(entry.attributes)
+    if not isinstance(entry, User) or (
+        isinstance(owner_attr, Invitation) and owner_attr.key == owner.key
+    ):
         return None
-    former, state = former_owner(owner, entry), binned(entry)
+    former, state = former_owner(owner, entry), recycle_state(entry)
     if former is not None and not (state and state.successor == owner.key):
-        is_here = former.cluster == rules.cluster or former.cluster in rules.dead_clusters
+        is_here = former.cluster == settings.cluster or former.cluster in settings.dead_clusters
         if not is_here or former.namespace != owner.namespace:
             return former.namespace
     if namespace := _find(entry, _TAKEN_FROM_PREFIX):
-        is_own = rules.answers_for(_find(entry, _CLUSTER_PREFIX), rules.instance)
+        is_own = settings.is_responsible_for(_find(entry, _CLUSTER_PREFIX), settings.instance)
         return None if is_own else namespace
     return owner.status.get(TAKEN_FROM) if owner.status.get("uuid") == entry.uuid else None
 

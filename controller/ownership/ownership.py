@@ -4,16 +4,16 @@ from typing import Final
 
 from controller.api import LLDAP_USER, DeletionPolicy, Kind
 from controller.api.commands import command_line
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource, Service
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, service
-from controller.ownership.binned import Binned, binned, binned_groups
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM, former_owner, taken_from
 from controller.ownership.leavers import is_namesake
-from controller.ownership.mark import AnyMark, Mark, Origin, mark_of
+from controller.ownership.ownerattribute import Origin, OwnerAttribute, OwnerValue, parse_owner
+from controller.ownership.recyclestate import RecycleState, recycle_state, recycled_groups
 from controller.ownership.signature import Signer
 from informers import StatusError, StatusKind
 from lldap import Group, Mirror, User
@@ -26,9 +26,9 @@ class Ownership:
     """
 
     def __init__(
-        self, rules: Rules, cache: Cache, kube: Kube, signer: Signer, mirror: Mirror
+        self, settings: Settings, cache: Cache, kube: Kube, signer: Signer, mirror: Mirror
     ) -> None:
-        self._rules = rules
+        self._settings = settings
         self._cache = cache
         self._kube = kube
         self._signer = signer
@@ -36,22 +36,36 @@ class Ownership:
 
     # --- what is ours --------------------------------------------------------------------
 
-    def new_mark(self, resource: Resource, origin: Origin) -> Mark:
+    def new_owner_attribute(self, resource: Resource, origin: Origin) -> OwnerAttribute:
         """Return the mark that names this object."""
-        rules = self._rules
-        return Mark(
-            origin, rules.cluster, rules.instance, resource.namespace, resource.name, resource.uid
+        settings = self._settings
+        return OwnerAttribute(
+            origin,
+            settings.cluster,
+            settings.instance,
+            resource.namespace,
+            resource.name,
+            resource.uid,
         )
 
-    def marked_ours(self, resource: Resource, entry: Entry) -> bool:
+    def is_named_as_owner(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the mark has this object's uid, and the entry is not in the recycle bin."""
-        return self._is_mark_of(resource, mark_of(entry.attributes)) and not binned(entry)
+        return self._names_object(resource, parse_owner(entry.attributes)) and not recycle_state(
+            entry
+        )
 
-    def _is_mark_of(self, resource: Resource, mark: AnyMark | None) -> bool:
-        return isinstance(mark, Mark) and self._is_ours(mark) and mark.uid == resource.uid
+    def _names_object(self, resource: Resource, owner_attr: OwnerValue | None) -> bool:
+        return (
+            isinstance(owner_attr, OwnerAttribute)
+            and self._is_ours(owner_attr)
+            and owner_attr.uid == resource.uid
+        )
 
-    def _is_ours(self, mark: Mark) -> bool:
-        return mark.cluster == self._rules.cluster and mark.instance == self._rules.instance
+    def _is_ours(self, owner_attr: OwnerAttribute) -> bool:
+        return (
+            owner_attr.cluster == self._settings.cluster
+            and owner_attr.instance == self._settings.instance
+        )
 
     def is_ours(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the object owns the entry, by the mark or else by its signed status.
@@ -59,30 +73,30 @@ class Ownership:
         The status counts if somebody has removed the mark, and if an older database has brought
         back the mark of an object that is gone.
         """
-        if self.marked_ours(resource, entry):
+        if self.is_named_as_owner(resource, entry):
             return True
         return self.is_unowned(entry) and self.has_signed_status(resource, entry.uuid)
 
     def is_unowned(self, entry: Entry) -> bool:
         """Tell from the caches whether no object, invitation or recycle bin holds the entry."""
-        mark = mark_of(entry.attributes)
-        if isinstance(mark, Mark):
-            return self.seems_dead(kind_of(entry), mark) and not binned(entry)
-        return mark is None
+        owner_attr = parse_owner(entry.attributes)
+        if isinstance(owner_attr, OwnerAttribute):
+            return self.seems_dead(kind_of(entry), owner_attr) and not recycle_state(entry)
+        return owner_attr is None
 
-    def may_restore(self, resource: Resource, entry: Entry, state: Binned) -> bool:
+    def may_restore(self, resource: Resource, entry: Entry, state: RecycleState) -> bool:
         """Tell whether the object may take the entry out of the recycle bin.
 
         A signed status counts too, because an older database may show an owned entry in the bin.
         """
         is_meant = state.is_for(resource) or self.has_signed_status(resource, entry.uuid)
         is_meant = is_meant and not self.is_namesake(resource, entry)
-        return is_meant and state.is_of(self._rules) and not self.owns_group(resource)
+        return is_meant and state.is_of(self._settings) and not self.owns_group(resource)
 
     def is_namesake(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the object's person was deleted in lldap, and this account is another's."""
-        is_other = is_namesake(self._rules, self._mirror, resource, entry)
-        return is_other and not self.marked_ours(resource, entry)
+        is_other = is_namesake(self._settings, self._mirror, resource, entry)
+        return is_other and not self.is_named_as_owner(resource, entry)
 
     def owns_group(self, resource: Resource) -> bool:
         """Tell whether it is an LldapGroup that has a group, and so takes over no other one."""
@@ -95,36 +109,40 @@ class Ownership:
         """
         if kind_of(resource) is LLDAP_USER:
             return None
-        number, name = resource.recorded.get("groupId"), claim_of(resource)
+        number, name = resource.recorded.get("groupId"), lldap_name_of(resource)
         own = self._mirror.group(number) if isinstance(number, int) else None
         found = [own] if own and self.has_signed_status(resource, own.uuid) else []
         if self._mirror.group_by_name(name) is None:
-            found += binned_groups(self._mirror, name)
-        states = ((group, binned(group)) for group in found)
+            found += recycled_groups(self._mirror, name)
+        states = ((group, recycle_state(group)) for group in found)
         return next((g for g, s in states if s and self.may_restore(resource, g, s)), None)
 
-    def namesake_in_bin(self, resource: Resource, entry: Entry) -> tuple[Group, Binned] | None:
+    def namesake_in_bin(
+        self, resource: Resource, entry: Entry
+    ) -> tuple[Group, RecycleState] | None:
         """Return the group that the object would restore if no new group had taken its name."""
-        found = binned_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
-        return next(((g, s) for g in found if (s := binned(g)) and s.is_for(resource)), None)
+        found = recycled_groups(self._mirror, name_of(entry)) if isinstance(entry, Group) else []
+        return next(((g, s) for g in found if (s := recycle_state(g)) and s.is_for(resource)), None)
 
     def taken_from(self, owner: Resource, entry: Entry) -> str | None:
         """Return the namespace that the account came from without a hand-over or an invitation."""
-        mark = mark_of(entry.attributes)
-        is_others = isinstance(mark, Mark) and mark.uid != owner.uid
+        owner_attr = parse_owner(entry.attributes)
+        is_others = isinstance(owner_attr, OwnerAttribute) and owner_attr.uid != owner.uid
         if is_others and self.is_ours(owner, entry):  # The mark is from an older database.
             return owner.status.get(TAKEN_FROM)
-        return taken_from(self._rules, owner, entry)
+        return taken_from(self._settings, owner, entry)
 
     def owner(self, entry: Entry) -> Resource | None:
         """Return the object of this instance that owns the entry, even a deleted or paused one."""
-        kind, mark = kind_of(entry), mark_of(entry.attributes)
-        if isinstance(mark, Mark):  # A group's object may ask for another name by now.
-            named = self._cache.get(kind, mark.namespace, mark.name)
-            if named and self.marked_ours(named, entry):
-                return named if instance_of(named.raw) == self._rules.instance else None
-        rivals = self._cache.rivals(kind, name_of(entry))
-        return next((each for each in rivals if self.is_ours(each, entry)), None)
+        kind, owner_attr = kind_of(entry), parse_owner(entry.attributes)
+        if isinstance(
+            owner_attr, OwnerAttribute
+        ):  # A group's object may ask for another name by now.
+            named = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
+            if named and self.is_named_as_owner(named, entry):
+                return named if instance_of(named.raw) == self._settings.instance else None
+        competitors = self._cache.by_lldap_name(kind, name_of(entry))
+        return next((each for each in competitors if self.is_ours(each, entry)), None)
 
     def entries(self, resource: Resource) -> list[Entry]:
         """List the cached entries that the object owns, whatever their names.
@@ -132,7 +150,7 @@ class Ownership:
         There are two groups if lldap carried out a creation late, after the name was edited.
         """
         if kind_of(resource) is LLDAP_USER:
-            user = self._mirror.user(claim_of(resource))
+            user = self._mirror.user(lldap_name_of(resource))
             return [user] if user and self.is_ours(resource, user) else []
         number = resource.recorded.get("groupId")
         numbered = self._mirror.group(number) if isinstance(number, int) else None
@@ -142,20 +160,24 @@ class Ownership:
 
     def is_restored(self, resource: Resource, entry: Entry) -> bool:
         """Tell whether the mark is that of an earlier object with this namespace and name."""
-        mark = mark_of(entry.attributes)
-        return isinstance(mark, Mark) and mark.key == resource.key and self.is_unowned(entry)
+        owner_attr = parse_owner(entry.attributes)
+        return (
+            isinstance(owner_attr, OwnerAttribute)
+            and owner_attr.key == resource.key
+            and self.is_unowned(entry)
+        )
 
     def has_any(self, resource: Resource) -> bool:
         """Tell whether some cached user or group has this object's mark."""
         mirror, uid = self._mirror, resource.uid
         found: list[User | Group] = [*mirror.users_by_index(uid), *mirror.groups_by_index(uid)]
-        return any(self._is_mark_of(resource, mark_of(each.attributes)) for each in found)
+        return any(self._names_object(resource, parse_owner(each.attributes)) for each in found)
 
     def origin(self, resource: Resource, entry: Entry) -> Origin | None:
         """Return whether the entry was created or adopted, by the mark or the signed status."""
-        mark = mark_of(entry.attributes)
-        if isinstance(mark, Mark) and self.marked_ours(resource, entry):
-            return mark.origin
+        owner_attr = parse_owner(entry.attributes)
+        if isinstance(owner_attr, OwnerAttribute) and self.is_named_as_owner(resource, entry):
+            return owner_attr.origin
         return self.signed_origin(resource, entry) if self.is_unowned(entry) else None
 
     def signed_origin(self, resource: Resource, entry: Entry) -> Origin | None:
@@ -169,7 +191,9 @@ class Ownership:
 
         The origin is signed because a mark that somebody removed is put back with it.
         """
-        return self._signer.sign(resource.uid, self._rules.instance, _signed_values(uuid, origin))
+        return self._signer.sign(
+            resource.uid, self._settings.instance, _signed_values(uuid, origin)
+        )
 
     def has_signed_status(self, resource: Resource, uuid: str) -> bool:
         """Tell whether the signed status says that the object owns the entry with this uuid."""
@@ -187,7 +211,9 @@ class Ownership:
     def _verify(self, resource: Resource) -> bool:
         status = resource.recorded
         values = _signed_values(status.get("uuid"), origin_in_status(resource))
-        return self._signer.verify(status.get("seal"), resource.uid, self._rules.instance, values)
+        return self._signer.verify(
+            status.get("seal"), resource.uid, self._settings.instance, values
+        )
 
     def deletion_policy(self, resource: Resource, entry: Entry | None) -> DeletionPolicy:
         """Return what deleting the object does in lldap, unless the operator is uninstalled.
@@ -209,34 +235,38 @@ class Ownership:
 
     # --- dead marks ----------------------------------------------------------------------------
 
-    def dead(self, kind: Kind, mark: Mark) -> bool:
+    def dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         """Ask the API server whether the object in a mark is gone.
 
         Raises what the REST client raises: without a clear answer the object counts as there.
         """
-        elsewhere = mark.cluster != self._rules.cluster
-        return self.seems_dead(kind, mark) and (elsewhere or not self._lives(kind, mark))
+        elsewhere = owner_attr.cluster != self._settings.cluster
+        return self.seems_dead(kind, owner_attr) and (
+            elsewhere or not self._lives(kind, owner_attr)
+        )
 
-    def seems_dead(self, kind: Kind, mark: Mark) -> bool:
+    def seems_dead(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         """Tell from the informers' caches whether the object in a mark is gone."""
-        rules = self._rules
-        if mark.instance != rules.instance:
+        settings = self._settings
+        if owner_attr.instance != settings.instance:
             return False
-        if mark.cluster != rules.cluster:
-            return mark.cluster in rules.dead_clusters
-        found = self._cache.get(kind, mark.namespace, mark.name)
-        return rules.watches(mark.namespace) and (found is None or not self._is_owner(found, mark))
+        if owner_attr.cluster != settings.cluster:
+            return owner_attr.cluster in settings.dead_clusters
+        found = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
+        return settings.watches(owner_attr.namespace) and (
+            found is None or not self._is_owner(found, owner_attr)
+        )
 
-    def _lives(self, kind: Kind, mark: Mark) -> bool:
+    def _lives(self, kind: Kind, owner_attr: OwnerAttribute) -> bool:
         try:
-            found = self._kube.get(kind.kind, mark.namespace, mark.name)
+            found = self._kube.get(kind.kind, owner_attr.namespace, owner_attr.name)
         except StatusError as error:
             if error.kind is StatusKind.NOT_FOUND:
                 return False
             raise
-        return self._is_owner(Resource(found), mark)
+        return self._is_owner(Resource(found), owner_attr)
 
-    def count_dead_marks(self) -> int:
+    def count_dead_owners(self) -> int:
         """Count the users and groups whose owner is gone, except those in the recycle bin.
 
         The count is for a metric. Nothing in lldap is changed because of it.
@@ -245,15 +275,15 @@ class Ownership:
         if not mirror.loaded:
             return 0
         entries: list[Entry] = [*mirror.users(), *mirror.groups()]
-        return sum(bool(mark_of(each.attributes)) and self.is_unowned(each) for each in entries)
+        return sum(bool(parse_owner(each.attributes)) and self.is_unowned(each) for each in entries)
 
-    def _is_owner(self, found: Resource, mark: Mark) -> bool:
+    def _is_owner(self, found: Resource, owner_attr: OwnerAttribute) -> bool:
         """Tell whether the object is the one in the mark and still belongs to this instance.
 
         An object that changed its instance while lldap was down has left its mark there.
         """
-        served = service(found, self._rules.instance) is not Service.FOREIGN
-        return found.uid == mark.uid and served
+        served = service(found, self._settings.instance) is not Service.FOREIGN
+        return found.uid == owner_attr.uid and served
 
 
 def moved_command(instance: str, resource: Resource) -> str:

@@ -2,9 +2,9 @@
 
 import enum
 
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.ownership.entries import Entry
-from controller.ownership.mark import Mark, UnknownMark, mark_of
+from controller.ownership.ownerattribute import OwnerAttribute, UnknownOwner, parse_owner
 
 
 class OwnerState(enum.Enum):
@@ -20,29 +20,33 @@ class OwnerState(enum.Enum):
 
 
 def owner_state(
-    entry: Entry, rules: Rules | None, *, is_owned: bool, is_named: bool = False
+    entry: Entry, settings: Settings | None, *, is_owned: bool, is_named: bool = False
 ) -> OwnerState:
-    """Return the entry's state. Without `rules`, the cluster was not read.
+    """Return the entry's state. Without `settings`, the cluster was not read.
 
     The caller says whether one of the objects that it has read owns the entry, or has its name.
     """
-    mark = mark_of(entry.attributes)
-    if isinstance(mark, UnknownMark):
+    owner_attr = parse_owner(entry.attributes)
+    if isinstance(owner_attr, UnknownOwner):
         return OwnerState.UNREADABLE
-    if isinstance(mark, Mark) and (elsewhere := _owned_elsewhere(mark, rules)):
+    if isinstance(owner_attr, OwnerAttribute) and (
+        elsewhere := _owned_elsewhere(owner_attr, settings)
+    ):
         return elsewhere
     if is_owned:
         return OwnerState.OWNED
     if is_named:
         return OwnerState.NAMED
-    return OwnerState.ABANDONED if isinstance(mark, Mark) else OwnerState.FREE
+    return OwnerState.ABANDONED if isinstance(owner_attr, OwnerAttribute) else OwnerState.FREE
 
 
-def _owned_elsewhere(mark: Mark, rules: Rules | None) -> OwnerState | None:
-    if rules is None or not rules.cluster:
+def _owned_elsewhere(owner_attr: OwnerAttribute, settings: Settings | None) -> OwnerState | None:
+    if settings is None or not settings.cluster:
         return OwnerState.UNWATCHED
-    is_dead = mark.cluster in rules.dead_clusters
-    if mark.cluster != rules.cluster and not is_dead:
+    is_dead = owner_attr.cluster in settings.dead_clusters
+    if owner_attr.cluster != settings.cluster and not is_dead:
         return OwnerState.OTHER_CLUSTER
-    is_watched = mark.instance == rules.instance and (is_dead or rules.watches(mark.namespace))
+    is_watched = owner_attr.instance == settings.instance and (
+        is_dead or settings.watches(owner_attr.namespace)
+    )
     return None if is_watched else OwnerState.UNWATCHED

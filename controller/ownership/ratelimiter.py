@@ -28,13 +28,13 @@ class DeletionRateLimiter:
         self._tickets: dict[str, int] = {}  # of those that wait, by uid
         self._waiting: dict[str, list[int]] = {}  # the same by namespace, ascending
 
-    def pass_or_wait(self, resource: Resource, words: str, loss: str = "") -> None:
+    def pass_or_wait(self, resource: Resource, label: str, loss: str = "") -> None:
         """Go on with one deletion, or raise ReasonedError Deleting with the place in the queue."""
         place, seconds = self.take(resource)
         if place:
             raise fail(
                 Reason.DELETING,
-                f"{words} waits at place {place} of namespace {resource.namespace} for its "
+                f"{label} waits at place {place} of namespace {resource.namespace} for its "
                 f"deletion in lldap{loss and f' ({loss})'}: {VARIABLE} limits the rate of "
                 "deletions",
                 after=seconds,

@@ -11,21 +11,21 @@ from controller.api.commands import command_line
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
 from controller.api.shared import parse_expiry
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import ReasonedError, Resource, fail
-from controller.ownership.binned import (
-    Binned,
-    binned,
-    binned_groups,
+from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
+from controller.ownership.formerowner import former_emails, former_owner, is_retained
+from controller.ownership.losses import describe_loss
+from controller.ownership.ownerattribute import OwnerAttribute
+from controller.ownership.recyclestate import (
+    RecycleState,
     describe_delay,
     describe_stay,
     format_time,
     purge_command,
+    recycle_state,
+    recycled_groups,
 )
-from controller.ownership.entries import NAME_FREED_SECONDS, Entry, is_disabled_address, kind_of
-from controller.ownership.formerowner import former_emails, former_owner, is_retained
-from controller.ownership.losses import describe_loss
-from controller.ownership.mark import Mark
 from lldap import Mirror, User
 from lldap.names import email_key
 
@@ -46,7 +46,7 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
     """Tell whether the account is retained or past its delay, and had another address."""
     if not isinstance(entry, User):
         return False
-    if state := binned(entry):
+    if state := recycle_state(entry):
         created = parse_expiry(resource.created)
         delay_end = (state.held or state).lock_out_at
         is_late = state.is_locked_out or (created is not None and created >= delay_end)
@@ -62,7 +62,7 @@ def is_other_person(resource: Resource, entry: Entry) -> bool:
 def other_person_error(resource: Resource, user: Entry) -> ReasonedError:
     """Say what to do for the same person, and what for a new one."""
     assert isinstance(user, User)
-    state, former = binned(user), former_owner(resource, user)
+    state, former = recycle_state(user), former_owner(resource, user)
     assert former is not None
     # Another namespace is not told the address.
     address = f" ({min(_known_addresses(user))})" if former.namespace == resource.namespace else ""
@@ -89,16 +89,18 @@ def namesake_error(resource: Resource, user: Entry) -> ReasonedError:
     )
 
 
-def rebuild_advice(mark: Mark) -> str:
+def rebuild_advice(owner_attr: OwnerAttribute) -> str:
     """Name `doctor`, because one entry does not show which id a rebuilt cluster has to take."""
-    doctor = command_line("doctor", instance=mark.instance)
+    doctor = command_line("doctor", instance=owner_attr.instance)
     return f"If this cluster replaces that one, {doctor} says what to set"
 
 
-def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) -> ReasonedError:
+def in_bin_error(
+    settings: Settings, resource: Resource, entry: Entry, state: RecycleState
+) -> ReasonedError:
     """Say how to get an entry that is in the recycle bin for others. What keeps it comes first."""
-    mark, old = state.mark, f"{kind_of(entry).kind} {state.mark.key}"
-    if state.is_of(rules):
+    owner_attr, old = state.owner_attr, f"{kind_of(entry).kind} {state.owner_attr.key}"
+    if state.is_of(settings):
         keep = (
             f"To move it here, apply {old} again with the annotation "
             f"{SUCCESSOR_ANNOTATION}={resource.key}, and delete that object once it is Ready"
@@ -109,11 +111,13 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
             f"To move it here, apply {old} again there with deletionPolicy: Retain, and delete "
             "that object once it is Ready"
         )
-        if mark.instance == rules.instance:
-            words = f"{describe_stay(entry, state)}: {resource.key} changes nothing"
+        if owner_attr.instance == settings.instance:
+            message = f"{describe_stay(entry, state)}: {resource.key} changes nothing"
             is_freed = not isinstance(entry, User) and not state.is_locked_out
             after = NAME_FREED_SECONDS if is_freed else None
-            return fail(Reason.CONFLICT, f"{words}. {rebuild_advice(mark)}. {keep}", after=after)
+            return fail(
+                Reason.CONFLICT, f"{message}. {rebuild_advice(owner_attr)}. {keep}", after=after
+            )
         there = " there"
     where, after = describe_stay(entry, state), None
     other = f"For a new person, choose another username, or delete it for good{there}: "
@@ -123,11 +127,13 @@ def in_bin_error(rules: Rules, resource: Resource, entry: Entry, state: Binned) 
         other = "For a new group, wait"
     elif not isinstance(entry, User):
         other = f"For a new group, {webui.open_entry('Groups', 'that one')}, and rename it"
-    elif state.is_of(rules) and not (state.is_locked_out or state.held):
+    elif state.is_of(settings) and not (state.is_locked_out or state.held):
         loss = describe_loss(entry, 0, f"at {format_time(state.lock_out_at)}")
-        where = f"user {entry.id} is in the recycle bin of namespace {mark.namespace}, and {loss}"
-    words = f"{where}: {resource.key} changes nothing. {keep}. {other}"
-    return fail(Reason.CONFLICT, words, after=after)
+        where = (
+            f"user {entry.id} is in the recycle bin of namespace {owner_attr.namespace}, and {loss}"
+        )
+    message = f"{where}: {resource.key} changes nothing. {keep}. {other}"
+    return fail(Reason.CONFLICT, message, after=after)
 
 
 def restore_advice(mirror: Mirror, kind: Kind, name: str) -> str:
@@ -135,15 +141,15 @@ def restore_advice(mirror: Mirror, kind: Kind, name: str) -> str:
     named = mirror.user(name) if kind is LLDAP_USER else mirror.group_by_name(name)
     found: Sequence[Entry] = [named] if named else []
     if named is None and kind is not LLDAP_USER:
-        found = binned_groups(mirror, name)
+        found = recycled_groups(mirror, name)
     for entry in found:
-        state = binned(entry)
+        state = recycle_state(entry)
         if state is not None:
-            again = f"apply {kind.kind} {state.mark.key} again"
+            again = f"apply {kind.kind} {state.owner_attr.key} again"
             return f"{describe_stay(entry, state)}. To restore it, {again}"
     return ""
 
 
 def _known_addresses(user: User) -> frozenset[str]:
-    state = binned(user)
+    state = recycle_state(user)
     return real_addresses(user.email, *(state.emails if state else former_emails(user)))

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from controller.api import Kind
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of, reserves_name
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from controller.ownership.transfer import Transfers
 from informers import StatusError, StatusKind
 
@@ -35,13 +35,13 @@ class LiveSuccessors:
 
     def __init__(
         self,
-        rules: Rules,
+        settings: Settings,
         cache: Cache,
         kube: Kube,
         transfers: Transfers,
         monotonic: Callable[[], float],
     ) -> None:
-        self._rules = rules
+        self._settings = settings
         self._cache = cache
         self._kube = kube
         self._transfers = transfers
@@ -56,22 +56,22 @@ class LiveSuccessors:
 
         Raises what the REST client raises.
         """
-        kind, claim = kind_of(owner), name_of(entry)
+        kind, lldap_name = kind_of(owner), name_of(entry)
         if self._transfers.invitation(owner):
-            return self.find_named(kind, self.named_key(owner), claim, excludes)
-        if not self._rules.deletion_delay_seconds:
+            return self.find_named(kind, self.named_key(owner), lldap_name, excludes)
+        if not self._settings.deletion_delay_seconds:
             return None  # A successor was created before the deletion, so the watch has brought it.
-        return self.find_in(owner.namespace, kind, claim, excludes, overdue_seconds)
+        return self.find_in(owner.namespace, kind, lldap_name, excludes, overdue_seconds)
 
     def named_key(self, owner: Resource) -> str:
         """Return the `namespace/name` of the named successor, or "" if no object can have it."""
         named = self._transfers.invitation(owner)
         return named.key if named and _KEY.fullmatch(named.key) else ""
 
-    def find_named(self, kind: Kind, key: str, claim: str, excludes: Excludes) -> str | None:
+    def find_named(self, kind: Kind, key: str, lldap_name: str, excludes: Excludes) -> str | None:
         """Return the key if that object exists and claims the name."""
         namespace, _, name = key.partition("/")
-        if not _KEY.fullmatch(key) or not self._rules.watches(namespace):
+        if not _KEY.fullmatch(key) or not self._settings.watches(namespace):
             return None
         try:
             found = Resource(self._kube.get(kind.kind, namespace, name))
@@ -79,11 +79,16 @@ class LiveSuccessors:
             if error.kind is not StatusKind.NOT_FOUND:
                 raise
             return None
-        claims = self._is_living(found) and claim_of(found) == claim
+        claims = self._is_living(found) and lldap_name_of(found) == lldap_name
         return key if claims and not excludes(found) else None
 
     def find_in(
-        self, namespace: str, kind: Kind, claim: str, excludes: Excludes, overdue_seconds: float
+        self,
+        namespace: str,
+        kind: Kind,
+        lldap_name: str,
+        excludes: Excludes,
+        overdue_seconds: float,
     ) -> str | None:
         """Return the key of an object that claims the name, by a list made after the due time."""
         scope, now = (kind.kind, namespace), self._monotonic()
@@ -92,9 +97,9 @@ class LiveSuccessors:
             listed = self._lists.get(scope)
             if listed is None or listed.at < now - overdue_seconds:
                 listed = self._lists[scope] = self._list(*scope)
-        for name in listed.names.get(claim, ()):
+        for name in listed.names.get(lldap_name, ()):
             cached = self._cache.get(kind, namespace, name)
-            if cached is None or claim_of(cached) != claim or not excludes(cached):
+            if cached is None or lldap_name_of(cached) != lldap_name or not excludes(cached):
                 return f"{namespace}/{name}"
         return None
 
@@ -103,8 +108,8 @@ class LiveSuccessors:
         names: dict[str, list[str]] = {}
         for each in found:
             if self._is_living(each) and reserves_name(each):
-                names.setdefault(claim_of(each), []).append(each.name)
+                names.setdefault(lldap_name_of(each), []).append(each.name)
         return _Listed(at, names)
 
     def _is_living(self, candidate: Resource) -> bool:
-        return not candidate.deleting and instance_of(candidate.raw) == self._rules.instance
+        return not candidate.deleting and instance_of(candidate.raw) == self._settings.instance

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from controller.api import DeletionPolicy
 from controller.api.names import SUCCESSOR_ANNOTATION
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.configuration.values import Adoption
 from controller.harness import ObjectGone, Resource, fail, reread
 from controller.kubernetes.cache import Cache
@@ -17,10 +17,10 @@ from controller.kubernetes.resource import (
     is_suspended,
     reserves_name,
 )
-from controller.ownership.claims import rank_claimants
 from controller.ownership.entries import Entry, kind_of, name_of
-from controller.ownership.mark import Invitation
+from controller.ownership.ownerattribute import Invitation
 from controller.ownership.ownership import Ownership
+from controller.ownership.ranking import rank_candidates
 
 SUSPENDED_SECONDS = 30.0  # How often a deletion checks whether a pause or dry run has ended.
 
@@ -30,13 +30,15 @@ def how_to_move(successor: Resource) -> str:
     return f"set the annotation {SUCCESSOR_ANNOTATION}={successor.key}"
 
 
-def refuse_while_suspended(words: str, heirs: Iterable[Resource], loss: str = "") -> None:
+def raise_if_successor_suspended(
+    label: str, successor_candidates: Iterable[Resource], loss: str = ""
+) -> None:
     """Raise ReasonedError Deleting if an object that would take over is paused or in dry-run."""
-    for heir in filter(is_suspended, heirs):
+    for heir in filter(is_suspended, successor_candidates):
         state = "paused" if is_paused(heir) else "in dry-run"
         raise fail(
             Reason.DELETING,
-            f"{words} is kept for {heir.kind} {heir.key}, which is {state}. Remove that annotation "
+            f"{label} is kept for {heir.kind} {heir.key}, which is {state}. Remove that annotation "
             "to hand it over, or delete that object to let this deletion go on"
             + (loss and f": {loss}"),
             after=SUSPENDED_SECONDS,
@@ -46,8 +48,8 @@ def refuse_while_suspended(words: str, heirs: Iterable[Resource], loss: str = ""
 class Transfers:
     """Finds the successors of objects. It writes nothing, and is thread-safe."""
 
-    def __init__(self, rules: Rules, cache: Cache, kube: Kube, ownership: Ownership) -> None:
-        self._rules = rules
+    def __init__(self, settings: Settings, cache: Cache, kube: Kube, ownership: Ownership) -> None:
+        self._settings = settings
         self._cache = cache
         self._kube = kube
         self._ownership = ownership
@@ -58,7 +60,7 @@ class Transfers:
         namespace, _, name = text.rpartition("/")
         if not text:
             return None
-        return Invitation(self._rules.instance, namespace or owner.namespace, name)
+        return Invitation(self._settings.instance, namespace or owner.namespace, name)
 
     def may_inherit(self, owner: Resource, candidate: Resource) -> bool:
         """Tell whether the candidate may take over from the owner.
@@ -69,14 +71,14 @@ class Transfers:
         named = self.invitation(owner)
         if named is not None:
             return named.key == candidate.key
-        return owner.namespace == candidate.namespace or self._rules.adoption is Adoption.ALWAYS
+        return owner.namespace == candidate.namespace or self._settings.adoption is Adoption.ALWAYS
 
-    def heirs(self, owner: Resource, entry: Entry) -> list[Resource]:
+    def successor_candidates(self, owner: Resource, entry: Entry) -> list[Resource]:
         """List the cached objects that may take over, now or after a pause, in their order."""
         is_named = self.invitation(owner) is not None
-        return rank_claimants(
+        return rank_candidates(
             each
-            for each in self._cache.rivals(kind_of(entry), name_of(entry))
+            for each in self._cache.by_lldap_name(kind_of(entry), name_of(entry))
             if each.uid != owner.uid and self.may_inherit(owner, each)
             if reserves_name(each, is_named=is_named) and not self._ownership.owns_group(each)
             if not self._ownership.is_namesake(each, entry)
@@ -88,12 +90,12 @@ class Transfers:
         The informers may lag, and nobody would ever delete what a deleted object has inherited.
         Raises what the REST client raises.
         """
-        return next(filter(self._still_claims, self.heirs(owner, entry)), None)
+        return next(filter(self._still_names, self.successor_candidates(owner, entry)), None)
 
     def warning(self, owner: Resource, entry: Entry, policy: DeletionPolicy) -> str:
         """Return a sentence for the owner if an object that may not inherit wants the entry."""
-        rivals = self._rivals(owner, entry)
-        if not rivals or any(self.may_inherit(owner, each) for each in rivals):
+        competitors = self._competitors(owner, entry)
+        if not competitors or any(self.may_inherit(owner, each) for each in competitors):
             return ""
         if policy is DeletionPolicy.DELETE:
             effect = "deletes it in lldap"
@@ -102,18 +104,18 @@ class Transfers:
         else:
             return ""
         return (
-            f". {owner.kind} {rivals[0].key} wants it too: deleting this object {effect}. To move "
-            f"it there, first {how_to_move(rivals[0])} here"
+            f". {owner.kind} {competitors[0].key} wants it too: deleting this object {effect}. To "
+            f"move it there, first {how_to_move(competitors[0])} here"
         )
 
-    def _rivals(self, owner: Resource, entry: Entry) -> list[Resource]:
-        claimants = self._cache.claimants(kind_of(entry), name_of(entry))
-        others = (each for each in claimants if each.uid != owner.uid and not each.deleting)
+    def _competitors(self, owner: Resource, entry: Entry) -> list[Resource]:
+        candidates = self._cache.active_by_lldap_name(kind_of(entry), name_of(entry))
+        others = (each for each in candidates if each.uid != owner.uid and not each.deleting)
         return [each for each in others if not self._ownership.owns_group(each)]
 
-    def _still_claims(self, candidate: Resource) -> bool:
+    def _still_names(self, candidate: Resource) -> bool:
         try:
             reread(self._kube, candidate)
         except ObjectGone:
             return False
-        return can_inherit(candidate) and instance_of(candidate.raw) == self._rules.instance
+        return can_inherit(candidate) and instance_of(candidate.raw) == self._settings.instance

@@ -10,10 +10,10 @@ from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import GRANTS_ATTRIBUTE, MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
-from controller.kubernetes.cache import Cache, attribute_claim, pair
-from controller.ownership.binned import bin_key, binned
+from controller.kubernetes.cache import Cache, attribute_index_key, pair
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of, name_of
-from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import bin_key, recycle_state
 from controller.process.clock import Clock
 from controller.watching.lockoutkeys import lock_out_keys
 from controller.watching.queues import PRIORITY_DUE, PRIORITY_WAITED, Queues
@@ -66,7 +66,7 @@ class DifferenceHandler:
         self._seen = {subject: each for subject, each in self._seen.items() if each.at > forgotten}
         for user_id, user in found.users.items():
             delay = self._entry_delay(user)
-            self._queue_disabled(user_id, delay)
+            self._enqueue_disabled(user_id, delay)
             self._queue(self._of_user(user), self._shorten(user_id, delay))
         for group in found.groups.values():
             self._queue(self._of_group(group), self._entry_delay(group))
@@ -78,11 +78,11 @@ class DifferenceHandler:
 
     def _on_edge(self, user_id: str, group_id: int, *, has_joined: bool) -> None:
         group = self._mirror.group(group_id)
-        words = f"user {user_id} in {describe_entry(group) if group else 'a deleted group'}"
-        delay = self._delay((user_id, group_id), words, has_joined, lambda was: was != has_joined)
+        label = f"user {user_id} in {describe_entry(group) if group else 'a deleted group'}"
+        delay = self._delay((user_id, group_id), label, has_joined, lambda was: was != has_joined)
         if group is not None and is_built_in(group.display_name):
             self._queue(self._of_entry(group), min(delay, FIRST_DELAY_SECONDS), PRIORITY_DUE)
-        self._queue_disabled(user_id, delay)
+        self._enqueue_disabled(user_id, delay)
         self._queue(self._of_edge(user_id, group), self._shorten(user_id, delay))
 
     # --- who is concerned --------------------------------------------------------------------
@@ -90,7 +90,7 @@ class DifferenceHandler:
     def _of_user(self, user: Difference[User]) -> Iterator[_Key]:
         for each in filter(None, user):
             yield from self._of_entry(each)
-            if _standing(user.before) != _standing(user.after):
+            if _relevant_parts(user.before) != _relevant_parts(user.after):
                 yield from _keys(self._cache.memberships_of_user(each.id))
                 for group_id in sorted(self._mirror.groups_of(each.id)):
                     yield from self._of_edge(each.id, self._mirror.group(group_id))
@@ -98,7 +98,7 @@ class DifferenceHandler:
     def _of_group(self, group: Difference[Group]) -> Iterator[_Key]:
         for each in filter(None, group):
             yield from self._of_entry(each)
-            if _standing(group.before) != _standing(group.after):
+            if _relevant_parts(group.before) != _relevant_parts(group.after):
                 memberships = self._cache.memberships_of_group(name_of(each))
                 yield from _keys([*memberships, *self._cache.groups_above([name_of(each)])])
                 yield from _keys(self._cache.dry_run_users_naming(name_of(each)))
@@ -111,27 +111,29 @@ class DifferenceHandler:
             yield from self._of_entry(user)
         if group is not None:
             yield from self._of_entry(group)
-            yield from _keys(self._cache.rivals(LLDAP_MEMBERSHIP, pair(user_id, name_of(group))))
+            yield from _keys(
+                self._cache.by_lldap_name(LLDAP_MEMBERSHIP, pair(user_id, name_of(group)))
+            )
             yield from _keys(self._cache.groups_above([name_of(group)]))
 
     def _of_entry(self, entry: Entry) -> Iterator[_Key]:
         kind = kind_of(entry)
-        yield from _keys(self._cache.rivals(kind, name_of(entry)))
-        if state := binned(entry):
+        yield from _keys(self._cache.by_lldap_name(kind, name_of(entry)))
+        if state := recycle_state(entry):
             yield kind.kind, bin_key(entry)
             if kind is LLDAP_GROUP:
-                yield from _keys(self._cache.rivals(kind, group_key(state.name)))
-        elif isinstance(mark := mark_of(entry.attributes), Mark):
+                yield from _keys(self._cache.by_lldap_name(kind, group_key(state.name)))
+        elif isinstance(owner_attr := parse_owner(entry.attributes), OwnerAttribute):
             # A group's object may ask for another name.
-            owner = self._cache.get(kind, mark.namespace, mark.name)
-            if owner is not None and owner.uid == mark.uid:
+            owner = self._cache.get(kind, owner_attr.namespace, owner_attr.name)
+            if owner is not None and owner.uid == owner_attr.uid:
                 yield owner.kind, owner.key
 
     def _of_attribute(self, name: str) -> Iterator[_Key]:
         for target in Target:  # A name has one type, for users and groups.
-            claim = attribute_claim(target, name)
-            yield from _keys(self._cache.rivals(LLDAP_ATTRIBUTE_SCHEMA, claim))
-            yield from _keys(self._cache.naming(claim))
+            lldap_name = attribute_index_key(target, name)
+            yield from _keys(self._cache.by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, lldap_name))
+            yield from _keys(self._cache.naming(lldap_name))
 
     # --- when ----------------------------------------------------------------------------------
 
@@ -151,7 +153,7 @@ class DifferenceHandler:
         is_urgent = user is not None and lock_out_keys(self._cache, user, self._clock.now())
         return min(delay, FIRST_DELAY_SECONDS) if is_urgent else delay
 
-    def _queue_disabled(self, user_id: str, delay: float) -> None:
+    def _enqueue_disabled(self, user_id: str, delay: float) -> None:
         """Let nothing hold up a lock-out that a session may have undone."""
         user = self._mirror.user(user_id)
         for key in lock_out_keys(self._cache, user, self._clock.now()) if user else ():
@@ -166,7 +168,7 @@ class DifferenceHandler:
         return self._delay(subject, describe_entry(entry), after, lambda was: is_same(was, before))
 
     def _delay(
-        self, subject: Hashable, words: str, after: object, was_kept: Callable[[Any], bool]
+        self, subject: Hashable, label: str, after: object, was_kept: Callable[[Any], bool]
     ) -> float:
         """Return how long the answer waits.
 
@@ -182,13 +184,13 @@ class DifferenceHandler:
             _LOG.warning(
                 "%s is changed in lldap each time that the operator has set it, so the operator "
                 "answers more slowly: look for a second operator or a script that manages it",
-                words,
+                label,
             )
         doublings = min(repeats - FREE_REPEATS, 16)
         return min(FIRST_DELAY_SECONDS * 2.0**doublings, self._resync_seconds)
 
 
-def _standing(entry: Entry | None) -> tuple[object, ...]:
+def _relevant_parts(entry: Entry | None) -> tuple[object, ...]:
     """Return the parts of a user or group that matter to the objects of others."""
     if entry is None:
         return ()

@@ -27,7 +27,7 @@ from controller.kubernetes.cache import (
     user_owners,
 )
 from controller.kubernetes.resource import instance_of, is_suspended, service_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from controller.watching.queues import PRIORITY_CHANGED, PRIORITY_LISTED, Queues
 from lldap import Mirror
 from lldap.names import group_key, user_key
@@ -38,32 +38,34 @@ RECOUNT_SECONDS = 10.0
 _MEMBERS_PER_SECOND = 20  # A pass over a group costs more the more members it has.
 
 
-def queue_recount(queues: Queues, group: Resource) -> None:
+def enqueue_recount(queues: Queues, group: Resource) -> None:
     """Reconcile the group a little later, so that one status write counts many new members."""
     count = group.recorded.get("memberCount")
     seconds = min(count / _MEMBERS_PER_SECOND, 600.0) if isinstance(count, int) else 0.0
     queues[group.kind].add_after(group.key, max(seconds, RECOUNT_SECONDS), PRIORITY_LISTED)
 
 
-def queue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
+def enqueue_waiting_groups(queues: Queues, cache: Cache, mirror: Mirror, user_id: str) -> None:
     """Queue the including groups that lack the account, which its LldapUser may have held back."""
     groups = filter(None, map(mirror.group, sorted(mirror.groups_of(user_id))))
-    queue_groups_above(queues, cache, [group_key(group.display_name) for group in groups])
+    enqueue_groups_above(queues, cache, [group_key(group.display_name) for group in groups])
 
 
-def queue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
+def enqueue_groups_above(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
     """Queue the groups that include one of these group keys, and are not among them."""
     names = dict.fromkeys(groups)
     for each in cache.groups_above(names):
-        if claim_of(each) not in names:
+        if lldap_name_of(each) not in names:
             queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
 
-def queue_users_naming(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
+def enqueue_users_naming(queues: Queues, cache: Cache, groups: Iterable[str]) -> None:
     """Queue the users of these group keys: a membership that was unready passes no news on."""
     for group in groups:
         for membership in cache.memberships_of_group(group):
-            for user in cache.rivals(LLDAP_USER, user_key(str(membership.spec.get("userName")))):
+            for user in cache.by_lldap_name(
+                LLDAP_USER, user_key(str(membership.spec.get("userName")))
+            ):
                 queues.add(user.kind, user.key, PRIORITY_LISTED)
 
 
@@ -112,7 +114,7 @@ class KindHandler:
         )
         self._set_timer(obj)
         if is_news:
-            self._tell_others(obj)
+            self._enqueue_related(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
         """Queue the object and those that depend on it, as far as the change concerns them.
@@ -120,20 +122,22 @@ class KindHandler:
         A list may show a person's change and our own later write as one change. So a change of the
         spec counts even if we wrote that version.
         """
-        asks = _asked(old) != _asked(new)
+        asks = _trigger_metadata(old) != _trigger_metadata(new)
         if not self._is_foreign(old, new):
             if asks:
                 self._queues.add(self._kind.kind, _key(new), PRIORITY_CHANGED)
                 self._set_timer(new)
-            elif _written(old) != _written(new):
+            elif _operator_written_parts(old) != _operator_written_parts(new):
                 add = partial(self._queues.add, self._kind.kind, _key(new), PRIORITY_LISTED)
                 self._unless_wrote(new, add)
         if not asks and ready_of(new.get("status") or {}).get("reason") == Reason.DRIFTED:
             return  # A reconcile of the others would end the back-off.
-        if (asks or not self._confirms_user(new)) and self._shown(old) != self._shown(new):
-            self._tell_others(old, new, overtake=asks)
+        if (asks or not self._confirms_user(new)) and self._relevant_parts(
+            old
+        ) != self._relevant_parts(new):
+            self._enqueue_related(old, new, overtake=asks)
         elif self._kind is LLDAP_USER and is_ready(old) != is_ready(new):
-            self._tell_about_edit(old, new, overtake=asks)
+            self._enqueue_after_edit(old, new, overtake=asks)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
         """Queue the objects that depend on it. This deletes nothing in lldap."""
@@ -141,17 +145,17 @@ class KindHandler:
         self._gone(obj)
         if self._is_foreign(obj):
             return
-        self._tell_others(obj)
+        self._enqueue_related(obj)
         if self._kind is LLDAP_GROUP:
             # The object of a built-in group is created again.
             self._queues.add(self._kind.kind, _key(obj), PRIORITY_LISTED)
-            queue_users_naming(self._queues, self._cache, self._targets(obj))
+            enqueue_users_naming(self._queues, self._cache, self._targets(obj))
 
-    def _tell_about_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
+    def _enqueue_after_edit(self, old: Object, new: Object, *, overtake: bool) -> None:
         """Queue the user's rivals, and written memberships, whose messages may name its spec."""
-        for claim in self._targets(new):
-            written = (m for m in self._dependents(claim) if not user_owners(m.metadata))
-            for other in (*self._rivals(claim), *written):
+        for lldap_name in self._targets(new):
+            written = (m for m in self._dependents(lldap_name) if not user_owners(m.metadata))
+            for other in (*self._competitors(lldap_name), *written):
                 if other.uid != old["metadata"]["uid"]:
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
 
@@ -188,7 +192,7 @@ class KindHandler:
     def _is_foreign(self, *states: Object) -> bool:
         return all(service_of(state, self._instance) is Service.FOREIGN for state in states)
 
-    def _shown(self, obj: Object) -> tuple[object, ...]:
+    def _relevant_parts(self, obj: Object) -> tuple[object, ...]:
         """Return the parts of an object that matter to other objects."""
         whose = service_of(obj, self._instance)
         if whose is Service.FOREIGN:
@@ -209,46 +213,49 @@ class KindHandler:
             _annotation(obj, BUILT_IN_ANNOTATION),
         )
 
-    def _tell_others(self, *states: Object, overtake: bool = True) -> None:
+    def _enqueue_related(self, *states: Object, overtake: bool = True) -> None:
         if "deletionTimestamp" in states[-1]["metadata"] and self._is_dropped(states[-1]):
             return  # The user's own pass has deleted it, or is still to come.
         me = (self._kind.kind, _key(states[0]))
         # A status that says "in all its groups" is no news to memberships that say so too.
         in_groups = not overtake and _is_verified(states[-1], GROUPS_READY)
-        for claim in {claim for state in states for claim in self._targets(state)}:
-            for other in (*self._rivals(claim), *self._dependents(claim)):
+        for lldap_name in {lldap_name for state in states for lldap_name in self._targets(state)}:
+            for other in (*self._competitors(lldap_name), *self._dependents(lldap_name)):
                 if (other.kind, other.key) != me and not (in_groups and _only_confirms(other)):
                     self._queues.add(other.kind, other.key, PRIORITY_CHANGED, overtake=overtake)
         for state in states if self._kind is LLDAP_GROUP else ():
-            self._tell_dry_runs(state)
+            self._enqueue_dry_runs(state)
 
-    def _tell_dry_runs(self, group: Object) -> None:
+    def _enqueue_dry_runs(self, group: Object) -> None:
         """Queue the users in dry-run, which have no generated membership to pass the news on."""
         for name in (*self._targets(group), *sorted(included_names(group))):
             for user in self._cache.dry_run_users_naming(name):
                 self._queues.add(user.kind, user.key, PRIORITY_LISTED)
 
-    def _rivals(self, claim: str) -> Iterable[Resource]:
-        yield from self._cache.rivals(self._kind, claim)
+    def _competitors(self, lldap_name: str) -> Iterable[Resource]:
+        yield from self._cache.by_lldap_name(self._kind, lldap_name)
         if self._kind is LLDAP_ATTRIBUTE_SCHEMA:  # one type a name, for users and groups
-            yield from self._cache.rivals(self._kind, on_other_target(claim))
+            yield from self._cache.by_lldap_name(self._kind, on_other_target(lldap_name))
 
-    def _dependents(self, claim: str) -> Iterable[Resource]:
+    def _dependents(self, lldap_name: str) -> Iterable[Resource]:
         """Return the objects of other kinds that refer to what is claimed."""
         if self._kind is LLDAP_USER:
-            return self._cache.memberships_of_user(claim)
+            return self._cache.memberships_of_user(lldap_name)
         if self._kind is LLDAP_GROUP:
-            return [*self._cache.memberships_of_group(claim), *self._cache.groups_above([claim])]
+            return [
+                *self._cache.memberships_of_group(lldap_name),
+                *self._cache.groups_above([lldap_name]),
+            ]
         if self._kind is LLDAP_ATTRIBUTE_SCHEMA:
-            return self._cache.naming(claim)
-        return self._cache.rivals(LLDAP_USER, claim.partition("\n")[0])
+            return self._cache.naming(lldap_name)
+        return self._cache.by_lldap_name(LLDAP_USER, lldap_name.partition("\n")[0])
 
 
 class IncludedUserHandler:
     """Handler of the LldapUsers' informer: one that goes or is paused holds no account back."""
 
     def __init__(self, cache: Cache, queues: Queues, mirror: Mirror) -> None:
-        self._queue_groups = partial(queue_waiting_groups, queues, cache, mirror)
+        self._queue_groups = partial(enqueue_waiting_groups, queues, cache, mirror)
 
     def on_add(self, obj: Object, initial: bool) -> None:
         """Do nothing, since the object's own pass adds the account to groups."""
@@ -256,12 +263,12 @@ class IncludedUserHandler:
     def on_update(self, old: Object, new: Object) -> None:
         """Queue the including groups when the object is paused or put into dry-run."""
         if is_suspended(Resource(new)) and not is_suspended(Resource(old)):
-            self._queue_groups(claim_of(Resource(new)))
+            self._queue_groups(lldap_name_of(Resource(new)))
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
         """Queue the including groups of an account that stays in lldap."""
         del final_state_unknown
-        self._queue_groups(claim_of(Resource(obj)))
+        self._queue_groups(lldap_name_of(Resource(obj)))
 
 
 class SecretHandler:
@@ -274,19 +281,19 @@ class SecretHandler:
     def on_add(self, obj: Object, initial: bool) -> None:
         """Queue the users of a new Secret. At the start they are queued anyway."""
         if not initial:
-            self._tell(obj)
+            self._enqueue_users(obj)
 
     def on_update(self, old: Object, new: Object) -> None:
         """Queue the users of a changed Secret."""
         del old
-        self._tell(new)
+        self._enqueue_users(new)
 
     def on_delete(self, obj: Object, final_state_unknown: bool) -> None:
         """Queue the users of a deleted Secret."""
         del final_state_unknown
-        self._tell(obj)
+        self._enqueue_users(obj)
 
-    def _tell(self, secret: Object) -> None:
+    def _enqueue_users(self, secret: Object) -> None:
         for user in self._cache.users_of_secret(_key(secret)):
             self._queues.add(LLDAP_USER.kind, user.key, PRIORITY_CHANGED)
 
@@ -312,7 +319,7 @@ def _annotation(obj: Object, name: str) -> str | None:
     return value
 
 
-def _asked(obj: Object) -> tuple[object, ...]:
+def _trigger_metadata(obj: Object) -> tuple[object, ...]:
     """Return what people change to ask for something."""
     metadata = obj["metadata"]
     annotations = map((metadata.get("annotations") or {}).get, OUR_ANNOTATIONS)
@@ -320,6 +327,6 @@ def _asked(obj: Object) -> tuple[object, ...]:
     return (metadata.get("generation"), instance_of(obj), deleting, *annotations)
 
 
-def _written(obj: Object) -> tuple[object, ...]:
+def _operator_written_parts(obj: Object) -> tuple[object, ...]:
     """Return what operators write."""
     return (obj["metadata"].get("finalizers"), obj.get("status"))

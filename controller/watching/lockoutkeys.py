@@ -5,11 +5,13 @@ import datetime
 from controller.api import LLDAP_USER
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import may_be_disabled
-from controller.ownership.binned import bin_key, is_past_delay
+from controller.ownership.recyclestate import bin_key, is_past_delay
 from lldap import User
 
 
 def lock_out_keys(cache: Cache, user: User, now: datetime.datetime) -> list[str]:
     """Return the keys of the work queue whose reconcile keeps the account locked out, if any."""
-    keys = [each.key for each in cache.rivals(LLDAP_USER, user.id) if may_be_disabled(each, now)]
+    keys = [
+        each.key for each in cache.by_lldap_name(LLDAP_USER, user.id) if may_be_disabled(each, now)
+    ]
     return [*keys, bin_key(user)] if is_past_delay(user) else keys

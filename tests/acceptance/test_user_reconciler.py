@@ -273,7 +273,7 @@ def test_cleanup_deletes_account_unless_policy_is_retain(bed):
         becomes(bed, "LldapUser", name)
         delete(bed, "LldapUser", name)
         assert Directory(bed).has_user(name) is (name == "retained")
-        assert Directory(bed).mark(name) is None
+        assert Directory(bed).owner_attr(name) is None
 
 
 def test_user_not_found_on_deletion_is_success(bed, directory):

@@ -97,7 +97,7 @@ class Admin(Home):
             yield
 
     def restart(self, **rules):
-        self.bed.start(rules=asdict(self.bed.operator.rules) | rules)
+        self.bed.start(settings=asdict(self.bed.operator.settings) | rules)
         wait(self.bed, 80)
 
     def access(self):

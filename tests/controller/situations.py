@@ -159,7 +159,7 @@ def broken_within(kind):
     def fails():
         raise ZeroDivisionError
 
-    on.bed.operator.directory.owner_attribute.ensure = fails
+    on.bed.operator.directory.owner_attribute_schema.ensure = fails
     return made(on)
 
 

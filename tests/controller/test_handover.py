@@ -7,7 +7,7 @@ from controller.configuration.values import Adoption
 from informers import ConnectionFailed
 from tests.support.accounts import account
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 SECRET = {"name": "pw", "key": "password"}
 
@@ -68,9 +68,9 @@ def test_in_the_same_namespace_the_account_stays_whatever_the_holder_says(policy
     assert bed.login("alice", "first-password") == 200
     origin = "adopted" if by_hand else "created"
     second = uid(bed, "LldapUser", "second")
-    assert directory.mark("alice") == mark(second, "second", origin=origin)
+    assert directory.owner_attr("alice") == owner_attr(second, "second", origin=origin)
     group = uid(bed, "LldapGroup", "second")
-    assert directory.group_mark("devs") == mark(group, "second", origin=origin)
+    assert directory.group_owner_attr("devs") == owner_attr(group, "second", origin=origin)
     for kind in ("LldapUser", "LldapGroup"):
         assert bed.ready(kind, "second") == ("True", "Verified")
         assert bed.get(kind, "second")["status"]["origin"].lower() == origin

@@ -92,7 +92,7 @@ def released(**rules):
     relabel(bed, "alice", "other")
     take_statuses(bed)
     bed.run(60)
-    assert Directory(bed).mark("alice") is None
+    assert Directory(bed).owner_attr("alice") is None
     assert status(bed) == {}
     return bed
 
@@ -108,7 +108,7 @@ def test_a_released_account_is_taken_back_only_by_its_note_of_the_former_owner()
     relabel(bed, "alice", "default")
     bed.run(60)
     assert bed.ready("LldapUser", "alice") == ("False", "NotAdopted")
-    assert Directory(bed).mark("alice") is None
+    assert Directory(bed).owner_attr("alice") is None
 
 
 def test_what_was_set_by_hand_while_the_object_was_anothers_stays():

@@ -66,7 +66,7 @@ class ManagerBed(Bed):
         )
 
         def make_operator(cluster):
-            self.change(self.start(rules={"cluster": cluster}, events=recorder))
+            self.change(self.start(settings={"cluster": cluster}, events=recorder))
             return self.operator
 
         process = Process(

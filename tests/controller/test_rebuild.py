@@ -7,8 +7,8 @@ import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, PASSWORD_ATTRIBUTE
-from controller.ownership.binned import format_time
 from controller.ownership.notes import MAX_NOTES, find_deleted, with_deleted
+from controller.ownership.recyclestate import format_time
 from lldap import Group
 from tests.support import beds
 from tests.support.access import groups_of, password_in
@@ -212,7 +212,7 @@ def test_the_conflict_names_doctor_and_taking_the_old_id_leaves_no_restriction(b
     assert groups_of(bed, "bob") == set()
     assert "`kubectl lldap doctor` says what to set" in bed.message("LldapGroup", "staff")
     ids = {"cluster": CLUSTER, "dead_clusters": frozenset({"interim"})}
-    bed.start(rules=asdict(bed.operator.rules) | ids)
+    bed.start(settings=asdict(bed.operator.settings) | ids)
     wait(bed)
     assert groups_of(bed, "bob") == {"lldap_admin"}
     assert bed.ready("LldapGroup", "staff") == VERIFIED
@@ -234,7 +234,7 @@ def test_a_warning_names_an_application_whose_secret_was_lost_but_not_a_rotated_
 
 def test_two_operators_with_one_id_back_off_and_name_the_cause(bed):
     apply(bed, passwordPolicy="Generate")
-    old = beds.BesideBed(bed, "old", **asdict(bed.operator.rules))
+    old = beds.BesideBed(bed, "old", **asdict(bed.operator.settings))
     old.settle()
     rebuild_cluster(bed)
     apply(bed, passwordPolicy="Generate")

@@ -5,7 +5,7 @@ import pytest
 from controller.api import KINDS
 from controller.configuration.values import Adoption
 from tests.support.bed import CLUSTER, Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 SECRET = {"name": "pw", "key": "password"}
 LOGINS = {"alice": "first-password", "bob": "first-password", "carol": "carols-own-password"}
@@ -83,12 +83,12 @@ def check(bed, before):
     assert not any("register" in operation for operation in bed.operations())
     directory = Directory(bed)
     for kind, names in NAMES.items():
-        read = directory.mark if kind == "LldapUser" else directory.group_mark
+        read = directory.owner_attr if kind == "LldapUser" else directory.group_owner_attr
         for name in names:
             uid = bed.get(kind, name)["metadata"]["uid"]
             origin = "adopted" if name in {"old", "hand"} else "created"
-            cluster = bed.operator.rules.cluster
-            assert read(name) == mark(uid, name, origin=origin, cluster=cluster)
+            cluster = bed.operator.settings.cluster
+            assert read(name) == owner_attr(uid, name, origin=origin, cluster=cluster)
             assert bed.get(kind, name)["status"]["origin"].lower() == origin
     for name, password in LOGINS.items():
         assert bed.login(name, password) == 200
@@ -104,7 +104,7 @@ def test_objects_restored_into_the_same_cluster_take_everything_back(running):
         bed.settle()
     bed.clock.advance(3600)
     restore(bed, objects)
-    bed.start(rules={"adoption": Adoption.NEVER})
+    bed.start(settings={"adoption": Adoption.NEVER})
     bed.clear_logs()
     bed.run(35)
     check(bed, before)

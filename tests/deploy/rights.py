@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from controller.commands.cluster.rights import Right, needed
+from controller.commands.cluster.permissions import Permission, needed
 from controller.commands.doctor import POLICIES
 from controller.configuration.config import load
 from tests.support.kustomize import identity
@@ -46,13 +46,13 @@ def _expanded(rules, namespace):
                 resource, _, subresource = path.partition("/")
                 for verb in rule["verbs"]:
                     for name in rule.get("resourceNames", [""]):
-                        yield Right(verb, group, resource, subresource, namespace, name)
+                        yield Permission(verb, group, resource, subresource, namespace, name)
 
 
 def asked(config):
     """What the operator needs, and `doctor` in its Pod."""
     return set(map(_normalized, needed(config))) | {
-        Right("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
+        Permission("get", "admissionregistration.k8s.io", f"validatingadmission{end}", name=name)
         for end in ("policies", "policybindings")
         for name in POLICIES
     }

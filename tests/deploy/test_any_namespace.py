@@ -6,7 +6,7 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from controller.commands.cluster.rights import RECHECK_SECONDS, DeletionRightsCheck
+from controller.commands.cluster.permissions import RECHECK_SECONDS, DeletionPermissionsCheck
 from controller.process.clock import SystemClock
 from tests.deploy.operators import groups_of, serve
 from tests.deploy.rights import config
@@ -68,7 +68,7 @@ def test_rights_that_are_missing_for_deletions_are_logged_at_the_start(cluster, 
 
     caplog.set_level(logging.INFO, "controller.commands.rights")
     with api_server(str(cluster.write_kubeconfig(account)), 8.0, SystemClock()) as rest:
-        check = DeletionRightsCheck(config(HOME), rest)
+        check = DeletionPermissionsCheck(config(HOME), rest)
         assert check.step() == check.step() == RECHECK_SECONDS
         install(cluster, tmp_path)
         wait_until(lambda: check.step() > RECHECK_SECONDS, "all rights")

@@ -14,7 +14,7 @@ from controller.api import API_VERSION, KINDS
 from tests.deploy.manifests import settings_of
 from tests.docs.applications import manifests_of_authelia
 from tests.support.docpages import saved_file
-from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.helm import render
 from tests.support.kustomize import DEPLOY, build, one, overlay
 
@@ -184,7 +184,7 @@ def test_the_example_has_the_account_of_authelia_as_create_writes_it():
 
 def test_flux_waits_much_less_than_the_deletion_delay_and_never_forces():
     people = sample("flux/kustomization-sample")
-    delay = rules_of(ONE_ADMIN)["deletion_delay_seconds"]
+    delay = reconciler_settings(ONE_ADMIN)["deletion_delay_seconds"]
     assert sum(int(people[name].removesuffix("s")) for name in ("timeout", "retryInterval")) < delay
     assert not people["force"]
 

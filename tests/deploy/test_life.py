@@ -6,7 +6,7 @@ from dataclasses import astuple, dataclass
 import pytest
 
 from controller.api import GROUP, KINDS, MARK_ATTRIBUTE, OPERATE_VERB
-from controller.commands.cluster.rights import needed
+from controller.commands.cluster.permissions import needed
 from controller.configuration.config import load
 from lldap.names import BUILT_IN_GROUPS
 from tests.deploy.operators import groups_of

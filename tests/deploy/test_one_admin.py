@@ -5,12 +5,12 @@ import json
 import pytest
 import yaml
 
-from controller.commands.cluster.rights import Right
+from controller.commands.cluster.permissions import Permission
 from controller.configuration.values import MAX_CLUSTER
 from tests.deploy.manifests import comparable, settings_of
 from tests.deploy.rights import asked, config, granted
 from tests.support.docpages import ROOT, saved_file, standby_edits
-from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.helm import HelmError, render
 from tests.support.kustomize import build, one, overlay
 
@@ -100,7 +100,7 @@ def test_own_values_win_over_the_setup_even_if_they_are_zero_or_false():
     )
     assert one(manifests, "Deployment")["spec"]["replicas"] == 2
     assert settings_of(manifests)["LLDAP_MASS_DELETION_THRESHOLD"] == "0"
-    assert Right("create", "", "secrets") not in granted(manifests)
+    assert Permission("create", "", "secrets") not in granted(manifests)
 
 
 def test_the_operator_reads_the_settings_as_the_manual_describes_them():
@@ -113,7 +113,7 @@ def test_the_operator_reads_the_settings_as_the_manual_describes_them():
         "deletion_delay_seconds": 5 * 60,
         "recycle_bin_seconds": 7 * 24 * 3600,
     }
-    assert rules_of(ONE_ADMIN).items() > described.items()
+    assert reconciler_settings(ONE_ADMIN).items() > described.items()
 
 
 def test_no_permission_is_deleted_with_the_namespace_people():
@@ -121,8 +121,8 @@ def test_no_permission_is_deleted_with_the_namespace_people():
     assert {each["metadata"].get("namespace") for each in manifests} == {None, "lldap-operator"}
     group = "lldap-operator.lukidoescode.com"
     needs = asked(config("lldap-operator", **ONE_ADMIN))
-    assert needs - granted(manifests) == {Right("create", group, "lldapgroups", "", "people")}
+    assert needs - granted(manifests) == {Permission("create", group, "lldapgroups", "", "people")}
     assert granted(manifests) - needs == {
-        Right("create", group, "lldapgroups"),
-        *(Right(verb, "", "secrets") for verb in ("create", "patch", "delete")),
+        Permission("create", group, "lldapgroups"),
+        *(Permission(verb, "", "secrets") for verb in ("create", "patch", "delete")),
     }

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from controller.commands.cluster.rights import Right
+from controller.commands.cluster.permissions import Permission
 from tests.deploy.manifests import SECURE
 from tests.deploy.rights import asked, config, granted
 from tests.support.kustomize import build, one, overlay
@@ -41,7 +41,7 @@ def test_the_component_for_generated_passwords_adds_three_verbs(folder, tmp_path
     new = granted(found) - granted(build(folder))
     namespace = "lldap-operator" if folder == "operator-namespaced" else ""
     assert new == {
-        Right(verb, "", "secrets", "", namespace) for verb in ("create", "patch", "delete")
+        Permission(verb, "", "secrets", "", namespace) for verb in ("create", "patch", "delete")
     }
     policy, binding = (one(found, f"ValidatingAdmissionPolicy{end}") for end in ("", "Binding"))
     assert binding["spec"]["policyName"] == policy["metadata"]["name"]

@@ -17,7 +17,7 @@ from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, running_lldap
 from tests.support.bed import Bed
 from tests.support.docpages import DOCS, blocks
-from tests.support.docsetups import ONE_ADMIN, own_password, rules_of
+from tests.support.docsetups import ONE_ADMIN, own_password, reconciler_settings
 from tests.support.docwalk import Walk, walk
 from tests.support.lldap_session import log_in
 
@@ -182,5 +182,5 @@ def household(folder):
             bed, ldap_port = Bed(), None
         started = stack.enter_context(walk(folder, setup="installed", bed=bed))
         reader = Household(started, ldap_port)
-        bed.start(rules=rules_of(ONE_ADMIN))  # The people were there first.
+        bed.start(settings=reconciler_settings(ONE_ADMIN))  # The people were there first.
         yield reader

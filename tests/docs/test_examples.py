@@ -99,7 +99,7 @@ def test_the_attributes_are_declared_and_set(bed):
 
 
 def test_an_account_has_what_linux_asks_for(bed):
-    bed.start(rules={"group_object_classes": ("posixGroup",)})
+    bed.start(settings={"group_object_classes": ("posixGroup",)})
     bed.admin.post("/api/v1/namespaces", {"metadata": {"name": "people"}})
     bed.group("family", "people", attributes=[{"name": "gidnumber", "value": ["5000"]}])
     for each in applied(bed, FOLDER / "posix" / "posix.yaml"):

@@ -17,7 +17,7 @@ from tests.docs.sections import ADD, ADOPT, BACK_OUT, QUICK_START, REMOVE
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS, blocks
-from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.docwalk import walk
 from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
@@ -144,7 +144,7 @@ def test_an_installation_changes_to_the_setup_for_one_admin_as_the_settings_page
     bed.run(5)
     assert bed.ready("LldapGroup", group, "people") == ("False", "BuiltInConflict")
     bed.clear_logs()
-    bed.start(rules=rules_of(ONE_ADMIN))
+    bed.start(settings=reconciler_settings(ONE_ADMIN))
     bed.run(120, step=10)
     bed.delete("LldapGroup", group, VIRTUAL)
     bed.run(120, step=10)

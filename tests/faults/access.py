@@ -1,6 +1,6 @@
 """Who may join or leave a group, by docs/reference/access.md and without controller.access."""
 
-from controller.ownership.mark import Mark
+from controller.ownership.ownerattribute import OwnerAttribute
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 from tests.faults.stores import (
     active,
@@ -8,7 +8,7 @@ from tests.faults.stores import (
     key_of,
     labelled,
     made_for_groups,
-    mark,
+    owner_attr,
     sealed_account,
 )
 
@@ -157,10 +157,10 @@ class Access:
         return row and self._owner(row)
 
     def _owner(self, row):
-        found = mark(row)
+        found = owner_attr(row)
         if found is None:
             return next((o for o in self._objects if sealed_account(o, row.columns["uuid"])), None)
-        uid = found.uid if isinstance(found, Mark) else None
+        uid = found.uid if isinstance(found, OwnerAttribute) else None
         return next((each for each in self._objects if each["metadata"]["uid"] == uid), None)
 
 

@@ -3,7 +3,7 @@
 from contextlib import suppress
 
 from controller.api import KINDS
-from controller.manager import PATIENCE_SECONDS, not_to_be_had
+from controller.manager import PATIENCE_SECONDS, lacks_crd_or_permission
 from tests.faults.injector import Crash, Injector
 from tests.faults.safety import Safety
 from tests.faults.stores import deleting, key_of
@@ -132,7 +132,7 @@ class FaultBed(Bed):
             return True
         reflectors = [r for informer in self.operator.all_informers for r in informer.reflectors]
         return self.clock.monotonic() >= self._patience and all(
-            reflector.has_listed or not_to_be_had(reflector) for reflector in reflectors
+            reflector.has_listed or lacks_crd_or_permission(reflector) for reflector in reflectors
         )
 
     def deliver_events(self):

@@ -12,7 +12,7 @@ from controller.api.names import (
     OPERATOR_ATTRIBUTES,
     PASSWORD_ATTRIBUTE,
 )
-from tests.faults.stores import SIGNER, key_of, sealed_edge
+from tests.faults.stores import SIGNER, key_of, signed_edge
 from tests.faults.stores import sealed_account as sealed
 from tests.support.directory import reason_values
 
@@ -200,7 +200,7 @@ class _Meaning:
 
     def _seal(self, _value, obj):
         uuid = (obj.get("status") or {}).get("uuid", "")
-        return sealed(obj, uuid) or sealed_edge(obj) is not None
+        return sealed(obj, uuid) or signed_edge(obj) is not None
 
     def _grants_seal(self, value, obj):
         values = [GRANTS_ATTRIBUTE, obj["status"].get("uuid"), *obj["status"]["grants"]]

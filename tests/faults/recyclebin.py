@@ -4,7 +4,7 @@ import datetime
 
 from controller.api.names import GRANTS_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from lldap.names import BUILT_IN_GROUPS
-from tests.faults.stores import annotated, deleting, grants, key_of, mark
+from tests.faults.stores import annotated, deleting, grants, key_of, owner_attr
 
 _FIELDS = {"LldapUser": "username", "LldapGroup": "displayName"}
 
@@ -67,7 +67,7 @@ def against_restoring(stores, obj, row, write):
 
 def _may_restore(obj, row):
     words = bin_words(row)
-    is_beside = obj["metadata"]["namespace"] == mark(row).namespace
+    is_beside = obj["metadata"]["namespace"] == owner_attr(row).namespace
     return _names(obj, obj["kind"], row) and (is_beside or key_of(obj) == words.get("successor"))
 
 

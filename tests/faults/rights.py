@@ -24,7 +24,7 @@ from controller.api.names import (
     SUCCESSOR_ANNOTATION,
 )
 from controller.configuration.values import Adoption
-from controller.ownership.mark import Invitation, Mark, mark_of
+from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 from tests.faults.access import Access
 from tests.faults.recyclebin import against_erasing, against_restoring, against_sweeping, bin_words
@@ -34,7 +34,7 @@ from tests.faults.stores import (
     grants,
     key_of,
     labelled,
-    mark,
+    owner_attr,
     sealed_account,
 )
 
@@ -237,8 +237,8 @@ class Rights:
         once = policy in {"InitialOnly", "GenerateOnce"} and not _asks_for_reset(obj)
         if once and own_choice:
             yield f"the policy is {policy}, and the person has set a password"
-        found = mark(row)
-        adopted = isinstance(found, Mark) and found.origin.value == "adopted"
+        found = owner_attr(row)
+        adopted = isinstance(found, OwnerAttribute) and found.origin.value == "adopted"
         if once and adopted:
             yield f"the policy is {policy}, and the account was adopted"
 
@@ -299,7 +299,7 @@ class Rights:
 
     def _held(self, obj, row):
         """The target is this object's: by its mark, or by the record where that is missing."""
-        found = mark(row)
+        found = owner_attr(row)
         taken_off = found is None and self.is_disturbed  # since the operator has looked
         if found is None and not taken_off and not sealed_account(obj, row.columns["uuid"]):
             yield "nothing says that the target is this object's"
@@ -308,7 +308,7 @@ class Rights:
 
     def _is_of(self, found, obj):
         return (
-            isinstance(found, Mark)
+            isinstance(found, OwnerAttribute)
             and (found.cluster, found.instance) == ("cluster-1", "default")
             and found.uid == obj["metadata"]["uid"]
         )
@@ -327,10 +327,10 @@ class Rights:
             yield from self._held(obj, row)
             yield from _living(obj)
             return
-        target = mark_of({MARK_ATTRIBUTE: new})
+        target = parse_owner({MARK_ATTRIBUTE: new})
         if inserted or fields or set(sent["removeAttributes"]) - set(DELETION_ATTRIBUTES):
             yield "the mark is not the first write"
-        if target == mark(row):
+        if target == owner_attr(row):
             return  # the same request once more: it stands there already
         if self._is_of(target, obj):
             yield from self._takes(obj, row)
@@ -340,8 +340,8 @@ class Rights:
     def _takes(self, obj, row):
         """Adoption, taking back, or a mark that is put back."""
         yield from _living(obj)
-        found = mark(row)
-        if isinstance(found, Mark) and not self._is_of(found, obj):
+        found = owner_attr(row)
+        if isinstance(found, OwnerAttribute) and not self._is_of(found, obj):
             owner = self._stores.by_uid(found.uid)
             if owner is not None and labelled(owner) and found.instance == "default":
                 yield f"it belongs to {found.key}, which lives"
@@ -352,9 +352,11 @@ class Rights:
             yield "the rules do not allow to adopt it"
 
     def _adoptable(self, obj, row):
-        adoption = self._bed.operator.rules.adoption
-        former = mark_of({MARK_ATTRIBUTE: row.attributes.get(FORMER_OWNER_ATTRIBUTE, ())})
-        was_here = isinstance(former, Mark) and former.namespace == obj["metadata"]["namespace"]
+        adoption = self._bed.operator.settings.adoption
+        former = parse_owner({MARK_ATTRIBUTE: row.attributes.get(FORMER_OWNER_ATTRIBUTE, ())})
+        was_here = (
+            isinstance(former, OwnerAttribute) and former.namespace == obj["metadata"]["namespace"]
+        )
         if adoption is Adoption.ALWAYS or was_here:
             return True
         rights = bool(row.links) if obj["kind"] == LLDAP_GROUP.kind else self._privileged(row)
@@ -368,7 +370,7 @@ class Rights:
         named = _successor(obj)
         if isinstance(target, Invitation) and target.key == named:
             return
-        heir = self._stores.by_uid(target.uid) if isinstance(target, Mark) else None
+        heir = self._stores.by_uid(target.uid) if isinstance(target, OwnerAttribute) else None
         if heir is None:
             yield f"the mark of nobody: {target}"
             return
@@ -381,12 +383,14 @@ class Rights:
         yield from self._goes(obj)
         if since := delayed and obj["metadata"].get("deletionTimestamp"):
             waited = self._bed.clock.now() - datetime.datetime.fromisoformat(since)
-            if waited.total_seconds() < self._bed.operator.rules.deletion_delay_seconds:
+            if waited.total_seconds() < self._bed.operator.settings.deletion_delay_seconds:
                 yield "the deletion delay is not over"
         policy = obj["spec"].get("deletionPolicy")
-        found = mark(row)
+        found = owner_attr(row)
         origin = (
-            found.origin.status_word if isinstance(found, Mark) else obj["status"].get("origin")
+            found.origin.status_word
+            if isinstance(found, OwnerAttribute)
+            else obj["status"].get("origin")
         )
         if policy == "Retain" or (policy is None and origin == "Adopted"):
             yield "the deletion means Retain"
@@ -401,7 +405,7 @@ class Rights:
         return self._stores.uninstalling(obj["kind"])
 
     def _own_mark(self, obj, inserted):
-        if not self._is_of(mark_of(inserted), obj):
+        if not self._is_of(parse_owner(inserted), obj):
             yield f"created with the mark {inserted.get(MARK_ATTRIBUTE)}"
 
     def _privileged(self, row):
@@ -410,7 +414,7 @@ class Rights:
         return bool(names & BUILT_IN_GROUPS)
 
     def _privilege(self, obj, row):
-        always = self._bed.operator.rules.adoption is Adoption.ALWAYS
+        always = self._bed.operator.settings.adoption is Adoption.ALWAYS
         virtual = obj["metadata"]["namespace"] == "lldap-system"
         access = self._access(row.columns["user_id"])
         if not (always or virtual or access.rights_are_open_to(obj["metadata"]["namespace"])):

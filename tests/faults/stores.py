@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from controller.api import DEFAULT_INSTANCE, INSTANCE_LABEL, KINDS
 from controller.api.names import GRANTS_ATTRIBUTE, OPERATOR_ATTRIBUTES, USER_LABEL
-from controller.ownership.mark import mark_of
+from controller.ownership.ownerattribute import parse_owner
 from controller.ownership.signature import Signer
 from lldap.names import group_key, user_key
 from tests.support.bed import HASH_KEY
@@ -195,8 +195,8 @@ def grants(attributes):
     return found
 
 
-def mark(row):
-    return mark_of(row.attributes)
+def owner_attr(row):
+    return parse_owner(row.attributes)
 
 
 def custom(row):
@@ -213,7 +213,7 @@ def sealed_account(obj, uuid):
     )
 
 
-def sealed_edge(obj):
+def signed_edge(obj):
     """The edge that a membership's status records under seal."""
     status = obj.get("status") or {}
     values = [status.get(name) for name in ("userUuid", "groupId", "groupUuid")]

@@ -33,7 +33,7 @@ def test_the_account_waits_for_its_successor(namespace, successor):
     uuid = bed.directory.uuid("alice")
     bed.work(2 * LAG)
     assert bed.directory.uuid("alice") == uuid
-    assert f"{namespace}/second" in bed.directory.mark("alice")
+    assert f"{namespace}/second" in bed.directory.owner_attr("alice")
 
 
 @pytest.mark.parametrize(

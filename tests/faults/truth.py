@@ -1,8 +1,8 @@
 """Whether lldap is as an object asks: what Ready=True says, checked without the operator."""
 
-from controller.ownership.mark import Mark
+from controller.ownership.ownerattribute import OwnerAttribute
 from lldap.names import group_key, user_key
-from tests.faults.stores import custom, made_for_groups, mark
+from tests.faults.stores import custom, made_for_groups, owner_attr
 
 _COLUMNS = {"displayName": "display_name", "firstName": "first_name", "lastName": "last_name"}
 
@@ -69,8 +69,8 @@ def _first(row, name):
 
 
 def _marked(obj, row):
-    found = mark(row)
-    ours = isinstance(found, Mark) and found.uid == obj["metadata"]["uid"]
+    found = owner_attr(row)
+    ours = isinstance(found, OwnerAttribute) and found.uid == obj["metadata"]["uid"]
     return [] if ours else [f"the mark is {found}"]
 
 

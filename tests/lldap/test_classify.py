@@ -23,8 +23,8 @@ from lldap import (
     UnknownAttribute,
     Unsupported,
 )
-from lldap.answers import data_of
 from lldap.classify import LOGIN, Asked, graphql_error, http_error
+from lldap.responses import data_of
 from tests.lldap.answer_bodies import DATABASE
 from tests.lldap.recordings import DATABASES, exchanges
 

@@ -5,7 +5,7 @@ import tracemalloc
 import orjson
 import pytest
 
-from lldap import Mirror, Target, answers
+from lldap import Mirror, Target, responses
 from lldap.models import single
 from tests.lldap.answer_bodies import group_json, recorded_directory, user_json
 from tests.lldap.mirror_bed import Source
@@ -57,9 +57,9 @@ def test_a_mirrored_user_takes_at_most_two_and_a_half_kilobytes():
     source = Source()
     mirror = Mirror("admin", lambda found: single(found, "kubernetes-owner"), clock=FakeClock())
     tracemalloc.start()
-    data = answers.read_in_bulk(body)
+    data = responses.read_in_bulk(body)
     assert isinstance(data, dict)
-    directory = answers.directory(data, answers.listed_users(data, ["rest"]))
+    directory = responses.directory(data, responses.listed_users(data, ["rest"]))
     del data
     source.users, source.schema = list(directory.users), directory.schema
     source.groups += directory.groups

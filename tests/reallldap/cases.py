@@ -138,7 +138,7 @@ def adoption(bed):
     bed.run(5)
     yield "calls", calls(bed)
     yield "directory", stood(bed)
-    bed.start(rules={"adoption": Adoption.NEVER})
+    bed.start(settings={"adoption": Adoption.NEVER})
     bed.user("plain")
     bed.run(5)
     yield "never", shown(bed, ("LldapUser", "plain"))
@@ -189,8 +189,8 @@ def a_mark_that_its_own_user_removes(bed):
     calls(bed)
     own = LldapAdmin(bed, "alice", FIRST.decode())
     yield "removes", own.update_user("alice", removeAttributes=["kubernetes-owner"])
-    mark = [{"name": "kubernetes-owner", "value": ["created x y z"]}]
-    yield "sets", own.update_user("alice", insertAttributes=mark)
+    owner_attr = [{"name": "kubernetes-owner", "value": ["created x y z"]}]
+    yield "sets", own.update_user("alice", insertAttributes=owner_attr)
     yield "gone", "kubernetes-owner" in str(stood(bed)["users"])
     bed.run(700, step=100)
     yield "put back", calls(bed)
@@ -288,7 +288,7 @@ def examples(bed):
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OPERATOR_NAMESPACE}}
     bed.admin.post("/api/v1/namespaces", body)
     bed.start(
-        own_namespace=OPERATOR_NAMESPACE, rules={"virtual_group_namespace": OPERATOR_NAMESPACE}
+        own_namespace=OPERATOR_NAMESPACE, settings={"virtual_group_namespace": OPERATOR_NAMESPACE}
     )
     for found in (documents(), documents()[::-1]):
         for each in found:
@@ -395,7 +395,7 @@ def object_classes(bed):
         "group_object_classes": ("posixGroup",),
     }
     for _ in range(2):
-        bed.start(rules=wanted)
+        bed.start(settings=wanted)
         bed.run(3)
         yield "the operator's", [calls(bed), admin.ask(query)]
     for change, name in (("add", "SHADOWaccount"), ("add", "person"), ("delete", "shadowACCOUNT")):

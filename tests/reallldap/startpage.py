@@ -26,7 +26,7 @@ from tests.reallldap.servers import VERSIONS, LldapProcess
 from tests.support import oneadmin
 from tests.support.bed import ADMIN_PASSWORD, CLUSTER
 from tests.support.docpages import blocks
-from tests.support.docsetups import own_password, rules_of
+from tests.support.docsetups import own_password, reconciler_settings
 from tests.support.docshell import Shell
 from tests.support.docwalk import HOME
 from tests.support.helm import render
@@ -89,7 +89,7 @@ class Site(RealLldapBed):
         own = OwnCredentials(lambda: Credentials(OPERATOR, self.stored(HOME, HOME)))
         session = Session(self.lldap_transport, own, clock=self.clock, call_seconds=30)
         self.start(
-            rules=rules_of(self.settings),
+            settings=reconciler_settings(self.settings),
             session=session,
             passwords=Passwords(session, own, opaque_clients()),
             hash_key=self.stored(HOME, HOME, "hash-key").encode(),

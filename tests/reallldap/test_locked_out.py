@@ -40,9 +40,11 @@ class Site(RealLldapBed):
         self.create_operators_account(LldapAdmin(self))
         own = OwnCredentials(lambda: Credentials("kubernetes", self.stored("password")))
         session = Session(self.lldap_transport, own, clock=self.clock, call_seconds=30)
-        rules = docsetups.rules_of(docsetups.ONE_ADMIN | {"LLDAP_ADMIN_USERNAME": "kubernetes"})
+        rules = docsetups.reconciler_settings(
+            docsetups.ONE_ADMIN | {"LLDAP_ADMIN_USERNAME": "kubernetes"}
+        )
         self.start(
-            session=session, passwords=Passwords(session, own, opaque_clients()), rules=rules
+            session=session, passwords=Passwords(session, own, opaque_clients()), settings=rules
         )
         self.user("admin", groups=["lldap_admin"])
         self.user("app", passwordPolicy="Generate")

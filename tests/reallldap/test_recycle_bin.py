@@ -19,7 +19,7 @@ NUMBER = {"attributes": accounts.attributes(gidnumber=["5000"])}
 @pytest.mark.parametrize("server", SERVERS or ["none"])
 def test_a_deleted_group_is_found_neither_by_name_nor_by_uuid_nor_by_number(server):
     with running_lldap(server) as (url, port), real_bed(url, None) as bed:
-        bed.start(rules={"deletion_delay_seconds": 60, "recycle_bin_seconds": 86_400})
+        bed.start(settings={"deletion_delay_seconds": 60, "recycle_bin_seconds": 86_400})
         bed.schema("gidnumber", "Group", "Integer")
         bed.group("payroll", **NUMBER)
         bed.user("bea", groups=["payroll"])

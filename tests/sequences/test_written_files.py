@@ -161,7 +161,7 @@ class Household:
         found = client_of(self.bed).read_directory()
         records = {each.id: parse_record(stored_values(each)) for each in found.users}
         return {
-            (user, group.display_name): {each.key for each in records[user].reasons_for(group)}
+            (user, group.display_name): {each.key for each in records[user].grants_for(group)}
             for group in found.groups
             for user in group.members
         }

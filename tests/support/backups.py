@@ -45,5 +45,5 @@ def rebuild_cluster(bed, hash_key=HASH_KEY, **rules):
     }
     for name in sorted(namespaces):
         bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
-    bed.start(rules=asdict(bed.operator.rules) | rules, hash_key=hash_key)
+    bed.start(settings=asdict(bed.operator.settings) | rules, hash_key=hash_key)
     bed.run(80, step=20)

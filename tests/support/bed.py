@@ -8,8 +8,8 @@ from pathlib import Path
 import yaml
 
 from controller.api import KINDS
-from controller.configuration.rules import Rules
-from controller.operator import Operator, Parts
+from controller.configuration.settings import Settings
+from controller.operator import Dependencies, Operator
 from controller.telemetry.events import EventRecorder
 from controller.telemetry.metrics import Metrics
 from informers import RestClient
@@ -69,7 +69,7 @@ class Bed(Kubectl):
     caller = "operator"  # its name in lldap's log
     new_clock = FakeClock
 
-    def __init__(self, *, seed=1, whole_seconds=False, **rules):
+    def __init__(self, *, seed=1, whole_seconds=False, **settings):
         self.clock = self.new_clock()
         self.random = random.Random(seed)
         self.stretch = cheap_stretching
@@ -82,7 +82,7 @@ class Bed(Kubectl):
             stretch=self.stretch,
         )
         self.admin = RestClient(ApiTransport(self.api, user="admin"), call_seconds=CALL_SECONDS)
-        self._rules = rules
+        self._settings = settings
         self._install()
         self.start()
 
@@ -113,18 +113,18 @@ class Bed(Kubectl):
         own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
         session = Session(self.lldap_transport, own, clock=self.clock, call_seconds=CALL_SECONDS)
         clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
-        rules = Rules(
+        settings = Settings(
             **{
                 "instance": "default",
                 "cluster": CLUSTER,
                 "own_user": "admin",
                 "virtual_group_namespace": "lldap-system",
-                **self._rules,
-                **options.pop("rules", {}),
+                **self._settings,
+                **options.pop("settings", {}),
             }
         )
         parts = {
-            "rules": rules,
+            "settings": settings,
             "rest": RestClient(
                 self.api_transport, call_seconds=CALL_SECONDS, monotonic=self.clock.monotonic
             ),
@@ -141,7 +141,7 @@ class Bed(Kubectl):
             "workers": 3,
             **options,
         }
-        self.operator = Operator(Parts(**parts))
+        self.operator = Operator(Dependencies(**parts))
         return self.operator
 
     def operators_transport(self):

@@ -10,14 +10,14 @@ class BesideBed(Bed):
     unless `api_only`. `caller` is its name in lldap's log.
     """
 
-    def __init__(self, first, caller, *, api=None, lldap=None, options=None, **rules):
+    def __init__(self, first, caller, *, api=None, lldap=None, options=None, **settings):
         """`api`, `lldap`: whose to use instead of the first one's."""
         servers, directory = api or first, lldap or first
         self.caller = caller
         self.clock, self.random, self.stretch = first.clock, first.random, first.stretch
         self.api, self.admin = servers.api, servers.admin
         self.lldap = directory.lldap
-        self._rules = rules
+        self._settings = settings
         self.start(**(options or {}))
 
 

@@ -93,7 +93,7 @@ def run_on(bed, *words, program=PLUGIN, stdin=None, meanwhile=None, new_servers=
 
 def settings_of(bed):
     """The variables that a command needs for the bed. All other settings have their defaults."""
-    rules = bed.operator.rules
+    rules = bed.operator.settings
     return {
         "LLDAP_URL": "http://lldap",
         "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
@@ -104,7 +104,7 @@ def settings_of(bed):
 
 def operator_settings(bed):
     """The variables for all rules of the bed's operator, as its Deployment would have them."""
-    rules = asdict(bed.operator.rules)
+    rules = asdict(bed.operator.settings)
     named = {f"LLDAP_{name.upper()}": rules[name] for name in rules if f"lldap_{name}" in VARIABLES}
     named["WATCH_NAMESPACES"] = rules["namespaces"]
     named["LLDAP_PASSWORD_HASH_KEY_FILE"] = HASH_KEY_FILE

@@ -47,11 +47,11 @@ class Directory:
         row = self.group(name)
         return row.columns["uuid"]
 
-    def mark(self, user_id):
+    def owner_attr(self, user_id):
         """The user's mark; None without one, or without the user."""
         return _mark_on(self.user(user_id))
 
-    def group_mark(self, name):
+    def group_owner_attr(self, name):
         return _mark_on(self.group(name))
 
     def members(self, name):
@@ -90,23 +90,23 @@ class Directory:
 
     # --- change ----------------------------------------------------------------------------
 
-    def make_user(self, user_id, *groups, mark="", **attributes):
+    def make_user(self, user_id, *groups, owner_attr="", **attributes):
         """A user made by hand, in these groups."""
         values = {name: [value] for name, value in attributes.items()}
-        if mark:
+        if owner_attr:
             self._add_mark_attribute()
-            values[MARK_ATTRIBUTE] = [mark]
+            values[MARK_ATTRIBUTE] = [owner_attr]
         with self._bed.lldap.database() as store:
             store.create_user(user_id, f"{user_id}@by-hand.example", f"{user_id}'s name", values)
         for group in groups:
             self.add(user_id, group)
         self._bed.lldap.set_password(user_id, f"{user_id}'s own password")
 
-    def make_group(self, name, *members, mark=""):
+    def make_group(self, name, *members, owner_attr=""):
         values = {}
-        if mark:
+        if owner_attr:
             self._add_mark_attribute()
-            values[MARK_ATTRIBUTE] = [mark]
+            values[MARK_ATTRIBUTE] = [owner_attr]
         with self._bed.lldap.database() as store:
             store.create_group(name, values)
         for member in members:
@@ -126,17 +126,17 @@ class Directory:
         with self._bed.lldap.database() as store:
             store.remove_member(user_id, int(store.state.groups.keys[group.lower()]))
 
-    def set_mark(self, user_id, mark):
+    def set_owner_attr(self, user_id, owner_attr):
         """Write another mark, or take it off as a plain user can from itself."""
         with self._bed.lldap.database() as store:
             table = store.state.users
-            _set_mark(store.state.users.row(user_id), mark)
+            _set_mark(store.state.users.row(user_id), owner_attr)
             table.update(user_id, {"modified_date": store.now()}, [], {})
 
-    def set_group_mark(self, name, mark):
+    def set_group_mark(self, name, owner_attr):
         with self._bed.lldap.database() as store:
             key = store.state.groups.keys[name.lower()]
-            _set_mark(store.state.groups.row(key), mark)
+            _set_mark(store.state.groups.row(key), owner_attr)
 
     def set_attribute(self, user_id, name, value):
         with self._bed.lldap.database() as store:
@@ -182,13 +182,15 @@ def _mark_on(row):
     return values[0] if values else None
 
 
-def _set_mark(row, mark):
+def _set_mark(row, owner_attr):
     row.attributes.pop(MARK_ATTRIBUTE, None)
-    if mark is not None:
-        row.attributes = dict(sorted({**row.attributes, MARK_ATTRIBUTE: [mark]}.items()))
+    if owner_attr is not None:
+        row.attributes = dict(sorted({**row.attributes, MARK_ATTRIBUTE: [owner_attr]}.items()))
 
 
-def mark(uid, name, namespace="team-a", *, origin="created", cluster=CLUSTER, instance="default"):
+def owner_attr(
+    uid, name, namespace="team-a", *, origin="created", cluster=CLUSTER, instance="default"
+):
     """The text of a mark."""
     return f"{origin} {cluster} {instance} {namespace}/{name} {uid}"
 

@@ -6,7 +6,7 @@ import yaml
 
 from controller.api import API_VERSION
 from controller.configuration.config import load
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from tests.support.bed import CLUSTER
 from tests.support.docpages import ROOT
 from tests.support.lldap_session import log_in
@@ -19,11 +19,11 @@ ONE_ADMIN = {**VALUES["settings"], "LLDAP_VIRTUAL_GROUP_NAMESPACE": VALUES["virt
 """The operator's settings, as the shipped values make them."""
 
 
-def rules_of(settings):
+def reconciler_settings(settings):
     """The rules of an operator with these settings, for `Bed.start`."""
     enough = {"LLDAP_URL": "http://lldap", "LLDAP_ADMIN_PASSWORD": "x"}
     detected = {"leader_elect": "true", "log_format": "json", "pod_namespace": "a", "pod_name": "p"}
-    return asdict(Rules.of(load(enough | settings, {}, detected), CLUSTER))
+    return asdict(Settings.of(load(enough | settings, {}, detected), CLUSTER))
 
 
 def own_password(user):
@@ -34,7 +34,7 @@ def install(bed, **settings):
     """The operator runs for one admin. Authelia runs in `auth`, other applications in `apps`."""
     for name in (PEOPLE, "auth", "apps"):
         bed.admin.post("/api/v1/namespaces", {"metadata": {"name": name}})
-    bed.start(rules=rules_of(ONE_ADMIN | settings))
+    bed.start(settings=reconciler_settings(ONE_ADMIN | settings))
     bed.settle()
 
 

@@ -24,7 +24,7 @@ from controller.api.names import (
     USER_LABEL,
 )
 from tests.support.bed import Bed
-from tests.support.directory import BUILT_IN, Directory, mark
+from tests.support.directory import BUILT_IN, Directory, owner_attr
 
 VICTIMS = "team-b"
 TENANT = "team-a"
@@ -61,13 +61,17 @@ def world(adoption):
     directory.make_user("ceo", salary="9")
     for name, group in zip(("root", "pwm", "svc"), BUILT_IN, strict=True):
         directory.make_user(name, group)
-    directory.make_user("far", mark=mark("uid-9", "far", cluster="cluster-2"))
-    directory.make_user("beside", mark=mark("uid-8", "beside", instance="beside"))
+    directory.make_user("far", owner_attr=owner_attr("uid-9", "far", cluster="cluster-2"))
+    directory.make_user("beside", owner_attr=owner_attr("uid-8", "beside", instance="beside"))
     directory.make_user("peer")
     directory.make_group("board", "root")
     directory.make_group("idle")
-    directory.make_group("farms", "far", mark=mark("uid-7", "farms", cluster="cluster-2"))
-    directory.make_group("peers", "peer", mark=mark("uid-6", "peers", instance="beside"))
+    directory.make_group(
+        "farms", "far", owner_attr=owner_attr("uid-7", "farms", cluster="cluster-2")
+    )
+    directory.make_group(
+        "peers", "peer", owner_attr=owner_attr("uid-6", "peers", instance="beside")
+    )
     _managed_by_others(bed)
     for user in ("victim", "peer"):
         directory.add(user, "board")
@@ -155,7 +159,7 @@ _ATTRIBUTES = (
     "nosuch",
 )
 _MARKS = (
-    mark("uid-9", "far", cluster="cluster-2"),
+    owner_attr("uid-9", "far", cluster="cluster-2"),
     "invite default team-a/mallory",
     "x" * 4096,
     "",

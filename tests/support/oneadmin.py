@@ -1,6 +1,6 @@
 """A bed with the shipped setup for one admin, and what that admin does."""
 
-from controller.ownership.binned import binned_entries
+from controller.ownership.recyclestate import recycled_entries
 from tests.support import docsetups
 from tests.support.bed import Bed
 from tests.support.commandline import run_on, settings_of
@@ -18,7 +18,7 @@ def one_admin_bed(**settings):
 
 
 def restart(bed, **settings):
-    bed.start(rules=docsetups.rules_of(docsetups.ONE_ADMIN | settings))
+    bed.start(settings=docsetups.reconciler_settings(docsetups.ONE_ADMIN | settings))
 
 
 def wait(bed, seconds=30):
@@ -33,7 +33,7 @@ def has_own_password(bed, user):
 def in_bin(bed):
     """Each entry of the recycle bin and its state, by name, as lldap has them."""
     found = bed.operator.directory.client.read_directory()
-    entries = binned_entries([*found.users, *found.groups], bed.operator.rules)
+    entries = recycled_entries([*found.users, *found.groups], bed.operator.settings)
     return {state.name: (entry, state) for entry, state in entries}
 
 

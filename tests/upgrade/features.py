@@ -126,7 +126,7 @@ NEW = ("first", "chosen", "reset", "leaver")
 
 def use_first_passwords_and_the_bin(bed):
     directory = Directory(bed)
-    bed.start(rules=RULES)
+    bed.start(settings=RULES)
     directory.make_user("guest")
     directory.make_group("choir")
     bed.group("project")
@@ -174,7 +174,7 @@ VERIFIED = ("True", "Verified")
 
 
 def use_invitations_and_default_secrets(bed):
-    Directory(bed).make_user("invited", mark="invite default team-b/invited")
+    Directory(bed).make_user("invited", owner_attr="invite default team-b/invited")
     bed.user("short", passwordPolicy="Generate")
     bed.user("gone", attributes=attributes(cost_center=["8"]))
     bed.run(5)
@@ -208,7 +208,7 @@ def apply(bed, *names):
 
 
 def use_the_guards(bed):
-    bed.start(rules=GUARDS)
+    bed.start(settings=GUARDS)
     work(bed)
     apply(bed, *OUT, *HELD, "stays")
     bed.merge(USER, "locked", {"spec": {"disabled": True}})

@@ -99,7 +99,7 @@ def install_definitions(bed, tree):
 
 def upgrade(bed, **rules):
     install_definitions(bed, ROOT)
-    bed.start(rules=rules)
+    bed.start(settings=rules)
     work(bed)
 
 

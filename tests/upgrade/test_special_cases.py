@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from controller.ownership.binned import format_time
+from controller.ownership.recyclestate import format_time
 from tests.support.accounts import attributes
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import ROOT, Bed
@@ -131,7 +131,7 @@ DAY = 86_400
 @pytest.fixture
 def bed():
     bed = Bed()
-    bed.start(rules=GUARDS)
+    bed.start(settings=GUARDS)
     bed.group("staff")
     bed.settle()
     return bed

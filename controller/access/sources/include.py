@@ -6,10 +6,10 @@ from typing import NamedTuple
 from controller.access.facts import AccountFacts, GroupFacts, Inclusion
 from controller.access.grants import Source
 from controller.access.specs import is_exact
-from controller.access.verdict import Answer, Cause, State
+from controller.access.verdict import Cause, Evaluation, GrantState
 from controller.api.group import MAX_INCLUDE_DEPTH
 
-PassesUp = Callable[[GroupFacts], State | None]
+PassesUp = Callable[[GroupFacts], GrantState | None]
 """Says whether the account's own place in an included group asks, holds, or counts for nothing."""
 
 
@@ -22,35 +22,46 @@ class _Path(NamedTuple):
     """This is the nearest group on the way that adds, and that the account is in."""
 
 
-def answers(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> list[Answer]:
+def evaluate(account: AccountFacts, group: GroupFacts, passes_up: PassesUp) -> list[Evaluation]:
     """Return an answer for each inclusion that has a say, and for each reason without one."""
     owner = group.owner
-    recorded = {each.by: each for each in group.reasons if each.source is Source.INCLUDE}
+    recorded = {each.by: each for each in group.grants if each.source is Source.INCLUDE}
     is_orphaned = owner is None and not group.is_returning
-    if is_orphaned and len(recorded) < len(group.reasons):
+    if is_orphaned and len(recorded) < len(group.grants):
         return []  # No object could end these reasons, so they must not outlast the other ones.
     if owner is None or not group.is_active:
         held = recorded.values()
-        return [Answer(State.HOLDS, Cause.INCLUDED, owner, r, gives_way=is_orphaned) for r in held]
-    found: dict[str, Answer] = {}
+        return [
+            Evaluation(GrantState.KEEP_ONLY, Cause.INCLUDED, owner, r, gives_way=is_orphaned)
+            for r in held
+        ]
+    found: dict[str, Evaluation] = {}
     for inclusion in sorted(group.inclusions, key=lambda each: (not each.adds, each.is_outdated)):
         by = str(inclusion.group.id)
         path = None if by in found else _find_path(account, group, inclusion, passes_up)
         if path is None or not (group.is_member or (path.adds and not account.is_going)):
             continue
         if inclusion.is_outdated:
-            reason = recorded.get(by)
-            found[by] = Answer(State.HOLDS, Cause.INCLUDED, owner, reason, is_outdated=True)
+            grant = recorded.get(by)
+            found[by] = Evaluation(
+                GrantState.KEEP_ONLY, Cause.INCLUDED, owner, grant, is_outdated=True
+            )
             continue
-        reason = group.new_reason(
+        grant = group.new_grant(
             Source.INCLUDE, account.author, namespace=owner.namespace, name=inclusion.name, by=by
         )
-        state, seconds = State.ASKS if path.adds else State.HOLDS, inclusion.valid_seconds
-        found[by] = Answer(
-            state, Cause.INCLUDED, owner, reason, through=path.last.group, valid_seconds=seconds
+        state, seconds = (
+            GrantState.ACTIVE if path.adds else GrantState.KEEP_ONLY,
+            inclusion.valid_seconds,
         )
-    ended = (reason for by, reason in recorded.items() if by not in found)
-    return [*found.values(), *(Answer(State.ENDED, Cause.NOT_INCLUDED, owner, r) for r in ended)]
+        found[by] = Evaluation(
+            state, Cause.INCLUDED, owner, grant, through=path.last.group, valid_seconds=seconds
+        )
+    ended = (grant for by, grant in recorded.items() if by not in found)
+    return [
+        *found.values(),
+        *(Evaluation(GrantState.ENDED, Cause.NOT_INCLUDED, owner, r) for r in ended),
+    ]
 
 
 def _find_path(
@@ -70,9 +81,9 @@ def _find_path(
                 continue
             seen.add(group.group.id)
             state = passes_up(group)
-            if state is State.ASKS and path.adds:
+            if state is GrantState.ACTIVE and path.adds:
                 return path
-            if state is State.ASKS and path.above:  # Whom that group keeps, it passes up.
+            if state is GrantState.ACTIVE and path.above:  # Whom that group keeps, it passes up.
                 return path._replace(last=path.above, adds=True)
             if state is not None:
                 keeping = keeping or path._replace(adds=False)
@@ -92,4 +103,4 @@ def _find_path(
 def _keeps_member(group: GroupFacts) -> bool:
     """Tell whether an inclusion that adds nobody is enough for the account to stay in the group."""
     is_strict = group.owner is not None and is_exact(group.owner)
-    return group.is_member and not (is_strict and group.reason_of(Source.INCLUDE) is None)
+    return group.is_member and not (is_strict and group.grant_of(Source.INCLUDE) is None)

@@ -7,19 +7,19 @@ from contextlib import AbstractContextManager
 from functools import partial
 from typing import Final
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.api import LLDAP_USER
 from controller.commands.access import formats
 from controller.commands.access.report import build_report, find_undeclared
 from controller.commands.access.snapshot import read_snapshot
-from controller.commands.checks.marks import how_to_restore
+from controller.commands.checks.owners import how_to_restore
 from controller.commands.servers import Servers
 from controller.commands.sources import Sources, connect_sources
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import printable, quoted
+from controller.commands.terminal.text import printable, quoted
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import ReasonedError
-from controller.ownership.binned import binned, binned_groups, describe_stay
+from controller.ownership.recyclestate import describe_stay, recycle_state, recycled_groups
 from informers import ApiFailure
 from lldap import LldapError
 from lldap.names import user_key
@@ -54,8 +54,8 @@ def run_access(
         return ERROR
     try:
         with connecting as sources:
-            declared = read_snapshot(sources)
-        for line in _lines(declared, arguments):
+            view = read_snapshot(sources)
+        for line in _lines(view, arguments):
             say(line)
     except UnknownNameError as error:
         complain(printable(str(error)))
@@ -70,25 +70,25 @@ def run_access(
     return 0
 
 
-def _lines(declared: Declarations, arguments: argparse.Namespace) -> Iterator[str]:
+def _lines(view: CacheView, arguments: argparse.Namespace) -> Iterator[str]:
     if arguments.undeclared:
-        entries = find_undeclared(declared)
+        entries = find_undeclared(view)
         if arguments.output == "text":
             return formats.undeclared_table(entries)
         records = map(formats.undeclared_fields, entries)
         return _for_programs(arguments.output, formats.UNDECLARED_COLUMNS, records)
-    mirror, user, group = declared.mirror, None, None
+    mirror, user, group = view.mirror, None, None
     if arguments.user is not None and (user := mirror.user(arguments.user)) is None:
-        for waiting in declared.cache.rivals(LLDAP_USER, user_key(arguments.user)):
+        for waiting in view.cache.by_lldap_name(LLDAP_USER, user_key(arguments.user)):
             why = f"the condition Ready of LldapUser {waiting.key} says why"
             raise UnknownNameError(f"lldap has no user {quoted(arguments.user)}; {why}")
         raise _unknown("user", arguments.user, (each.id for each in mirror.users()))
     if arguments.group is not None and (group := mirror.group_by_name(arguments.group)) is None:
-        for each in binned_groups(mirror, arguments.group):
-            if state := binned(each):
+        for each in recycled_groups(mirror, arguments.group):
+            if state := recycle_state(each):
                 raise UnknownNameError(f"{describe_stay(each, state)}. {how_to_restore(state)}")
         raise _unknown("group", arguments.group, (each.display_name for each in mirror.groups()))
-    rows = build_report(declared, user, group)
+    rows = build_report(view, user, group)
     if arguments.output != "text":
         records = map(formats.membership_fields, rows)
         return _for_programs(arguments.output, formats.MEMBERSHIP_COLUMNS, records)

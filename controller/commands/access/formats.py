@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from controller.commands.access.report import Row, Undeclared
-from controller.commands.terminal.words import printable, quoted, table
+from controller.commands.terminal.text import printable, quoted, table
 
 Fields = dict[str, str | bool | list[str] | None]
 

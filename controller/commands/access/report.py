@@ -5,20 +5,20 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
 from controller.access.grants import Source
 from controller.access.lockout import seems_locked_out
 from controller.access.plan import AccessPlan, plan_access
-from controller.access.privileges import gives_rights, owner_state_of
-from controller.access.specs import allows, group_name_of, is_exact, spares
-from controller.access.verdict import Answer, Cause, Decision, State, Verdict
+from controller.access.privileges import gives_privileges, owner_state_of
+from controller.access.specs import allows, exempts, group_name_of, is_exact
+from controller.access.verdict import Cause, Decision, Evaluation, GrantState, Verdict
 from controller.harness import Resource
 from controller.kubernetes.resource import expiry_of, has_expired, is_suspended
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned, binned_groups
 from controller.ownership.entries import Entry, is_built_in, is_reserved, name_of
 from controller.ownership.ownerstate import OwnerState
+from controller.ownership.recyclestate import recycle_state, recycled_groups
 from lldap import Group, User
 from lldap.names import group_key
 
@@ -62,11 +62,11 @@ class Undeclared:
 
 
 def build_report(
-    declared: Declarations, user: User | None = None, group: Group | None = None
+    view: CacheView, user: User | None = None, group: Group | None = None
 ) -> Iterator[Row]:
     """Yield the memberships of one user, of one group or of all, sorted by user and group."""
-    for each in [user] if user else sorted(declared.mirror.users(), key=name_of):
-        rows = _rows_of(declared, each)
+    for each in [user] if user else sorted(view.mirror.users(), key=name_of):
+        rows = _rows_of(view, each)
         if group is not None:
             yield from (row for group_id, row in rows if group_id == group.id)
         elif rows:
@@ -75,25 +75,25 @@ def build_report(
             yield Row(user=each.id, user_state=_state(each))
 
 
-def find_undeclared(declared: Declarations) -> list[Undeclared]:
+def find_undeclared(view: CacheView) -> list[Undeclared]:
     """Return the accounts and groups without an object in this cluster, privileged ones first."""
-    mirror, found = declared.mirror, []
+    mirror, found = view.mirror, []
     entries: list[Entry] = [*mirror.users(), *mirror.groups()]
     for each in entries:
         if isinstance(each, Group) and is_built_in(each.display_name):
             continue
-        owner = owner_state_of(declared, each)
+        owner = owner_state_of(view, each)
         if owner in {OwnerState.OWNED, OwnerState.UNWATCHED}:
             continue
         related: Iterable[str]
         if isinstance(each, User):
-            groups = declared.groups(mirror.groups_of(each.id))
-            kind, name, is_privileged = "user", each.id, any(map(gives_rights, groups))
+            groups = view.groups(mirror.groups_of(each.id))
+            kind, name, is_privileged = "user", each.id, any(map(gives_privileges, groups))
             related = (group.display_name for group in groups)
         else:
             kind, name, is_privileged = "group", each.display_name, is_reserved(each.display_name)
             related = mirror.members(each.id)
-        is_own = kind == "user" and name == declared.rules.own_user
+        is_own = kind == "user" and name == view.settings.own_user
         found.append(
             Undeclared(
                 kind=kind,
@@ -106,20 +106,20 @@ def find_undeclared(declared: Declarations) -> list[Undeclared]:
     return sorted(found, key=lambda e: (not e.is_privileged, e.kind != "user", e.name.casefold()))
 
 
-def _rows_of(declared: Declarations, user: User) -> list[tuple[int | None, Row]]:
-    mirror = declared.mirror
+def _rows_of(view: CacheView, user: User) -> list[tuple[int | None, Row]]:
+    mirror = view.mirror
     # A pass over the user does not look at groups that only an LldapMembership still asks for.
-    plan = plan_access(declared, user)
-    memberships = declared.cache.memberships_of_user(user.id)
+    plan = plan_access(view, user)
+    memberships = view.cache.memberships_of_user(user.id)
     named = [g for g in (mirror.group_by_name(group_name_of(m)) for m in memberships) if g]
     if any(each.id not in plan.facts.groups for each in named):
-        plan = plan_access(declared, user, [*(each.group for each in plan.decisions), *named])
-    ends, state = _ends(declared, plan, memberships), _state(user)
+        plan = plan_access(view, user, [*(each.group for each in plan.decisions), *named])
+    ends, state = _ends(view, plan, memberships), _state(user)
     rows: list[tuple[int | None, Row]] = []
     for decision in plan.decisions:
         group = decision.group
         is_member = group.id in plan.account.group_ids
-        is_asked = any(each.state is State.ASKS for each in decision.answers)
+        is_asked = any(each.state is GrantState.ACTIVE for each in decision.evaluations)
         if is_member or (is_asked and not plan.account.disabled):
             row = Row(
                 user=user.id,
@@ -132,12 +132,12 @@ def _rows_of(declared: Declarations, user: User) -> list[tuple[int | None, Row]]
             )
             rows.append((group.id, row))
     if not plan.account.disabled:
-        rows += _refused_rows(declared, plan, memberships, {group_id for group_id, _ in rows})
+        rows += _refused_rows(view, plan, memberships, {group_id for group_id, _ in rows})
     return sorted(rows, key=lambda each: group_key(each[1].group or ""))
 
 
 def _refused_rows(
-    declared: Declarations, plan: AccessPlan, memberships: list[Resource], shown: set[int | None]
+    view: CacheView, plan: AccessPlan, memberships: list[Resource], shown: set[int | None]
 ) -> Iterator[tuple[int | None, Row]]:
     """Yield a row for each group that an object names, and that the decision does not ask for."""
     user, asking = plan.account.user, defaultdict(list)
@@ -146,18 +146,18 @@ def _refused_rows(
         for key in plan.account.named:
             asking[key].append((f"spec.groups of {owner.key}", owner, plan.account.named[key]))
     for each in memberships:
-        has_ended = each.deleting or has_expired(each, declared.now)
+        has_ended = each.deleting or has_expired(each, view.now)
         if not (has_ended or is_generated(each) or is_suspended(each)):
             name = group_name_of(each)
             asking[group_key(name)].append((f"LldapMembership {each.key}", each, name))
     # A name may still mean a group that was renamed.
     answered = {name for key in shown if key is not None for name in plan.facts.groups[key].names}
     for key, requests in asking.items():
-        group = declared.mirror.group_by_name(key)
+        group = view.mirror.group_by_name(key)
         if key in answered or (group and group.id in shown):
             continue
-        why = _why_refused(declared, group, [source for _, source, _ in requests])
-        if group is None and binned_groups(declared.mirror, key):
+        why = _why_refused(view, group, [source for _, source, _ in requests])
+        if group is None and recycled_groups(view.mirror, key):
             why = f", since the group is {IN_RECYCLE_BIN}"
         row = Row(
             user=user.id,
@@ -169,17 +169,17 @@ def _refused_rows(
         yield (group.id if group else None), row
 
 
-def _why_refused(declared: Declarations, group: Group | None, sources: list[Resource]) -> str:
+def _why_refused(view: CacheView, group: Group | None, sources: list[Resource]) -> str:
     """Name the two usual causes. For any other, the status of the asking object has the reason."""
     if group is None:
         return ", since lldap has no such group"
-    owner = declared.owner(group)
+    owner = view.owner(group)
     is_closed = owner and not any(allows(owner, each.namespace) for each in sources)
     return f", since {Cause.NOT_ALLOWED}" if is_closed else ""
 
 
 def _ends(
-    declared: Declarations, plan: AccessPlan, memberships: list[Resource]
+    view: CacheView, plan: AccessPlan, memberships: list[Resource]
 ) -> dict[int, datetime.datetime]:
     """Return when the account leaves each group, by asking the decision at each future expiry."""
     account, groups = plan.account, [each.group for each in plan.decisions]
@@ -187,8 +187,8 @@ def _ends(
     expiries = {expiry_of(each) for each in objects}
     leaving = {each.group.id for each in plan.decisions if each.verdict is Verdict.LEAVE}
     ends: dict[int, datetime.datetime] = {}
-    for moment in sorted(each for each in expiries if each and each > declared.now):
-        for each in plan_access(replace(declared, now=moment), account.user, groups).decisions:
+    for moment in sorted(each for each in expiries if each and each > view.now):
+        for each in plan_access(replace(view, now=moment), account.user, groups).decisions:
             if each.verdict is Verdict.LEAVE and each.group.id not in leaving:
                 ends.setdefault(each.group.id, moment)
     return ends
@@ -202,12 +202,12 @@ def _reasons(plan: AccessPlan, decision: Decision) -> Iterator[str]:
     if decision.cause is Cause.PROTECTED:
         yield "granted earlier, and the operator may not remove it"
         return
-    standing = [each for each in decision.answers if each.cause is not Cause.UNADMITTED]
-    is_about_to_be_recorded = decision.reasons and decision.verdict is Verdict.JOIN
-    is_recorded = facts.reasons or facts.foreign_reasons or is_about_to_be_recorded
+    effective = [each for each in decision.evaluations if each.cause is not Cause.UNADMITTED]
+    is_about_to_be_recorded = decision.grants and decision.verdict is Verdict.JOIN
+    is_recorded = facts.grants or facts.foreign_grants or is_about_to_be_recorded
     if facts.is_member and not is_recorded:
         yield "the operator's own account" if plan.facts.is_own_account else BY_HAND
-    yield from (_describe(plan, each) for each in standing)
+    yield from (_describe(plan, each) for each in effective)
     if not facts.is_member:
         cause = plan.holding_back(decision)
         yield "not added yet" if cause is Cause.NONE else f"not added yet, since {cause}"
@@ -217,45 +217,47 @@ def _reasons(plan: AccessPlan, decision: Decision) -> Iterator[str]:
         written = (each.resource for each in facts.memberships if not each.has_expired)
         owner, group = facts.owner, facts.group
         yield from (
-            f"spared by LldapMembership {m.key}" for m in written if spares(m, owner, group)
+            f"spared by LldapMembership {m.key}" for m in written if exempts(m, owner, group)
         )
 
 
-def _describe(plan: AccessPlan, answer: Answer) -> str:
-    source, reason = answer.source, answer.reason
-    if answer.cause is Cause.GROUPS and plan.account.owner is not None:
+def _describe(plan: AccessPlan, evaluation: Evaluation) -> str:
+    source, reason = evaluation.source, evaluation.grant
+    if evaluation.cause is Cause.GROUPS and plan.account.owner is not None:
         source = plan.account.owner
         text = f"spec.groups of {source.key}"
-    elif answer.cause is Cause.MEMBERSHIP and source is not None:
+    elif evaluation.cause is Cause.MEMBERSHIP and source is not None:
         text = f"LldapMembership {source.key}"
-    elif answer.cause is Cause.INCLUDED:
-        included = answer.through.display_name if answer.through else "a built-in group"
+    elif evaluation.cause is Cause.INCLUDED:
+        included = evaluation.through.display_name if evaluation.through else "a built-in group"
         text = f"includes {reason.name if reason else included}"
         text += "" if source else " (its LldapGroup is gone)"
     elif reason is None:
-        text = answer.cause
-    elif answer.cause is Cause.FOREIGN:
+        text = evaluation.cause
+    elif evaluation.cause is Cause.FOREIGN:
         author = reason.author
         where = f"cluster {author.cluster}, instance {author.instance}" if author else "elsewhere"
         text = f"{_SOURCES[reason.source]} in namespace {reason.namespace} of {where}"
     else:
-        state = "waits for a restore" if answer.cause is Cause.RESTORING else "the object is gone"
+        state = (
+            "waits for a restore" if evaluation.cause is Cause.RESTORING else "the object is gone"
+        )
         text = f"left by {_SOURCES[reason.source]} in namespace {reason.namespace} ({state})"
     if source is not None and is_suspended(source):
         text += " (paused or in dry-run)"
-    return text + (" (kept since the upgrade)" if answer.is_outdated else "")
+    return text + (" (kept since the upgrade)" if evaluation.is_outdated else "")
 
 
 def _undeclared_state(entry: Entry, owner: OwnerState) -> str:
-    state, mark = _state(entry), last_owner(entry)
-    if mark and owner is OwnerState.OTHER_CLUSTER:
-        return "; ".join(filter(None, [f"owned by cluster {mark.cluster}", state]))
-    if state or not isinstance(entry, User) or mark is None:
+    state, owner_attr = _state(entry), last_owner(entry)
+    if owner_attr and owner is OwnerState.OTHER_CLUSTER:
+        return "; ".join(filter(None, [f"owned by cluster {owner_attr.cluster}", state]))
+    if state or not isinstance(entry, User) or owner_attr is None:
         return state
     return OBJECT_DELETED
 
 
 def _state(entry: Entry) -> str:
-    if (state := binned(entry)) is not None:
+    if (state := recycle_state(entry)) is not None:
         return HELD if state.held else IN_RECYCLE_BIN
     return DISABLED if isinstance(entry, User) and seems_locked_out(entry) else ""

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
 from controller.access.recovery import GrantRecords
 from controller.access.specs import group_name_of, named_groups, user_id_of
@@ -13,8 +13,8 @@ from controller.harness import Object, Resource
 from controller.kubernetes.cache import SECRET_INDEXES, Cache, indexes, pair, stub_foreign
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import is_suspended
-from controller.ownership.binned import index_key
 from controller.ownership.ownership import Ownership
+from controller.ownership.recyclestate import index_key
 from controller.ownership.signature import Signer
 from informers import Lister, ListWatch, Store
 from informers.objects import key_of
@@ -25,10 +25,10 @@ from lldap.names import group_key
 _UNUSED = {"spec": ("attributes", "secretTemplate"), "status": ("conditions", "managed")}
 
 
-def read_snapshot(sources: Sources) -> Declarations:
+def read_snapshot(sources: Sources) -> CacheView:
     """Return what is declared and what lldap has. Raises the errors of both servers."""
-    rules, signer = sources.rules, Signer(sources.hash_key)
-    stores = {kind.kind: Store(indexes(kind, rules.instance)) for kind in KINDS}
+    settings, signer = sources.settings, Signer(sources.hash_key)
+    stores = {kind.kind: Store(indexes(kind, settings.instance)) for kind in KINDS}
     listers = {name: Lister(store) for name, store in stores.items()}
     cache = Cache(listers, Lister(Store(SECRET_INDEXES)))
     admissions: dict[str, Resource | None] = {}
@@ -41,22 +41,22 @@ def read_snapshot(sources: Sources) -> Declarations:
                 admissions[pair(user_id_of(each), group_name_of(each))] = user
             else:
                 stores[kind.kind].set(key_of(obj), obj)
-    mirror = Mirror(rules.own_user, index_key, clock=PlanClock(sources.now))
+    mirror = Mirror(settings.own_user, index_key, clock=PlanClock(sources.now))
     mirror.refresh(Client(sources.session, ids_first=True), cache.usernames())
-    return Declarations(
-        rules=rules,
+    return CacheView(
+        settings=settings,
         cache=cache,
         mirror=mirror,
-        ownership=Ownership(rules, cache, Kube(sources.rest), signer, mirror),
+        ownership=Ownership(settings, cache, Kube(sources.rest), signer, mirror),
         signer=signer,
-        records=GrantRecords(signer, rules.instance),
+        records=GrantRecords(signer, settings.instance),
         now=sources.now,
         admissions=admissions,
     )
 
 
 def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:
-    watched, trim = sources.rules.namespaces, stub_foreign(sources.rules.instance)
+    watched, trim = sources.settings.namespaces, stub_foreign(sources.settings.instance)
     for scope in [""] if watched is None else [f"/namespaces/{each}" for each in sorted(watched)]:
         for page in pages(ListWatch(sources.rest, f"{GROUP_PATH}{scope}/{kind.plural}")):
             for obj in map(trim, page.items):
@@ -68,7 +68,7 @@ def _objects(sources: Sources, kind: Kind) -> Iterator[Object]:
 
 def _generated_for(cache: Cache, membership: Resource) -> Resource | None:
     """Return the only LldapUser of its account, if that is active and names the group."""
-    users = cache.rivals(LLDAP_USER, user_id_of(membership)) if membership.spec else []
+    users = cache.by_lldap_name(LLDAP_USER, user_id_of(membership)) if membership.spec else []
     if len(users) != 1 or users[0].namespace != membership.namespace or is_suspended(users[0]):
         return None
     is_named = group_key(group_name_of(membership)) in named_groups(users[0])

@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from controller.access.specs import has_disabled_address
 from controller.harness import Resource
 from controller.login.disabled import disabled_reason
-from controller.ownership.binned import binned
 from controller.ownership.formerowner import former_emails
+from controller.ownership.recyclestate import recycle_state
 from lldap import User
 from lldap.names import email_key, user_key
 
@@ -23,7 +23,7 @@ def find_former_holders(
     """Return by address the usernames of the accounts that are disabled or in the recycle bin."""
     found = defaultdict(set)
     for account in accounts:
-        if (state := binned(account)) or has_disabled_address(account):
+        if (state := recycle_state(account)) or has_disabled_address(account):
             for address in state.emails if state else former_emails(account):
                 found[email_key(address)].add(account.id)
     for spec in (each.spec for each in users if disabled_reason(each, now)):

@@ -7,9 +7,9 @@ from typing import Final, TypeVar
 
 from controller.access.specs import has_disabled_address
 from controller.api import LLDAP_GROUP, LLDAP_USER
-from controller.commands.terminal.words import list_names
-from controller.ownership.binned import binned
+from controller.commands.terminal.text import list_names
 from controller.ownership.entries import Entry, kind_of, name_of
+from controller.ownership.recyclestate import recycle_state
 from lldap import User
 
 # A user's gidnumber names the primary group, which people share.
@@ -38,7 +38,7 @@ def describe_shared_ids(entries: Sequence[Entry]) -> Iterator[str]:
 
 
 def _describe(entry: Entry) -> str:
-    if state := binned(entry):
+    if state := recycle_state(entry):
         return f"{state.name} (in the recycle bin)"
     is_disabled = isinstance(entry, User) and has_disabled_address(entry)
     return f"{name_of(entry)} (disabled)" if is_disabled else name_of(entry)

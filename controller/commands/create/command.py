@@ -20,14 +20,14 @@ from controller.commands.checks.addresses import (
     describe_used_address,
     find_former_holders,
 )
-from controller.commands.create.live import Live
+from controller.commands.create.live import ClusterState
 from controller.commands.create.manifests import manifest_of, new_manifest
 from controller.commands.reading.findings import nearest
 from controller.commands.refusals import RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import OUTPUT_LOST, say
-from controller.commands.terminal.words import quoted
-from controller.commands.writing.existing import Existing, Written
+from controller.commands.terminal.text import quoted
+from controller.commands.writing.existing import Existing, ExistingManifest
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.output import Folder, OutputError, print_documents
 from controller.commands.writing.placeholders import has_placeholder
@@ -52,7 +52,11 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     """Run the command and return its exit code."""
     report, instance = Report(sys.stderr), servers.setting("lldap_instance")
     manifest_of(arguments, _PEOPLE, instance)  # A wrong command line does not wait for a server.
-    live = Live(instance) if arguments.dry_run == "client" else Live.read(servers, report)
+    live = (
+        ClusterState(instance)
+        if arguments.dry_run == "client"
+        else ClusterState.read(servers, report)
+    )
     try:
         manifest = _create(arguments, live, report, servers.clock.now())
     except OutputError as error:
@@ -68,7 +72,9 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     return 0
 
 
-def _create(arguments: argparse.Namespace, live: Live, report: Report, now: datetime) -> Manifest:
+def _create(
+    arguments: argparse.Namespace, live: ClusterState, report: Report, now: datetime
+) -> Manifest:
     path, dry_run = arguments.output, arguments.dry_run != "none"
     folder = Folder(path, live.instance, report, dry_run=dry_run) if path else None
     existing = folder.existing if folder else Existing()
@@ -101,7 +107,9 @@ def _create(arguments: argparse.Namespace, live: Live, report: Report, now: date
     return manifest
 
 
-def _check(new: Resource, existing: Existing, live: Live, report: Report, now: datetime) -> None:
+def _check(
+    new: Resource, existing: Existing, live: ClusterState, report: Report, now: datetime
+) -> None:
     former = _former_holders(existing, live, now).get(email_key(new.spec.get("email", "")), set())
     if taken := [
         *_describe_namesakes(existing, new, former),
@@ -116,7 +124,7 @@ def _check(new: Resource, existing: Existing, live: Live, report: Report, now: d
         report.say(f"warning: {why}")
 
 
-def _former_holders(existing: Existing, live: Live, now: datetime) -> dict[str, set[str]]:
+def _former_holders(existing: Existing, live: ClusterState, now: datetime) -> dict[str, set[str]]:
     users = [
         Resource({"metadata": {}, "spec": e.body["spec"]})
         for e in existing.objects(LLDAP_USER.kind)
@@ -138,12 +146,14 @@ def _describe_namesakes(existing: Existing, new: Resource, former: set[str]) -> 
             yield describe_used_address(new, str(each.file.path))
 
 
-def _allows(group: Written, namespace: str, home: str) -> bool:
+def _allows(group: ExistingManifest, namespace: str, home: str) -> bool:
     metadata = {"name": "", "namespace": group.namespace or home}
     return allows(Resource({**group.body, "metadata": metadata}), namespace)
 
 
-def _allow(folder: Folder, group: str, written: Written | None, namespace: str, live: Live) -> str:
+def _allow(
+    folder: Folder, group: str, written: ExistingManifest | None, namespace: str, live: ClusterState
+) -> str:
     """Open a built-in group to the namespace, unless that could close it to another. Say which."""
     done = f"whoever may write lldap objects or read Secrets in {namespace} can {_POWERS[group]}"
     to_do = _how_to_allow(group, namespace, live.instance)

@@ -10,30 +10,30 @@ from controller.api import LLDAP_GROUP
 from controller.api.commands import folder_command
 from controller.api.reasons import Reason
 from controller.commands.checks.addresses import describe_used_address
-from controller.commands.checks.marks import how_to_restore
+from controller.commands.checks.owners import how_to_restore
 from controller.commands.cluster.connections import listed, whole_directory
 from controller.commands.servers import Servers
-from controller.commands.writing.report import Report, entry_words
+from controller.commands.writing.report import Report, entry_label
 from controller.configuration.config import ConfigError, CredentialsError
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource, ready_of
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of
-from controller.ownership.binned import binned, describe_stay
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
+from controller.ownership.recyclestate import describe_stay, recycle_state
 from informers import ApiFailure, StatusError, StatusKind
 from lldap import LldapError, User
 from lldap.names import group_key
 
 
 @dataclass(slots=True)
-class Live:
+class ClusterState:
     """Holds the objects of the cluster, and the users and groups of lldap."""
 
     instance: str
     objects: list[Resource] = field(default_factory=list)
     entries: list[Entry] = field(default_factory=list)
-    rules: Rules | None = None
+    settings: Settings | None = None
     kube: Kube | None = None
 
     @classmethod
@@ -45,7 +45,7 @@ class Live:
             live.instance = servers.setting("lldap_instance")
             found = whole_directory(servers.client, servers.config.lldap_admin_username)
             live.entries = [*found.users, *found.groups]
-            live.rules = servers.rules
+            live.settings = servers.settings
         except (ConfigError, CredentialsError, ApiFailure, LldapError) as error:
             if not live.entries:
                 report.note(
@@ -53,7 +53,7 @@ class Live:
                     f"over ({_why(error)})"
                 )
         try:
-            for scope in (live.rules and live.rules.namespaces) or [None]:
+            for scope in (live.settings and live.settings.namespaces) or [None]:
                 live.objects += (each for _, each in listed(servers.rest, scope))
             live.kube = Kube(servers.rest)
         except (ConfigError, ApiFailure) as error:
@@ -69,29 +69,29 @@ class Live:
 
     def group_names(self) -> set[str]:
         """Return the names of all groups, as lldap compares them."""
-        declared = {claim_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
+        declared = {lldap_name_of(each) for each in self.objects if each.kind == LLDAP_GROUP.kind}
         return declared | {name_of(each) for each in self.entries if not isinstance(each, User)}
 
     def describe_namesakes(self, new: Resource, former: set[str]) -> Iterator[str]:
         """Say what has the name or the address of a new object, apart from its `former` holders."""
-        name, address = claim_of(new), new.spec.get("email", "").lower()
+        name, address = lldap_name_of(new), new.spec.get("email", "").lower()
         for each in (each for each in self.objects if each.kind == new.kind):
             is_ours = instance_of(each.raw) == self.instance
-            if each.key == new.key or (is_ours and claim_of(each) == name):
+            if each.key == new.key or (is_ours and lldap_name_of(each) == name):
                 yield f"{each.kind} {each.key} has that name already. Choose another"
         for entry in (each for each in self.entries if kind_of(each).kind == new.kind):
-            if (state := binned(entry)) and group_key(state.name) == name:
+            if (state := recycle_state(entry)) and group_key(state.name) == name:
                 stay = describe_stay(entry, state)
                 yield f"{stay}. {how_to_restore(state)}. Otherwise choose another name"
             elif name_of(entry) == name:
                 adopt = folder_command("adopt", name, instance=self.instance)
                 yield (
-                    f"lldap has the {entry_words(entry)} already. Choose another name. If you "
+                    f"lldap has the {entry_label(entry)} already. Choose another name. If you "
                     f"mean that very one, apply its former file, or write one with {adopt}"
                 )
         for entry in (each for each in self.entries if each.id not in former):
             if address and isinstance(entry, User) and entry.email.lower() == address:
-                yield describe_used_address(new, f"lldap's {entry_words(entry)}")
+                yield describe_used_address(new, f"lldap's {entry_label(entry)}")
 
     def built_in(self, name: str) -> Resource | None:
         """Return the object of a built-in group by its name."""
@@ -105,17 +105,19 @@ class Live:
         """
         if not is_blank(group):
             return set()
-        if self.rules is None:
-            asking = (e for e in self.objects if group_key(group_name_of(e)) == claim_of(group))
+        if self.settings is None:
+            asking = (
+                e for e in self.objects if group_key(group_name_of(e)) == lldap_name_of(group)
+            )
             return None if any(each.namespace != group.namespace for each in asking) else set()
         return {
             reason.namespace
             for user in self.entries
             if isinstance(user, User)
-            for reason in parse_record(stored_values(user)).all_reasons()
+            for reason in parse_record(stored_values(user)).all_grants()
             if reason.shared
             and reason.group_uuid == group.recorded.get("uuid")
-            and (reason.author is None or self.rules.answers_for(*reason.author))
+            and (reason.author is None or self.settings.is_responsible_for(*reason.author))
         }
 
 

@@ -18,7 +18,7 @@ from lldap.connection import Reach
 
 _SUBJECT = "LLDAP_BASE_DN"
 _NAMING_CONTEXTS = "namingContexts"
-_LARGEST_ANSWER = 65536
+_LARGEST_RESPONSE = 65536
 
 
 class _NoRootDseError(Exception):
@@ -68,7 +68,7 @@ def _read_base_dn(url: str, config: Config, reach: Reach) -> str:
         client.search_request("", sansldap.SearchScope.BASE, attributes=[_NAMING_CONTEXTS])
         connection.sendall(client.data_to_send())
         received = 0
-        while received < _LARGEST_ANSWER and (data := connection.recv(_LARGEST_ANSWER)):
+        while received < _LARGEST_RESPONSE and (data := connection.recv(_LARGEST_RESPONSE)):
             received += len(data)
             for message in client.receive(data):
                 return _naming_context(message)

@@ -8,7 +8,7 @@ from controller.api import KINDS, Kind
 from controller.api.commands import command_line
 from controller.api.schema import custom_resource_definition
 from controller.commands.cluster.connections import is_forbidden
-from controller.commands.cluster.rights import is_allowed, needed, needed_for_generated_secrets
+from controller.commands.cluster.permissions import is_allowed, needed, needed_for_generated_secrets
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.objects import ObjectChecks
 from controller.commands.servers import Servers
@@ -54,7 +54,7 @@ class ClusterChecks:
         checks: dict[str, Callable[[str], None]] = {
             **{kind.crd_name: partial(self._definition, kind) for kind in KINDS},
             **dict.fromkeys(POLICIES, self._policy),
-            "rights in Kubernetes": self._rights,
+            "rights in Kubernetes": self._permissions,
             f"namespace {self._config.lldap_virtual_group_namespace}": self._namespace,
             "objects": ObjectChecks(self._servers, self._directory, self._findings).run,
         }
@@ -116,15 +116,21 @@ class ClusterChecks:
                 fix = f"run `kubectl create namespace {name}`, then plan and apply your files"
                 self._findings.attention(subject, "it is for the built-in groups, and is gone", fix)
 
-    def _rights(self, subject: str) -> None:
+    def _permissions(self, subject: str) -> None:
         config, operator = self._config, self._servers.operator
-        rights = [*needed(config), *needed_for_generated_secrets(config, self._rest, operator)]
-        missing = [right for right in rights if not is_allowed(self._rest, right, operator)]
-        for right in missing:
-            purpose = ", which deletions need" if right.for_deletions else ""
-            self._findings.wrong(subject, f"may not {right}{purpose}", right.remedy(operator))
+        permissions = [*needed(config), *needed_for_generated_secrets(config, self._rest, operator)]
+        missing = [
+            permission
+            for permission in permissions
+            if not is_allowed(self._rest, permission, operator)
+        ]
+        for permission in missing:
+            purpose = ", which deletions need" if permission.for_deletions else ""
+            self._findings.wrong(
+                subject, f"may not {permission}{purpose}", permission.remedy(operator)
+            )
         if not missing:
-            self._findings.ok(subject, f"all {len(rights)} that are needed")
+            self._findings.ok(subject, f"all {len(permissions)} that are needed")
 
 
 def differences(shipped: object, live: object, at: str = "") -> Iterator[str]:

@@ -16,12 +16,12 @@ from controller.api.shared import parse_expiry
 from controller.commands.cluster.connections import listed
 from controller.commands.doctor.findings import Findings
 from controller.commands.servers import Servers
-from controller.commands.terminal.words import list_names
-from controller.configuration.rules import Rules
+from controller.commands.terminal.text import list_names
+from controller.configuration.settings import Settings
 from controller.harness import Object, Resource
 from controller.harness.conditions import find
 from controller.kubernetes.resource import instance_of, is_paused
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from controller.reconcilers.user.status import MISSING
 from informers import ApiFailure
 from lldap.names import group_key
@@ -35,12 +35,12 @@ def wait_for_objects(servers: Servers, seconds: float) -> None:
     """Return when the operator has finished with each object, or when the time is over."""
     if servers.operator and not servers.operator.ready_replicas:
         return
-    rules, clock, pause = Rules.of(servers.config, ""), servers.clock, threading.Condition()
+    settings, clock, pause = Settings.of(servers.config, ""), servers.clock, threading.Condition()
     end = clock.monotonic() + seconds
     with suppress(ApiFailure), pause:  # The checks report the failure.
         while clock.monotonic() < end and any(
-            instance_of(each.raw) == rules.instance and _is_in_progress(each, clock.now())
-            for scope in rules.namespaces or [""]
+            instance_of(each.raw) == settings.instance and _is_in_progress(each, clock.now())
+            for scope in settings.namespaces or [""]
             for _, each in listed(servers.rest, scope or None)
         ):
             clock.wait(pause, min(1.0, seconds))
@@ -64,22 +64,22 @@ def trouble_of(resource: Resource) -> Object:
     return next((each for each in conditions if each and each.get("status") != "True"), {})
 
 
-def check_conditions(objects: list[Resource], rules: Rules, findings: Findings) -> None:
+def check_conditions(objects: list[Resource], settings: Settings, findings: Findings) -> None:
     """List the objects that are not Ready or lack a group. Call it after the causes' checks."""
     troubled = [
         each
         for each in objects
-        if trouble_of(each) and not is_former_object(rules, each)
+        if trouble_of(each) and not is_former_object(settings, each)
         # The LldapUser speaks for the memberships of its spec.groups.
         if not (each.kind == LLDAP_MEMBERSHIP.kind and is_generated(each))
     ]
-    roots = {(e.kind, claim_of(e)): e for e in troubled if not _waits(e)}
+    roots = {(e.kind, lldap_name_of(e)): e for e in troubled if not _waits(e)}
     by_cause = defaultdict(list)
     for each in sorted(troubled, key=_waits):
         root = next(filter(None, map(roots.get, _awaited(each))), each)
         symptom = f"{trouble_of(root).get('reason')}: {trouble_of(root).get('message')}"
         if not findings.add_to_cause(f"{each.kind} {each.key}", symptom):
-            own_names = "|".join(map(re.escape, filter(None, (root.name, claim_of(root)))))
+            own_names = "|".join(map(re.escape, filter(None, (root.name, lldap_name_of(root)))))
             by_cause[re.sub(rf"\b({own_names})\b", "", symptom)].append(each)
     for first, *others in by_cause.values():
         subject, trouble = f"{first.kind} {first.key}", trouble_of(first)

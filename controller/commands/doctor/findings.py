@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.cluster.installers import locate_settings
-from controller.commands.terminal.words import SHOWN, counted, list_names, printable
+from controller.commands.terminal.text import SHOWN, counted, list_names, printable
 
 _ORDER = ("WRONG", "ACTION", "unknown", "note", "ok")
 _ALWAYS_SHOWN = frozenset({"lldap", "operator", "the operator's connection"})

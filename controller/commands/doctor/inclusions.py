@@ -4,9 +4,9 @@ from controller.access.grants import Source, parse_record, stored_values
 from controller.api import webui
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.terminal.words import list_names
-from controller.ownership.binned import binned
+from controller.commands.terminal.text import list_names
 from controller.ownership.ownerstate import OwnerState
+from controller.ownership.recyclestate import recycle_state
 
 
 def check_retained_inclusions(site: Inventory, findings: Findings) -> None:
@@ -19,12 +19,12 @@ def check_retained_inclusions(site: Inventory, findings: Findings) -> None:
     users = {each.id: each for each in site.directory.users}
     members_by_id = {str(each.id): each.members for each in site.directory.groups}
     for group in sorted(site.directory.groups, key=lambda each: each.display_name):
-        if binned(group) or site.state(group) not in {OwnerState.FREE, OwnerState.ABANDONED}:
+        if recycle_state(group) or site.state(group) not in {OwnerState.FREE, OwnerState.ABANDONED}:
             continue
         kept: list[str] = []
         included: set[str] = set()
         for name in sorted(group.members & users.keys()):
-            reasons = parse_record(stored_values(users[name])).reasons_for(group)
+            reasons = parse_record(stored_values(users[name])).grants_for(group)
             if reasons and all(
                 each.source is Source.INCLUDE and name not in members_by_id.get(each.by, ())
                 for each in reasons

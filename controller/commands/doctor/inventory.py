@@ -7,10 +7,10 @@ from functools import cached_property
 
 from controller.api import LLDAP_USER, Kind
 from controller.commands.cluster.connections import OperatorDeployment
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
-from controller.ownership.mark import owner_uid
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
+from controller.ownership.ownerattribute import owner_uid
 from controller.ownership.ownerstate import OwnerState, owner_state
 from lldap import Directory
 
@@ -24,7 +24,7 @@ class Inventory:
 
     directory: Directory
     objects: list[Resource]
-    rules: Rules
+    settings: Settings
     operator: OperatorDeployment | None
     now: datetime.datetime
 
@@ -43,27 +43,27 @@ class Inventory:
         """Return the object whose status names the entry."""
         return self._by_uuid.get((kind_of(entry).kind, entry.uuid))
 
-    def claimant(self, entry: Entry) -> Resource | None:
+    def find_by_lldap_name(self, entry: Entry) -> Resource | None:
         """Return an object that asks for the entry's name."""
-        return next(reversed(self.rivals(kind_of(entry), name_of(entry))), None)
+        return next(reversed(self.competitors(kind_of(entry), name_of(entry))), None)
 
-    def rivals(self, kind: Kind, name: str) -> list[Resource]:
+    def competitors(self, kind: Kind, name: str) -> list[Resource]:
         """Return all objects that ask for the name."""
-        return self._by_claim.get((kind.kind, name), [])
+        return self._by_lldap_name.get((kind.kind, name), [])
 
     def state(self, entry: Entry) -> OwnerState:
         """Return who has the entry."""
-        owner, claimant = self.owner(entry), self.claimant(entry)
-        is_owned = bool(owner or (claimant and claimant.uid == owner_uid(entry.attributes)))
-        return owner_state(entry, self.rules, is_owned=is_owned, is_named=bool(claimant))
+        owner, candidate = self.owner(entry), self.find_by_lldap_name(entry)
+        is_owned = bool(owner or (candidate and candidate.uid == owner_uid(entry.attributes)))
+        return owner_state(entry, self.settings, is_owned=is_owned, is_named=bool(candidate))
 
     @cached_property
     def _by_uuid(self) -> dict[tuple[str, object], Resource]:
         return {(each.kind, each.recorded.get("uuid")): each for each in self.objects}
 
     @cached_property
-    def _by_claim(self) -> dict[tuple[str, str], list[Resource]]:
+    def _by_lldap_name(self) -> dict[tuple[str, str], list[Resource]]:
         found = defaultdict(list)
         for each in self.objects:
-            found[each.kind, claim_of(each)].append(each)
+            found[each.kind, lldap_name_of(each)].append(each)
         return found

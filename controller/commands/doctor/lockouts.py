@@ -11,12 +11,12 @@ from controller.api import LLDAP_USER, webui
 from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.terminal.words import list_names
-from controller.configuration.rules import Rules
+from controller.commands.terminal.text import list_names
+from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of, is_suspended
 from controller.login.disabled import disabled_reason
-from controller.ownership.binned import binned
+from controller.ownership.recyclestate import recycle_state
 from lldap import User
 
 _SUBJECT = "lock-outs"
@@ -37,9 +37,11 @@ def check_lock_outs(site: Inventory, findings: Findings) -> None:
         if is_locked_out(user) and user.id not in members:
             continue
         access = "are still in a group" if is_locked_out(user) else "can still log in"
-        state, owner = binned(user), _object_of(site, user)
+        state, owner = recycle_state(user), _object_of(site, user)
         if state:
-            if state.is_of(site.rules) and (state.is_locked_out or state.lock_out_at <= site.now):
+            if state.is_of(site.settings) and (
+                state.is_locked_out or state.lock_out_at <= site.now
+            ):
                 found = f"these are past their delay in the recycle bin, but {access}"
                 names.setdefault((found, _FIND_CAUSE), []).append(user.id)
         elif owner and disabled_reason(owner, site.now, user):
@@ -56,12 +58,12 @@ def _object_of(site: Inventory, user: User) -> Resource | None:
     The second case is an account that was replaced in lldap without the operator noticing. An
     LldapUser that is not Ready, for example with Conflict, has a finding of its own.
     """
-    ready = (each for each in site.rivals(LLDAP_USER, user.id) if not trouble_of(each))
+    ready = (each for each in site.competitors(LLDAP_USER, user.id) if not trouble_of(each))
     return site.owner(user) or next(ready, None)
 
 
 def check_unserved_lock_outs(
-    objects: list[Resource], rules: Rules, now: datetime.datetime, findings: Findings
+    objects: list[Resource], settings: Settings, now: datetime.datetime, findings: Findings
 ) -> None:
     """Report the disabled or expired LldapUsers that no operator has ever reconciled.
 
@@ -71,7 +73,7 @@ def check_unserved_lock_outs(
         each.key
         for each in objects
         if each.kind == LLDAP_USER.kind and not each.recorded and disabled_reason(each, now)
-        if instance_of(each.raw) != rules.instance or not rules.watches(each.namespace)
+        if instance_of(each.raw) != settings.instance or not settings.watches(each.namespace)
     ]
     if keys:
         findings.attention(

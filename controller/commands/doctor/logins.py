@@ -4,7 +4,7 @@ import datetime
 
 from controller.access.admins import NO_ADMIN_LEFT, WAY_BACK
 from controller.access.grants import parse_record, stored_values
-from controller.access.privileges import gives_rights
+from controller.access.privileges import gives_privileges
 from controller.access.specs import has_disabled_address, is_blank, named_groups
 from controller.api import LLDAP_GROUP, Origin, PasswordPolicy, webui
 from controller.api.commands import folder_command
@@ -16,13 +16,13 @@ from controller.commands.doctor.conditions import trouble_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
 from controller.commands.refusals import command_for
-from controller.commands.terminal.words import list_names, name_or_placeholder
-from controller.configuration.rules import Rules
+from controller.commands.terminal.text import list_names, name_or_placeholder
+from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.login.disabled import inherited_lock_out
 from controller.login.record import ENFORCING, Stage, password_date, policy_of, read_record
 from controller.login.status import PasswordStatus
-from controller.ownership.entries import claim_of, name_of, virtual_groups
+from controller.ownership.entries import lldap_name_of, name_of, virtual_groups
 from lldap import Directory, User
 from lldap.names import LLDAP_ADMIN
 
@@ -31,12 +31,12 @@ _WITH_THE_ACCOUNT = datetime.timedelta(minutes=1)  # A later first password has 
 
 def check_logins(site: Inventory, findings: Findings) -> None:
     """Check the admins, the lock-outs, the applications' groups and the people's passwords."""
-    directory, rules = site.directory, site.rules
+    directory, settings = site.directory, site.settings
     enabled = {each.id: each for each in directory.users if not has_disabled_address(each)}
     admins = admins_of(directory)
-    if not admins.intersection(enabled) - {rules.own_user}:
+    if not admins.intersection(enabled) - {settings.own_user}:
         # Whoever gives the operator lldap's own admin knows that password, and uses it too.
-        report = findings.note if rules.own_user == "admin" else findings.attention
+        report = findings.note if settings.own_user == "admin" else findings.attention
         report(
             "admins",
             NO_ADMIN_LEFT,
@@ -46,7 +46,7 @@ def check_logins(site: Inventory, findings: Findings) -> None:
     _check_unapplied_lock_outs(site, findings)
     _check_applications(directory, accounts, findings)
     _check_guarded_members(site, findings)
-    _check_passwords(accounts, rules, findings)
+    _check_passwords(accounts, settings, findings)
     _check_lost_secrets(site, findings)
 
 
@@ -58,9 +58,9 @@ def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
         by = "an earlier object" if inherited_lock_out(each) else "a command"
         findings.attention(
             "lock-outs",
-            f"{claim_of(each)} was disabled by {by}, and no applied file is known to say so",
+            f"{lldap_name_of(each)} was disabled by {by}, and no applied file is known to say so",
             how_to_settle(
-                name_or_placeholder([*map(claim_of, users)]), instance=site.rules.instance
+                name_or_placeholder([*map(lldap_name_of, users)]), instance=site.settings.instance
             ),
         )
 
@@ -68,7 +68,7 @@ def _check_unapplied_lock_outs(site: Inventory, findings: Findings) -> None:
 def _check_guarded_members(site: Inventory, findings: Findings) -> None:
     """Find the members that a built-in group keeps although its object was pruned."""
     groups = {name_of(each): each for each in site.directory.groups}
-    built_in = virtual_groups(site.rules) if site.rules.mass_deletion_threshold else {}
+    built_in = virtual_groups(site.settings) if site.settings.mass_deletion_threshold else {}
     for each in site.objects:
         group = groups.get(built_in.get(each.key, ""))
         if group is None or each.kind != LLDAP_GROUP.kind or not is_blank(each):
@@ -77,7 +77,7 @@ def _check_guarded_members(site: Inventory, findings: Findings) -> None:
             user.id: reason.namespace
             for user in site.directory.users
             if user.id in group.members and site.owner(user)
-            for reason in parse_record(stored_values(user)).reasons_for(group)
+            for reason in parse_record(stored_values(user)).grants_for(group)
             if reason.namespace != each.namespace
         }
         if kept:
@@ -93,7 +93,7 @@ def _check_guarded_members(site: Inventory, findings: Findings) -> None:
 def _check_lost_secrets(site: Inventory, findings: Findings) -> None:
     times = ((e, parse_expiry(e.recorded.get("passwordReplacedAt"))) for e in site.users)
     if users := [each for each, at in times if at and at > site.now - SHOWN_FOR]:
-        names = [*map(claim_of, users)]
+        names = [*map(lldap_name_of, users)]
         findings.note(
             "new passwords",
             f"these applications got one, because their Secret was lost: {list_names(names)}",
@@ -105,7 +105,7 @@ def _check_lost_secrets(site: Inventory, findings: Findings) -> None:
 def _check_applications(
     directory: Directory, accounts: list[tuple[User, Resource | None]], findings: Findings
 ) -> None:
-    built_in = {name_of(each): each.members for each in directory.groups if gives_rights(each)}
+    built_in = {name_of(each): each.members for each in directory.groups if gives_privileges(each)}
     members = {member for each in directory.groups for member in each.members}
     found = []
     for user, owner in accounts:
@@ -125,7 +125,7 @@ def _check_applications(
 
 
 def _check_passwords(
-    accounts: list[tuple[User, Resource | None]], rules: Rules, findings: Findings
+    accounts: list[tuple[User, Resource | None]], settings: Settings, findings: Findings
 ) -> None:
     lost, replaced = [], []
     for user, owner in accounts:
@@ -145,8 +145,8 @@ def _check_passwords(
             + list_names([each.id for each in lost]),
             f"{webui.set_password('each account')}. The people can also {webui.FORGOT_PASSWORD}",
         )
-    if names := [*map(claim_of, replaced)]:
-        disable = folder_command("disable", name_or_placeholder(names), instance=rules.instance)
+    if names := [*map(lldap_name_of, replaced)]:
+        disable = folder_command("disable", name_or_placeholder(names), instance=settings.instance)
         findings.attention(
             "destroyed passwords",
             "these have only a new first password, as a person who was enabled again does: "

@@ -8,11 +8,11 @@ from controller.api.address import describe_undeliverable
 from controller.api.commands import command_line
 from controller.api.passwordsecret import SECRET_REFUSED
 from controller.api.reasons import Reason
-from controller.commands.checks.marks import marked
+from controller.commands.checks.owners import owned_entries
 from controller.commands.checks.unixids import ADVICE, describe_shared_ids
 from controller.commands.cluster.connections import is_forbidden, listed
 from controller.commands.cluster.installers import how_to_allow_secrets
-from controller.commands.cluster.rights import may_create_secrets
+from controller.commands.cluster.permissions import may_create_secrets
 from controller.commands.doctor import (
     attributes,
     clusterid,
@@ -28,12 +28,12 @@ from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
 from controller.commands.doctor.serverkey import check_server_key
 from controller.commands.servers import Servers
-from controller.commands.terminal.words import list_names
-from controller.configuration.rules import Rules
+from controller.commands.terminal.text import list_names
+from controller.configuration.settings import Settings
 from controller.harness import Resource, Service, ready_of
 from controller.kubernetes.resource import instance_of, service
 from controller.login.record import GENERATING, policy_of
-from controller.ownership.binned import binned
+from controller.ownership.recyclestate import recycle_state
 from informers import ApiFailure
 from lldap import Directory
 from lldap.serverkey import ServerKey
@@ -53,38 +53,38 @@ class ObjectChecks:
 
     def run(self, subject: str) -> None:
         """Run all checks. Raises what the REST client raises."""
-        rules = self._servers.rules
+        settings = self._servers.settings
         try:
             objects = list(listed(self._rest, None))
         except ApiFailure as error:
-            if rules.namespaces is None or not is_forbidden(error):
+            if settings.namespaces is None or not is_forbidden(error):
                 raise
-            self._unwatched_owners(rules)
-            objects = [each for name in rules.namespaces for each in listed(self._rest, name)]
+            self._unwatched_owners(settings)
+            objects = [each for name in settings.namespaces for each in listed(self._rest, name)]
         else:
-            self._finalizers(objects, rules)
+            self._finalizers(objects, settings)
         self._unserved(subject, objects)
         served = [
             each
             for _, each in objects
-            if instance_of(each.raw) == rules.instance and rules.watches(each.namespace)
+            if instance_of(each.raw) == settings.instance and settings.watches(each.namespace)
         ]
         users = [each for each in served if each.kind == LLDAP_USER.kind]
-        self._former_namespace(served, rules)
+        self._former_namespace(served, settings)
         self._secrets(users)
         if self._directory is not None:
             operator, now = self._servers.operator, self._servers.clock.now()
-            self._compare(Inventory(self._directory, served, rules, operator, now))
+            self._compare(Inventory(self._directory, served, settings, operator, now))
         for each in users:
             if not each.spec.get("disabled") and (found := describe_undeliverable(each.spec)):
                 self._findings.attention(f"{each.kind} {each.key}", found)
         lockouts.check_unserved_lock_outs(
-            [each for _, each in objects], rules, self._servers.clock.now(), self._findings
+            [each for _, each in objects], settings, self._servers.clock.now(), self._findings
         )
-        conditions.check_conditions(served, rules, self._findings)
-        self._deletions_waiting_for_lldap(served, rules)
+        conditions.check_conditions(served, settings, self._findings)
+        self._deletions_waiting_for_lldap(served, settings)
 
-    def _deletions_waiting_for_lldap(self, objects: list[Resource], rules: Rules) -> None:
+    def _deletions_waiting_for_lldap(self, objects: list[Resource], settings: Settings) -> None:
         """Advise `release` for deleted objects that wait for lldap, as their own status does.
 
         If lldap ran in the namespace that is being deleted, it will never answer again.
@@ -98,7 +98,7 @@ class ObjectChecks:
                 f"namespace {namespace}",
                 f"the deletion of these objects waits for lldap: {list_names(names)}",
                 "if this namespace is Terminating and lldap ran in it, run "
-                + _release_command(namespace, rules),
+                + _release_command(namespace, settings),
             )
 
     def _compare(self, site: Inventory) -> None:
@@ -136,28 +136,34 @@ class ObjectChecks:
                 explains=f"Forbidden: .*{SECRET_REFUSED}",
             )
 
-    def _finalizers(self, objects: list[tuple[Kind, Resource]], rules: Rules) -> None:
+    def _finalizers(self, objects: list[tuple[Kind, Resource]], settings: Settings) -> None:
         forgotten = {
             resource.namespace
             for kind, resource in objects
             if kind.finalizer in resource.finalizers
-            and service(resource, rules.instance) is not Service.FOREIGN
-            and not rules.watches(resource.namespace)
+            and service(resource, settings.instance) is not Service.FOREIGN
+            and not settings.watches(resource.namespace)
         }
         for namespace in sorted(forgotten):
             found = "objects have our finalizer, but the operator does not watch the namespace"
-            fix = f"watch it, or run {_release_command(namespace, rules)}"
+            fix = f"watch it, or run {_release_command(namespace, settings)}"
             self._findings.wrong(f"namespace {namespace}", found, fix)
 
-    def _unwatched_owners(self, rules: Rules) -> None:
+    def _unwatched_owners(self, settings: Settings) -> None:
         """Name the namespaces that are not watched but still own something in lldap."""
-        found = marked(self._directory, rules.instance, {rules.cluster}) if self._directory else ()
-        for namespace in sorted({mark.namespace for each, mark in found if not binned(each)}):
-            if not rules.watches(namespace):
+        found = (
+            owned_entries(self._directory, settings.instance, {settings.cluster})
+            if self._directory
+            else ()
+        )
+        for namespace in sorted(
+            {owner_attr.namespace for each, owner_attr in found if not recycle_state(each)}
+        ):
+            if not settings.watches(namespace):
                 self._findings.unknown(
                     f"namespace {namespace}",
                     "it is not watched, and still owns accounts or groups in lldap; if it has "
-                    f"objects, they need {_release_command(namespace, rules)}",
+                    f"objects, they need {_release_command(namespace, settings)}",
                 )
 
     def _unserved(self, subject: str, objects: list[tuple[Kind, Resource]]) -> None:
@@ -172,18 +178,18 @@ class ObjectChecks:
         else:
             self._findings.ok(subject, "an operator serves each of them")
 
-    def _former_namespace(self, objects: list[Resource], rules: Rules) -> None:
-        former = [each for each in objects if is_former_object(rules, each)]
+    def _former_namespace(self, objects: list[Resource], settings: Settings) -> None:
+        former = [each for each in objects if is_former_object(settings, each)]
         for namespace in sorted({each.namespace for each in former}):
             names = " ".join(each.name for each in former if each.namespace == namespace)
             self._findings.attention(
                 "LLDAP_VIRTUAL_GROUP_NAMESPACE",
-                f"it is {rules.virtual_group_namespace}, but it was {namespace} before",
+                f"it is {settings.virtual_group_namespace}, but it was {namespace} before",
                 "if an upgrade has dropped this setting or the setup for one admin, give it "
                 "again. If the present value is right, copy any allowedNamespaces to the objects "
                 f"there, and run `kubectl -n {namespace} delete lldapgroup {names}`",
             )
 
 
-def _release_command(namespace: str, rules: Rules) -> str:
-    return command_line("release", "--namespace", namespace, instance=rules.instance)
+def _release_command(namespace: str, settings: Settings) -> str:
+    return command_line("release", "--namespace", namespace, instance=settings.instance)

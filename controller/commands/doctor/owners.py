@@ -3,19 +3,19 @@
 from collections import defaultdict
 
 from controller.access.lockout import seems_locked_out
-from controller.access.privileges import gives_rights
+from controller.access.privileges import gives_privileges
 from controller.api import MARK_ATTRIBUTE, webui
 from controller.api.commands import command_line, folder_command
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.commands.checks.marks import invited, words_of
+from controller.commands.checks.owners import invited, label_of
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.terminal.words import list_names, name_or_placeholder
+from controller.commands.terminal.text import list_names, name_or_placeholder
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, name_of
-from controller.ownership.mark import Invitation, mark_of
+from controller.ownership.ownerattribute import Invitation, parse_owner
 from controller.ownership.ownerstate import OwnerState
+from controller.ownership.recyclestate import recycle_state
 from lldap import User
 
 _DELETED = "accounts whose object was deleted"
@@ -24,12 +24,14 @@ _WITHOUT_OBJECT = {OwnerState.FREE, OwnerState.ABANDONED, OwnerState.UNREADABLE}
 
 def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -> None:
     """Name each entry once, unless another check has `reported` it."""
-    built_in = [each for each in site.directory.groups if gives_rights(each)]
-    left, dead, privileged, instance = {}, [], {}, site.rules.instance
+    built_in = [each for each in site.directory.groups if gives_privileges(each)]
+    left, dead, privileged, instance = {}, [], {}, site.settings.instance
     dropped: list[Entry] = []
-    for entry in (each for each in site.entries if not binned(each) and each not in reported):
+    for entry in (
+        each for each in site.entries if not recycle_state(each) and each not in reported
+    ):
         state, former = site.state(entry), last_owner(entry)
-        rights = sorted(each.display_name for each in built_in if entry.id in each.members)
+        permissions = sorted(each.display_name for each in built_in if entry.id in each.members)
         is_open = isinstance(entry, User) and not seems_locked_out(entry)
         if state in _WITHOUT_OBJECT and _has_lost_owner_in_bin(entry):
             dropped.append(entry)
@@ -39,11 +41,11 @@ def check_owners(site: Inventory, findings: Findings, *, reported: list[User]) -
                 _DELETED, f"this one can still log in: {entry.id} ({former.key})", fix
             )
         elif former and is_open and state in _WITHOUT_OBJECT:
-            left[name_of(entry)] = f"{entry.id} ({', '.join([former.key, *rights])})"
+            left[name_of(entry)] = f"{entry.id} ({', '.join([former.key, *permissions])})"
         elif former and state is OwnerState.ABANDONED:
-            dead.append(f"{words_of(entry)} ({former.key})")
-        elif rights and state in _WITHOUT_OBJECT and entry.id != site.rules.own_user:
-            privileged[name_of(entry)] = f"{entry.id} ({', '.join(rights)})"
+            dead.append(f"{label_of(entry)} ({former.key})")
+        elif permissions and state in _WITHOUT_OBJECT and entry.id != site.settings.own_user:
+            privileged[name_of(entry)] = f"{entry.id} ({', '.join(permissions)})"
     _report_dropped_from_bin(site, findings, dropped)
     if left:
         disable = folder_command("disable", name_or_placeholder([*left]), instance=instance)
@@ -79,7 +81,7 @@ def _has_lost_owner_in_bin(entry: Entry) -> bool:
     return (
         RECYCLE_BIN_ATTRIBUTE in entry.attributes
         and last_owner(entry) is None
-        and not isinstance(mark_of(entry.attributes), Invitation)
+        and not isinstance(parse_owner(entry.attributes), Invitation)
     )
 
 
@@ -91,7 +93,7 @@ def _report_dropped_from_bin(site: Inventory, findings: Findings, entries: list[
     members = {each.uuid: each.members for each in site.directory.groups}
     for entry in entries:
         found = (
-            f"{words_of(entry)} was in the recycle bin and has lost its {MARK_ATTRIBUTE}, so the "
+            f"{label_of(entry)} was in the recycle bin and has lost its {MARK_ATTRIBUTE}, so the "
             "operator will never delete it"
         )
         if isinstance(entry, User) and not seems_locked_out(entry):
@@ -103,9 +105,9 @@ def _report_dropped_from_bin(site: Inventory, findings: Findings, entries: list[
 
 def check_invitations(site: Inventory, findings: Findings) -> None:
     """Name the invitations that no object has used."""
-    by_namespace, instance = defaultdict(list), site.rules.instance
+    by_namespace, instance = defaultdict(list), site.settings.instance
     for entry, invitation in invited(site.directory, instance):
-        by_namespace[invitation.namespace].append(f"{words_of(entry)} ({invitation.key})")
+        by_namespace[invitation.namespace].append(f"{label_of(entry)} ({invitation.key})")
     for namespace, names in sorted(by_namespace.items()):
         findings.note(
             "unused invitations",

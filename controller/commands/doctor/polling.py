@@ -37,7 +37,7 @@ def check_polling(
     interval = poll_interval(
         seconds, shortest=shortest, resync_seconds=resync, has_photos=client.photo_bytes > 0
     )
-    words = (
+    message = (
         every_resync if interval >= resync else f"lldap is polled every {round(interval, 1):g} s"
     )
-    findings.ok("polling", f"a poll takes {seconds:.2f} s from here, so {words}")
+    findings.ok("polling", f"a poll takes {seconds:.2f} s from here, so {message}")

@@ -5,24 +5,24 @@ import datetime
 from controller.access.lockout import is_locked_out
 from controller.api import DeletionPolicy, Origin
 from controller.api.commands import FOLDER, command_line, purge_command
-from controller.commands.checks.marks import describe_coming_loss, words_of
+from controller.commands.checks.owners import describe_coming_loss, label_of
 from controller.commands.cluster.installers import how_to_get_guards
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import Inventory
-from controller.commands.terminal.words import list_names, name_or_placeholder
+from controller.commands.terminal.text import list_names, name_or_placeholder
 from controller.kubernetes.resource import reserves_name
 from controller.login.record import read_record
-from controller.ownership.binned import (
-    Binned,
-    binned,
-    binned_entries,
-    claim_in_bin,
+from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
+from controller.ownership.recyclestate import (
+    RecycleState,
     deletions_command,
-    describe_binned,
+    describe_recycled,
     describe_stay,
     format_time,
+    lldap_name_in_bin,
+    recycle_state,
+    recycled_entries,
 )
-from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
 from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
 from lldap import User
 
@@ -36,18 +36,18 @@ _ONE_PRUNE = datetime.timedelta(days=1)
 
 def check_recycle_bin(site: Inventory, findings: Findings) -> None:
     """Name each entry with its times. One that is still in its delay needs attention."""
-    rules = site.rules
-    found = sorted(binned_entries(site.entries, rules), key=lambda each: each[1].delete_at)
+    settings = site.settings
+    found = sorted(recycled_entries(site.entries, settings), key=lambda each: each[1].delete_at)
     if held := [each for each in found if each[1].held]:
-        names = list_names([describe_binned(*each) for each in held])
+        names = list_names([describe_recycled(*each) for each in held])
         fix = f"apply their objects again, or confirm with {deletions_command(held[0][1])}"
         findings.attention("held deletions", f"these still give access: {names}", fix)
         for each in held:
             findings.attention(
-                "held deletions", f"{describe_binned(*each)}: {describe_coming_loss(*each)}", fix
+                "held deletions", f"{describe_recycled(*each)}: {describe_coming_loss(*each)}", fix
             )
     lost = [state.name for entry, state in found if _has_lost_password(entry, state, site.now)]
-    if 0 < rules.mass_deletion_threshold <= len(lost):
+    if 0 < settings.mass_deletion_threshold <= len(lost):
         findings.attention(
             "many deletions",
             f"within a day, deletions that nobody confirmed have destroyed {len(lost)} passwords: "
@@ -61,45 +61,45 @@ def check_recycle_bin(site: Inventory, findings: Findings) -> None:
         for kind in {kind_of(entry) for entry, _ in going}
     }
     for entry, state in going:
-        words = "disabled" if isinstance(entry, User) else "emptied"
+        message = "disabled" if isinstance(entry, User) else "emptied"
         if not has_lost_access(entry, state):
-            words = describe_coming_loss(entry, state)
+            message = describe_coming_loss(entry, state)
         elif isinstance(entry, User) and not is_locked_out(entry):
-            words = "not locked out"  # `check_lock_outs` gives the advice.
+            message = "not locked out"  # `check_lock_outs` gives the advice.
         (findings.note if state.is_locked_out else findings.attention)(
             _SUBJECT,
-            f"{describe_binned(entry, state)} of {state.mark.key}: {words}, to be deleted at "
-            f"{format_time(state.delete_at)}{_describe_wait(site, entry, state, held)}",
+            f"{describe_recycled(entry, state)} of {state.owner_attr.key}: {message}, to be "
+            f"deleted at {format_time(state.delete_at)}{_describe_wait(site, entry, state, held)}",
             "apply its file to restore it (adopt NAME writes a lost one), or delete it now with "
-            + purge_command(kind_of(entry), to_purge[kind_of(entry)], rules.instance),
+            + purge_command(kind_of(entry), to_purge[kind_of(entry)], settings.instance),
         )
     for entry in site.entries:
-        if (other := binned(entry)) and other.mark.instance != rules.instance:
+        if (other := recycle_state(entry)) and other.owner_attr.instance != settings.instance:
             fix = "the operator there restores or deletes it"
             findings.note(_SUBJECT, describe_stay(entry, other), fix)
-    if rules.recycle_bin_seconds and not any(map(binned, site.entries)):
+    if settings.recycle_bin_seconds and not any(map(recycle_state, site.entries)):
         findings.ok(_SUBJECT, "it is empty")
 
 
 def _describe_wait(
-    site: Inventory, entry: Entry, state: Binned, held: list[tuple[Entry, Binned]]
+    site: Inventory, entry: Entry, state: RecycleState, held: list[tuple[Entry, RecycleState]]
 ) -> str:
     """Say what keeps the entry from being deleted at its time, if anything does."""
-    for each in site.rivals(kind_of(entry), claim_in_bin(entry, state)):
+    for each in site.competitors(kind_of(entry), lldap_name_in_bin(entry, state)):
         # An LldapGroup that has a group, or that may not restore this one, does not need it.
         waits = isinstance(entry, User) or (state.is_for(each) and "uuid" not in each.recorded)
         if waits and reserves_name(each, is_named=each.key == state.successor):
             return f", but not while {each.kind} {each.key} waits for it"
-    is_kept = is_kept_by_hold(site.rules, state, (other for _, other in held))
+    is_kept = is_kept_by_hold(site.settings, state, (other for _, other in held))
     return ", but not while the deletion that it was part of is held" if is_kept else ""
 
 
-def has_lost_access(entry: Entry, state: Binned) -> bool:
+def has_lost_access(entry: Entry, state: RecycleState) -> bool:
     """Tell whether the entry's delay is over, or the account was disabled before its deletion."""
     return state.is_locked_out or (isinstance(entry, User) and is_locked_out(entry))
 
 
-def _has_lost_password(entry: Entry, state: Binned, now: datetime.datetime) -> bool:
+def _has_lost_password(entry: Entry, state: RecycleState, now: datetime.datetime) -> bool:
     """Leave out the people who were disabled or expired before their object was deleted."""
     if not isinstance(entry, User) or not state.is_locked_out or state.is_confirmed:
         return False
@@ -110,21 +110,21 @@ def _has_lost_password(entry: Entry, state: Binned, now: datetime.datetime) -> b
 
 def check_deletion_policies(site: Inventory, findings: Findings) -> None:
     """Find files that say Delete without the guard, and files that are silent although it is on."""
-    rules, doomed, silent, risks_adopted = site.rules, [], [], False
+    settings, doomed, silent, risks_adopted = site.settings, [], [], False
     for entry in (each for each in site.entries if not is_built_in(name_of(each))):
         if owner := site.owner(entry):
             policy = owner.spec.get("deletionPolicy")
             is_adopted = owner.recorded.get("origin") == Origin.ADOPTED
             if is_adopted and policy is None:
-                silent.append(words_of(entry))
+                silent.append(label_of(entry))
             elif policy != DeletionPolicy.RETAIN:
-                doomed.append(words_of(entry))
+                doomed.append(label_of(entry))
                 risks_adopted |= is_adopted
-    if not rules.mass_deletion_threshold:
+    if not settings.mass_deletion_threshold:
         found = "no guard holds a mass deletion"
         if doomed:
             harm = "destroy the passwords or memberships of"
-            harm = harm if rules.recycle_bin_seconds else "delete for good"
+            harm = harm if settings.recycle_bin_seconds else "delete for good"
             found += f", so a mistaken prune would {harm} {list_names(doomed)}"
         # `adopt` writes Delete only while the guard is on, so these files have lost it.
         if risks_adopted:
@@ -133,9 +133,10 @@ def check_deletion_policies(site: Inventory, findings: Findings) -> None:
         else:
             findings.note("setup", found, _GUARDS)
     elif silent:
-        words = "--add-policies", *FOLDER
+        command_args = "--add-policies", *FOLDER
         findings.note(
             "deletionPolicy",
             f"these have none, so deleting their files leaves them in lldap: {list_names(silent)}",
-            f"run {command_line('adopt', *words, instance=rules.instance)}, and apply the files",
+            f"run {command_line('adopt', *command_args, instance=settings.instance)}, and apply "
+            "the files",
         )

@@ -14,9 +14,9 @@ from controller.commands.doctor.findings import Findings
 from controller.configuration.config import Config, CredentialsError
 from controller.dispatch.errors import explain_probe, is_intercepted
 from controller.login.record import PASSWORD_SHAPE
-from controller.ownership.binned import BIN_SHAPE
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
-from controller.ownership.mark import SHAPE
+from controller.ownership.ownerattribute import SHAPE
+from controller.ownership.recyclestate import BIN_SHAPE
 from controller.watching.polling import PHOTO_FIX
 from lldap import (
     AnswerTooLarge,

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from controller.commands.doctor.findings import Findings
-from controller.commands.terminal.words import list_names
+from controller.commands.terminal.text import list_names
 from controller.dispatch.errors import explain_probe
 from controller.harness import Resource
 from controller.login.status import PasswordStatus

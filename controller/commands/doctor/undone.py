@@ -11,13 +11,13 @@ from controller.api.shared import UNDONE_CHANGES, parse_expiry
 from controller.commands.doctor.findings import Findings
 from controller.commands.doctor.inventory import SHOWN_FOR, Inventory
 from controller.commands.refusals import command_for
-from controller.commands.terminal.words import counted, list_names, name_or_placeholder
+from controller.commands.terminal.text import counted, list_names, name_or_placeholder
 from controller.harness import Resource
 from controller.login.disabled import disabled_reason
 from controller.login.record import ResetResult, password_date, read_record
-from controller.ownership.binned import binned, format_time
-from controller.ownership.entries import claim_of, name_of
+from controller.ownership.entries import lldap_name_of, name_of
 from controller.ownership.ownerstate import OwnerState
+from controller.ownership.recyclestate import format_time, recycle_state
 from controller.reconcilers.common.drift import (
     SHARED_ID_COUNT,
     advise_on_reopened_account,
@@ -59,8 +59,8 @@ def check_undone_changes(site: Inventory, findings: Findings) -> list[User]:
     if fights := [e for e in items if e.change == _OWNER_CHANGED and e.times >= SHARED_ID_COUNT]:
         last = max(each.at for each in fights)
         found = (
-            f"a second operator with the id {site.rules.cluster} took these over again and again, "
-            f"last at {format_time(last)}: {_list_claims(fights)}"
+            f"a second operator with the id {site.settings.cluster} took these over again and "
+            f"again, last at {format_time(last)}: {_list_claims(fights)}"
         )
         if site.now - last < _LONGEST_TRUCE:
             fix = "stop the operator of the old cluster. This finding ends 30 minutes later"
@@ -81,7 +81,7 @@ def check_undone_changes(site: Inventory, findings: Findings) -> list[User]:
 
 
 def _report_session(item: _Undone, site: Inventory, findings: Findings) -> None:
-    name = claim_of(item.resource)
+    name = lldap_name_of(item.resource)
     if disabled_reason(item.resource, site.now) and any(e.id == name for e in site.directory.users):
         found = f"somebody set the {item.change[1]} of {name} in lldap; {_describe_undoing(item)}"
         advice = advise_on_reopened_account(item.resource, site.now)
@@ -103,15 +103,15 @@ def _report_change(item: _Undone, site: Inventory, findings: Findings, *, is_set
 
 
 def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings) -> list[User]:
-    enabled = [e for e in site.directory.users if not seems_locked_out(e) and not binned(e)]
+    enabled = [e for e in site.directory.users if not seems_locked_out(e) and not recycle_state(e)]
     resets = {
         e.id: owner for e in enabled if (owner := site.owner(e)) and _has_lost_reset(e, owner)
     }
     if not (repairs or resets):
         return []
-    names = {claim_of(each.resource) for each in repairs if each.change == _RETURNED}
+    names = {lldap_name_of(each.resource) for each in repairs if each.change == _RETURNED}
     returned = [e for e in enabled if e.id in names or site.state(e) is OwnerState.ABANDONED]
-    lines, fixes, instance = ["it looks restored from an older copy"], [], site.rules.instance
+    lines, fixes, instance = ["it looks restored from an older copy"], [], site.settings.instance
     if returned:
         lines.append(f"these can log in again: {list_names(sorted(e.id for e in returned))}")
         name = name_or_placeholder([each.id for each in returned])
@@ -123,8 +123,8 @@ def _report_restore(site: Inventory, repairs: list[_Undone], findings: Findings)
         fixes.append(f"run {command_for('reset-password', *resets.values())} again")
     if locked := [each for each in repairs if each.change == _LOCKED_OUT_AGAIN]:
         lines.append(f"the operator has locked these out again: {_list_claims(locked)}")
-    names |= {claim_of(each.resource) for each in locked}
-    if others := [each for each in repairs if claim_of(each.resource) not in names]:
+    names |= {lldap_name_of(each.resource) for each in locked}
+    if others := [each for each in repairs if lldap_name_of(each.resource) not in names]:
         lines.append(f"the operator has repaired these: {_list_claims(others)}")
     for line in lines:
         (findings.attention if fixes else findings.note)("lldap's database", line, "; ".join(fixes))
@@ -146,7 +146,7 @@ def _describe_undoing(item: _Undone) -> str:
 
 
 def _list_claims(items: list[_Undone]) -> str:
-    return list_names(sorted({claim_of(each.resource) for each in items}))
+    return list_names(sorted({lldap_name_of(each.resource) for each in items}))
 
 
 def _is_settled(item: _Undone, members: dict[str, frozenset[str]]) -> bool:
@@ -154,6 +154,6 @@ def _is_settled(item: _Undone, members: dict[str, frozenset[str]]) -> bool:
     what, name = item.change
     if what not in {UndoneType.MEMBER_ADDED, UndoneType.MEMBER_REMOVED}:
         return item.is_edited_since
-    own = claim_of(item.resource)
+    own = lldap_name_of(item.resource)
     user, group = (own, group_key(name)) if item.resource.kind == LLDAP_USER.kind else (name, own)
     return (user in members.get(group, ())) == (what == UndoneType.MEMBER_ADDED)

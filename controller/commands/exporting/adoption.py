@@ -14,14 +14,14 @@ from controller.commands.exporting.consequences import note_variables
 from controller.commands.exporting.namespaces import can_lock_out
 from controller.commands.flags.migrate import add_adopt
 from controller.commands.servers import Servers
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing import policies
-from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
+from controller.commands.writing.liveobjects import LiveObjects
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content, Place, manifests
 from controller.commands.writing.output import Folder
-from controller.commands.writing.report import LEFT_OUT, Report, user_words
+from controller.commands.writing.report import LEFT_OUT, Report, user_label
 from controller.configuration.config import (
     ConfigError,
     mistaken,
@@ -61,7 +61,7 @@ def adopted_user(
     user = next((each for each in made if each.kind == LLDAP_USER.kind), None)
     account = next((each for each in content.as_read if isinstance(each, User)), None)
     # The other notes are about the files of groups, which the caller does not write.
-    lines = [e for e in said.getvalue().splitlines(keepends=True) if user_words(username) in e]
+    lines = [e for e in said.getvalue().splitlines(keepends=True) if user_label(username) in e]
     if user is None or account is None:
         sys.stderr.write("".join(each for each in lines if each.startswith(f"# {LEFT_OUT}")))
         return None
@@ -88,7 +88,7 @@ def _with_valid_addresses(content: Content, report: Report) -> Content:
             )
             email = next(usable, f"{user.uuid}@unknown.invalid")
             report.note(
-                f"{user_words(user.id)} has the address {quoted(user.email)}, which spec.email "
+                f"{user_label(user.id)} has the address {quoted(user.email)}, which spec.email "
                 f"cannot hold. Its LldapUser gets {quoted(email)}: check that before you enable it"
             )
         users.append(replace(user, email=email))
@@ -100,11 +100,11 @@ def _is_valid_address(email: str) -> bool:
     return not any(find_violations(LLDAP_USER.spec, spec, "spec"))
 
 
-def read_declared(servers: Servers, report: Report, *, attributes: bool = False) -> Declared:
+def read_live_objects(servers: Servers, report: Report, *, attributes: bool = False) -> LiveObjects:
     """List the objects of the cluster. An export can do without them, and says so."""
     try:
         if (cluster := servers.cluster).value is not None:
-            return Declared.read(servers.rest, servers.rules, attributes=attributes)
+            return LiveObjects.read(servers.rest, servers.settings, attributes=attributes)
         why = str(cluster.mistake.mistakes[0] if cluster.mistake else cluster.check())
     except ConfigError as error:
         why = str(error.mistakes[0])
@@ -115,7 +115,7 @@ def read_declared(servers: Servers, report: Report, *, attributes: bool = False)
         "and every attribute to have no object. Do not apply a new manifest of something that has "
         "an object: it lacks fields such as expiresAt"
     )
-    return Declared()
+    return LiveObjects()
 
 
 def read_lldap(
@@ -131,7 +131,7 @@ def read_lldap(
     selection = export.Selection(
         arguments.user, arguments.group, arguments.attribute, arguments.access_only, names
     )
-    declared = partial(read_declared, servers, report, attributes=not arguments.undeclared)
+    live_objects = partial(read_live_objects, servers, report, attributes=not arguments.undeclared)
     content = export.read_content(
         servers.client,
         servers.config.lldap_admin_username,
@@ -139,7 +139,7 @@ def read_lldap(
         place,
         report,
         secrets=arguments.secrets,
-        read_declared=declared,
+        read_live_objects=live_objects,
         undeclared=arguments.undeclared,
         existing=existing,
     )
@@ -149,7 +149,7 @@ def read_lldap(
 def find_place(arguments: argparse.Namespace, servers: Servers, existing: Existing) -> Place:
     """Return the instance and the namespaces of the objects. Raises ConfigError."""
     require_own_namespace(servers.environ, servers.flags)
-    found = servers.settings("pod_namespace", *_PLACE)
+    found = servers.read_settings("pod_namespace", *_PLACE)
     if arguments.namespace is not None:
         try:
             namespace(arguments.namespace)

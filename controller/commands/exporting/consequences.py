@@ -6,7 +6,7 @@ from typing import Any
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
 from controller.api.commands import FOLDER, command_line
 from controller.commands.reading.variables import find_variables
-from controller.commands.terminal.words import list_names
+from controller.commands.terminal.text import list_names
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content
@@ -57,8 +57,8 @@ def _note_profiles(
         if is_convertible(spec) and without_profile(spec, editable) != spec
     ):
         if content.access_only:
-            words = ["--access-only", *(f"--user={each}" for each in undone), *FOLDER]
-            convert = command_line("export", *words, instance=existing.instance)
+            command_args = ["--access-only", *(f"--user={each}" for each in undone), *FOLDER]
+            convert = command_line("export", *command_args, instance=existing.instance)
             advice = f"To convert their files, run {convert}"
         report.note(
             "the operator will undo what these people edit in the declared parts of their "

@@ -9,20 +9,20 @@ from typing import Final, TypeVar
 
 from controller.access.specs import has_disabled_address
 from controller.api.names import MARK_ATTRIBUTE, OPERATOR_ATTRIBUTES
-from controller.commands.checks.marks import how_to_restore
+from controller.commands.checks.owners import how_to_restore
 from controller.commands.cluster.connections import whole_directory
-from controller.commands.exporting.fitting import Fitting
+from controller.commands.exporting.exportfilter import ExportFilter
 from controller.commands.exporting.inclusions import Inclusions
 from controller.commands.exporting.restoring import find_restored, with_former_names
-from controller.commands.terminal.words import list_names, quoted
-from controller.commands.writing.declared import Declared
+from controller.commands.terminal.text import list_names, quoted
 from controller.commands.writing.existing import Existing
+from controller.commands.writing.liveobjects import LiveObjects
 from controller.commands.writing.manifest import LARGEST_OBJECT
 from controller.commands.writing.manifests import Content, Place
 from controller.commands.writing.profile import editable_attributes
-from controller.commands.writing.report import Report, entry_words, user_words
-from controller.ownership.binned import binned, describe_binned, describe_stay
+from controller.commands.writing.report import Report, entry_label, user_label
 from controller.ownership.entries import Entry, name_of
+from controller.ownership.recyclestate import describe_recycled, describe_stay, recycle_state
 from lldap import (
     Attributes,
     AttributeSchema,
@@ -69,7 +69,7 @@ def read_content(
     report: Report,
     *,
     secrets: bool,
-    read_declared: Callable[[], Declared] = Declared,
+    read_live_objects: Callable[[], LiveObjects] = LiveObjects,
     undeclared: bool = False,
     existing: Existing | None = None,
 ) -> Content:
@@ -81,20 +81,20 @@ def read_content(
     directory, own = whole_directory(client, own_user), user_key(own_user)
     # The objects are listed after lldap, or an owner that has just come would seem to be gone.
     has_operator = MARK_ATTRIBUTE in directory.schema.user
-    declared = read_declared() if undeclared or has_operator else Declared()
+    live_objects = read_live_objects() if undeclared or has_operator else LiveObjects()
     existing = existing or Existing()
     existing.match(directory)
     directory = with_former_names(directory) if selection.names else directory
-    fitting = Fitting(directory, declared, place, report, existing, undeclared=undeclared)
+    fitting = ExportFilter(directory, live_objects, place, report, existing, undeclared=undeclared)
     if not (undeclared and selection.access_only) or own in map(user_key, selection.names):
         report.note(
-            f"{user_words(own)} is the account that logged in: taken for the operator's own, which "
+            f"{user_label(own)} is the account that logged in: taken for the operator's own, which "
             "no object manages, and left out"
         )
     directory = replace(directory, users=[each for each in directory.users if each.id != own])
     inclusions = Inclusions(directory)
     selected = _selected(directory, selection, report)
-    restored = dict(find_restored(selected, directory, declared, existing, report))
+    restored = dict(find_restored(selected, directory, live_objects, existing, report))
     directory = fitting.without_declared_users(_without_recycle_bin(selected, but=restored))
     keep = bool(selection.users or selection.names) or not selection.access_only
     directory = fitting.without_leavers(directory, keep=keep)
@@ -106,7 +106,7 @@ def read_content(
     content = Content(
         directory=_with_attributes(directory, selection, report),
         passwords={user.id: b"" for user in directory.users} if secrets else {},
-        disabled=_disabled_users(directory, existing, declared, report),
+        disabled=_disabled_users(directory, existing, live_objects, report),
         access_only=selection.access_only,
         includes=inclusions.names_by_group(directory),
         restored=restored,
@@ -121,8 +121,8 @@ def read_content(
 
 def _without_recycle_bin(directory: Directory, *, but: Collection[str]) -> Directory:
     """Leave out the bin's memberships, and its entries `but` for those with these uuids."""
-    ids = {each.id for each in directory.users if binned(each)}
-    groups = (each for each in directory.groups if each.uuid in but or not binned(each))
+    ids = {each.id for each in directory.users if recycle_state(each)}
+    groups = (each for each in directory.groups if each.uuid in but or not recycle_state(each))
     return replace(
         directory,
         users=[each for each in directory.users if each.uuid in but or each.id not in ids],
@@ -131,13 +131,15 @@ def _without_recycle_bin(directory: Directory, *, but: Collection[str]) -> Direc
 
 
 def _disabled_users(
-    directory: Directory, existing: Existing, declared: Declared, report: Report
+    directory: Directory, existing: Existing, live_objects: LiveObjects, report: Report
 ) -> set[str]:
-    disabled = {u.id: u for u in directory.users if has_disabled_address(u) and not binned(u)}
+    disabled = {
+        u.id: u for u in directory.users if has_disabled_address(u) and not recycle_state(u)
+    }
     for key, user in sorted(disabled.items()):
-        if not (existing.find_entry(user) or declared.owner(user)):
+        if not (existing.find_entry(user) or live_objects.owner(user)):
             report.note(
-                f"{user_words(key)} is disabled, so lldap has neither its address nor its groups: "
+                f"{user_label(key)} is disabled, so lldap has neither its address nor its groups: "
                 "check them against its LldapUser or its former manifest"
             )
     return set(disabled)
@@ -148,7 +150,7 @@ def _disabled_users(
 
 def _selected(directory: Directory, selection: Selection, report: Report) -> Directory:
     entries: list[Entry] = [*directory.users, *directory.groups]
-    in_bin = [describe_binned(each, state) for each in entries if (state := binned(each))]
+    in_bin = [describe_recycled(each, state) for each in entries if (state := recycle_state(each))]
     if in_bin and not selection.names:
         report.note(
             f"in the recycle bin, and left out: {list_names(in_bin)}. To restore one, give its "
@@ -156,7 +158,9 @@ def _selected(directory: Directory, selection: Selection, report: Report) -> Dir
         )
     wanted = set(map(group_key, selection.names))
     asked_for = {
-        e.uuid for e in entries if (s := binned(e)) and name_of(e) in wanted & {group_key(s.name)}
+        e.uuid
+        for e in entries
+        if (s := recycle_state(e)) and name_of(e) in wanted & {group_key(s.name)}
     }
     whole, directory = directory, _without_recycle_bin(directory, but=asked_for)
     ids = {user.id for user in directory.users}
@@ -199,7 +203,7 @@ def _matching(
 def why_absent(pattern: str, entries: Iterable[Entry]) -> str:
     """Say why nothing has a name: it is misspelt, or its entry is in the recycle bin."""
     for entry in entries:
-        state = binned(entry)
+        state = recycle_state(entry)
         if state and any(fnmatchcase(e, pattern) for e in (name_of(entry), group_key(state.name))):
             return f"{describe_stay(entry, state)}. {how_to_restore(state)}"
     return "lldap has none of this name: correct it"
@@ -230,7 +234,7 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
         return replace(each, attributes={**digested(each.attributes), **needed})
 
     def completed(
-        found: Iterable[_Model], read: Callable[[_Model], _Model], words: Callable[[_Model], str]
+        found: Iterable[_Model], read: Callable[[_Model], _Model], label: Callable[[_Model], str]
     ) -> Iterator[_Model]:
         for each in found:
             if not any(
@@ -244,10 +248,10 @@ def _whole(directory: Directory, selection: Selection, client: Client, report: R
             try:
                 yield without_unneeded(replace(read(each), display_name=each.display_name))
             except NotFound:
-                report.note(f"{words(each)} was deleted in lldap meanwhile")
+                report.note(f"{label(each)} was deleted in lldap meanwhile")
 
-    users = completed(directory.users, lambda each: client.user(each.id), entry_words)
-    groups = completed(directory.groups, lambda each: client.group(each.id), entry_words)
+    users = completed(directory.users, lambda each: client.user(each.id), entry_label)
+    groups = completed(directory.groups, lambda each: client.group(each.id), entry_label)
     return replace(directory, users=list(users), groups=list(groups))
 
 
@@ -304,7 +308,7 @@ def _declarable(
         value = of.attributes.get(name)
         if value and _size(value) > LARGEST_OBJECT:
             report.left_out(
-                f"attribute {quoted(name)} of {entry_words(of)}",
+                f"attribute {quoted(name)} of {entry_label(of)}",
                 f"it has {_size(value)} bytes, and Kubernetes stores at most {LARGEST_OBJECT}: "
                 "make the picture smaller, or leave it to lldap",
             )
@@ -314,7 +318,7 @@ def _declarable(
                 found[name] = value
         except InvalidValue as error:
             report.left_out(
-                f"attribute {quoted(name)} of {entry_words(of)}",
+                f"attribute {quoted(name)} of {entry_label(of)}",
                 f"no object can declare the value that lldap holds (it {error.reason}): set or "
                 "remove it there",
             )

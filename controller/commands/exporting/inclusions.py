@@ -9,11 +9,11 @@ from collections import defaultdict
 from dataclasses import replace
 
 from controller.access.grants import Source, parse_record, stored_values
-from controller.commands.terminal.words import list_names
+from controller.commands.terminal.text import list_names
 from controller.commands.writing.manifests import Content
-from controller.commands.writing.report import Report, group_words
-from controller.ownership.binned import binned
+from controller.commands.writing.report import Report, group_label
 from controller.ownership.entries import name_of
+from controller.ownership.recyclestate import recycle_state
 from lldap import Directory, GroupWithMembers
 
 
@@ -23,18 +23,18 @@ class Inclusions:
     def __init__(self, whole: Directory) -> None:
         """Read the records of all accounts, also of those that get no manifest."""
         self._groups = {name_of(each): each for each in whole.groups}
-        self._in_bin = {each.id for each in whole.users if binned(each)}
+        self._in_bin = {each.id for each in whole.users if recycle_state(each)}
         # The keys of both mappings are the uuids of the including groups.
         self._included_names: dict[str, set[str]] = defaultdict(set)
         self._indirect_members: dict[str, set[str]] = defaultdict(set)
         names = {str(each.id): each.display_name for each in whole.groups}
         for user in whole.users:
-            for reasons in parse_record(stored_values(user)).reasons.values():
-                inclusions = [each for each in reasons if each.source is Source.INCLUDE]
+            for grants in parse_record(stored_values(user)).grants.values():
+                inclusions = [each for each in grants if each.source is Source.INCLUDE]
                 for each in inclusions:
                     self._included_names[each.group_uuid].add(names.get(each.by, each.name))
-                if len(inclusions) == len(reasons):
-                    self._indirect_members[reasons[0].group_uuid].add(user.id)
+                if len(inclusions) == len(grants):
+                    self._indirect_members[grants[0].group_uuid].add(user.id)
 
     def names_by_group(self, selected: Directory) -> dict[str, set[str]]:
         """Return spec.includeGroups for each selected group, by the group's key."""
@@ -58,7 +58,7 @@ class Inclusions:
                 report.note(
                     "includeGroups names only the groups through which somebody is a member now"
                 )
-                if not content.declared.has_object(self._groups[key]):
+                if not content.live_objects.has_object(self._groups[key]):
                     self._note_changed_members(self._groups[key], report)
 
     def _note_changed_members(self, group: GroupWithMembers, report: Report) -> None:
@@ -66,10 +66,10 @@ class Inclusions:
         names = self._included_names[group.uuid]
         included = [each for each in self._groups.values() if each.display_name in names]
         expected = {user for each in included for user in each.members}
-        words = f"{group_words(group.display_name)} includes {list_names(sorted(names))}"
+        message = f"{group_label(group.display_name)} includes {list_names(sorted(names))}"
         if joining := expected - group.members - self._in_bin:
             report.note(
-                f"{words}, so applying its manifest adds these members: "
+                f"{message}, so applying its manifest adds these members: "
                 f"{list_names(sorted(joining))}"
             )
         if (
@@ -78,7 +78,7 @@ class Inclusions:
             - self._in_bin
         ):
             report.note(
-                f"{words}, so applying its manifest removes these members, who have left there: "
+                f"{message}, so applying its manifest removes these members, who have left there: "
                 f"{list_names(sorted(leaving))}. To keep one, add the group to spec.groups in the "
                 "person's file"
             )

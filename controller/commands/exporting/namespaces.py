@@ -8,15 +8,15 @@ of lldap itself. The operator's own rules are in controller/access/privileges.py
 from collections.abc import Sequence
 
 from controller.access.specs import allows
-from controller.commands.terminal.words import list_names
+from controller.commands.terminal.text import list_names
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content
-from controller.commands.writing.report import Report, entry_words
+from controller.commands.writing.report import Report, entry_label
 from controller.configuration.config import mistaken
 from controller.kubernetes.cache import targets_of
 from controller.ownership.adoption import last_owner
 from controller.ownership.entries import Entry, is_reserved, kind_of, name_of
-from controller.ownership.mark import Invitation, Mark, mark_of
+from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
 from lldap import Group, GroupWithMembers, User
 from lldap.names import BUILT_IN_GROUPS
 
@@ -30,7 +30,7 @@ def check_adoption(
     line named one. If that namespace causes the refusals, raise ConfigError, because files that
     were written there would keep their namespace when the command is repeated.
     """
-    if (rules := content.declared.rules) is None:
+    if (settings := content.live_objects.settings) is None:
         return
     entries = {
         (kind_of(each).kind, name_of(each)): each
@@ -40,11 +40,11 @@ def check_adoption(
     kinds = {kind_of(each).kind: kind_of(each) for each in entries.values()}
     refused: dict[str, list[str]] = {}
     for manifest in (each for each in made if each.kind in kinds):
-        (claim,) = targets_of(kinds[manifest.kind])(manifest.body)
-        entry = entries.get((manifest.kind, claim))
+        (lldap_name,) = targets_of(kinds[manifest.kind])(manifest.body)
+        entry = entries.get((manifest.kind, lldap_name))
         if entry and _is_too_privileged(entry, manifest.namespace, content):
-            refused.setdefault(manifest.namespace, []).append(entry_words(entry))
-    trusted = rules.virtual_group_namespace
+            refused.setdefault(manifest.namespace, []).append(entry_label(entry))
+    trusted = settings.virtual_group_namespace
     for namespace, names in refused.items():
         problem = (
             f"objects in the namespace {namespace} may not adopt {list_names(sorted(names))}. "
@@ -60,8 +60,8 @@ def check_adoption(
 
 def can_lock_out(user: User, namespace: str, content: Content) -> bool:
     """Return whether the account's groups let a new LldapUser in the namespace disable it."""
-    rules = content.declared.rules
-    if rules is None or rules.may_write_privileged(namespace):
+    settings = content.live_objects.settings
+    if settings is None or settings.may_write_privileged(namespace):
         return True
     # An invitation does not help here. Such an object adopts nothing, and says ProtectedAccount.
     is_protected = any(
@@ -73,10 +73,18 @@ def can_lock_out(user: User, namespace: str, content: Content) -> bool:
 
 def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
     """Return whether adopting the entry would give the namespace access that it may not have."""
-    rules, mark, former = content.declared.rules, mark_of(entry.attributes), last_owner(entry)
-    if rules is None or rules.may_write_privileged(namespace) or content.declared.has_object(entry):
+    settings, owner_attr, former = (
+        content.live_objects.settings,
+        parse_owner(entry.attributes),
+        last_owner(entry),
+    )
+    if (
+        settings is None
+        or settings.may_write_privileged(namespace)
+        or content.live_objects.has_object(entry)
+    ):
         return False
-    is_invited = isinstance(mark, Invitation) and mark.namespace == namespace
+    is_invited = isinstance(owner_attr, Invitation) and owner_attr.namespace == namespace
     if is_invited or (former and former.namespace == namespace):
         return False
     if isinstance(entry, User):
@@ -87,8 +95,8 @@ def _is_too_privileged(entry: Entry, namespace: str, content: Content) -> bool:
 
 def _is_closed(group: Group, namespace: str, content: Content) -> bool:
     """Return whether the group is privileged, or belongs to a namespace that does not share it."""
-    mark = mark_of(group.attributes)
-    is_foreign = isinstance(mark, Mark) and mark.namespace != namespace
+    owner_attr = parse_owner(group.attributes)
+    is_foreign = isinstance(owner_attr, OwnerAttribute) and owner_attr.namespace != namespace
     return is_reserved(group.display_name) or (
         is_foreign and not _allows(group, namespace, content)
     )
@@ -96,8 +104,8 @@ def _is_closed(group: Group, namespace: str, content: Content) -> bool:
 
 def _allows(group: Group, namespace: str, content: Content) -> bool:
     if name_of(group) not in BUILT_IN_GROUPS:
-        return content.declared.admits(group, namespace)
-    found = content.declared.built_in(name_of(group))
+        return content.live_objects.admits(group, namespace)
+    found = content.live_objects.built_in(name_of(group))
     return found is not None and allows(found, namespace)
 
 

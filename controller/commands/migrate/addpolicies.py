@@ -2,15 +2,15 @@
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, PasswordPolicy
 from controller.commands.reading.variables import variables_in
-from controller.commands.terminal.words import counted
+from controller.commands.terminal.text import counted
 from controller.commands.writing import policies
-from controller.commands.writing.existing import Written
+from controller.commands.writing.existing import ExistingManifest
 from controller.commands.writing.output import Folder
 from controller.commands.writing.report import Report
 from controller.configuration.config import Config
 from controller.kubernetes.cache import names_in
 from controller.ownership.entries import Entry, is_built_in
-from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_owner
 from lldap import Directory
 
 
@@ -42,13 +42,15 @@ def add_policies(folder: Folder, directory: Directory, config: Config, report: R
     report.say("\n".join(policies.describe_policies(added, config)))
 
 
-def _choose(written: Written, entry: Entry | None, privileged: set[str]) -> str:
+def _choose(written: ExistingManifest, entry: Entry | None, privileged: set[str]) -> str:
     spec = written.body["spec"]
     password = spec.get("passwordPolicy") or PasswordPolicy.MANAGE
     if password == PasswordPolicy.GENERATE:
         return policies.RETAIN_APPLICATION
-    mark = mark_of(entry.attributes) if entry else None
-    is_created = entry is None or (isinstance(mark, Mark) and mark.origin is Origin.CREATED)
+    owner_attr = parse_owner(entry.attributes) if entry else None
+    is_created = entry is None or (
+        isinstance(owner_attr, OwnerAttribute) and owner_attr.origin is Origin.CREATED
+    )
     if written.body["kind"] == LLDAP_GROUP.kind:
         return policies.DELETE if is_created else policies.RETAIN_GROUP
     if is_created and password != PasswordPolicy.MANAGE:  # Manage may be an application's.

@@ -20,10 +20,10 @@ from controller.commands.migrate.bootstrapfolder import (
     spelling,
     why_unclear,
 )
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.manifest import LARGEST_OBJECT
 from controller.commands.writing.manifests import Content
-from controller.commands.writing.report import Report, group_words
+from controller.commands.writing.report import Report, group_label
 from controller.configuration.values import decoded
 from lldap import (
     Attributes,
@@ -116,7 +116,7 @@ def _named(
         record = each.with_names(spellings, declared)
         name = record.required_text(field)
         if name is not None:
-            yield name, replace(record, words=f"{kind} {quoted(name)}")
+            yield name, replace(record, label=f"{kind} {quoted(name)}")
 
 
 # --- attributes ---------------------------------------------------------------------------------
@@ -200,7 +200,7 @@ class _Reading:
             if key(name) in found:
                 _, earlier = found[key(name)]
                 if _repeats(record, earlier, field):
-                    self._report.note(f"{record.words} is there twice; see {record.where}")
+                    self._report.note(f"{record.label} is there twice; see {record.where}")
                 else:
                     earlier.left_out(f"{record.where} has it again, and the later counts: keep one")
             found[key(name)] = name, record
@@ -257,7 +257,7 @@ class _Reading:
             self._groups[key] = Group(0, name, "", "")
             self._undeclared.add(key)
             self._report.note(
-                f"{group_words(name)} is in no group file: memberships in it wait for an "
+                f"{group_label(name)} is in no group file: memberships in it wait for an "
                 "LldapGroup of that name"
             )
         return key
@@ -316,7 +316,7 @@ class _Reading:
         self._passwords[user] = None
         if not self._with_passwords:
             why = "passwords are written with --passwords only: use it, or make the Secret by hand"
-            self._report.left_out(f"password of {record.words}", why)
+            self._report.left_out(f"password of {record.label}", why)
             return
         try:
             password = _password(self._folder, given[0], record.fields[given[0]])
@@ -324,7 +324,7 @@ class _Reading:
             record.left_out(f"{problem}; or make the Secret by hand", given[0])
             return
         if password != password.strip():
-            self._report.note(f"spaces around the password of {record.words} are part of it")
+            self._report.note(f"spaces around the password of {record.label} are part of it")
         self._passwords[user] = password
 
     def _avatar(self, record: Record) -> Attributes:

@@ -12,7 +12,7 @@ from controller.commands.migrate.jsontext import NotJson, Number, read_json
 from controller.commands.reading.documents import Fields, UnreadableError, read_documents
 from controller.commands.reading.files import decode_text, is_dir, objects_in, read_bytes
 from controller.commands.reading.placeholders import describe_placeholder
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.report import Report
 from controller.configuration.values import exists
 from lldap.names import attribute_key
@@ -53,7 +53,7 @@ class Record:
     where: str
     fields: dict[str, object]
     report: Report
-    words: str = "the entry"
+    label: str = "the entry"
 
     def __repr__(self) -> str:
         return f"<Record {self.where}>"
@@ -88,7 +88,7 @@ class Record:
 
     def left_out(self, why: str, part: str = "") -> None:
         """Report what has to be corrected in this object, or in a part of it."""
-        what = f"{part} of {self.words}" if part else self.words
+        what = f"{part} of {self.label}" if part else self.label
         self.report.left_out(what, f"{why}; see {self.where}")
 
     def with_names(self, names: Mapping[str, str], declared: Container[str] = ()) -> "Record":

@@ -10,7 +10,7 @@ from typing import Final, TextIO
 
 from controller.api import LLDAP_GROUP, LLDAP_USER, DeletionPolicy
 from controller.commands.cluster.connections import whole_directory
-from controller.commands.exporting.adoption import find_place, read_declared, read_lldap
+from controller.commands.exporting.adoption import find_place, read_live_objects, read_lldap
 from controller.commands.exporting.consequences import note_consequences
 from controller.commands.exporting.namespaces import check_adoption
 from controller.commands.migrate import bootstrap
@@ -20,7 +20,7 @@ from controller.commands.migrate.invitations import Inviter, invitations_for, no
 from controller.commands.reading.files import is_absent
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
-from controller.commands.terminal.words import counted
+from controller.commands.terminal.text import counted
 from controller.commands.writing import policies
 from controller.commands.writing.existing import Existing
 from controller.commands.writing.manifest import KINDS
@@ -34,7 +34,7 @@ from controller.configuration.config import (
     flag_of,
     mistaken,
 )
-from controller.ownership.mark import Invitation
+from controller.ownership.ownerattribute import Invitation
 from lldap import Forbidden, LldapError, LoginRefused, Unsupported
 
 ALL: Final = 0
@@ -162,8 +162,8 @@ def _invite_one(arguments: argparse.Namespace, servers: Servers, report: Report)
 
 
 def _inviter(arguments: argparse.Namespace, servers: Servers, report: Report) -> Inviter:
-    declared = cache(partial(read_declared, servers, report))
-    return Inviter(servers.client, declared, report, dry_run=arguments.dry_run)
+    live_objects = cache(partial(read_live_objects, servers, report))
+    return Inviter(servers.client, live_objects, report, dry_run=arguments.dry_run)
 
 
 def _read_folder(

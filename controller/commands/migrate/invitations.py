@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterable, Sequence
 from controller.api import LLDAP_GROUP, LLDAP_USER, MARK_ATTRIBUTE, Kind, webui
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.commands.exporting.export import why_absent
-from controller.commands.terminal.words import counted, list_names, quoted
-from controller.commands.writing.declared import Declared
+from controller.commands.terminal.text import counted, list_names, quoted
+from controller.commands.writing.liveobjects import LiveObjects
 from controller.commands.writing.manifest import Manifest
-from controller.commands.writing.report import Report, entry_words
-from controller.ownership.binned import binned
+from controller.commands.writing.report import Report, entry_label
 from controller.ownership.entries import Entry, kind_of, name_of
 from controller.ownership.formerowner import TAKEN_FROM
-from controller.ownership.mark import SHAPE, Invitation, Mark, mark_of
+from controller.ownership.ownerattribute import SHAPE, Invitation, OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import recycle_state
 from lldap import Client, Directory, NotFound, Target, User
 from lldap.names import BUILT_IN_GROUPS, group_key, user_key
 
@@ -29,18 +29,19 @@ def invitations_for(
     """Return the invitations for manifests, each with the name under which it will be applied."""
     by_name = {(kind_of(each).kind, name_of(each)): each for each in entries}
     return [
-        (by_name[claim], Invitation(instance, manifest.namespace, name))
+        (by_name[lldap_name], Invitation(instance, manifest.namespace, name))
         for manifest, name in objects
-        if (claim := _claim_of(manifest)) and claim in by_name
+        if (lldap_name := _kind_and_lldap_name(manifest)) and lldap_name in by_name
     ]
 
 
 def note_other_invitations(wanted: Wanted, report: Report) -> None:
     """Say which exported objects will be refused, for an export that writes no invitations."""
     kept = [
-        entry_words(entry)
+        entry_label(entry)
         for entry, invitation in wanted
-        if isinstance(mark := mark_of(entry.attributes), Invitation) and mark != invitation
+        if isinstance(owner_attr := parse_owner(entry.attributes), Invitation)
+        and owner_attr != invitation
     ]
     if kept:
         report.note(
@@ -53,14 +54,19 @@ class Inviter:
     """Writes invitations for accounts and groups without an owner, and replaces unused ones.
 
     The owner attribute of another object that may exist, or a value that is not understood, is
-    never replaced. `declared` reads the cluster, which few invitations need.
+    never replaced. `live_objects` reads the cluster, which few invitations need.
     """
 
     def __init__(
-        self, client: Client, declared: Callable[[], Declared], report: Report, *, dry_run: bool
+        self,
+        client: Client,
+        live_objects: Callable[[], LiveObjects],
+        report: Report,
+        *,
+        dry_run: bool,
     ) -> None:
         self._client = client
-        self._declared = declared
+        self._live_objects = live_objects
         self._report = report
         self._dry_run = dry_run
         self._invited: Counter[str] = Counter()
@@ -115,48 +121,52 @@ class Inviter:
         return True
 
     def _invite(self, entry: Entry, invitation: Invitation, *, is_named: bool) -> None:
-        what = f"the invitation of {entry_words(entry)}"
+        what = f"the invitation of {entry_label(entry)}"
         try:
             # An object may have adopted it since the export read it.
             now = self._read_again(entry)
             if (now.uuid, name_of(now)) != (entry.uuid, name_of(entry)):
                 self._report.left_out(what, "it was replaced or renamed meanwhile: export again")
                 return
-            match mark := mark_of(now.attributes):
-                case _ if binned(now):
+            match owner_attr := parse_owner(now.attributes):
+                case _ if recycle_state(now):
                     self._report.left_out(what, "it is in the recycle bin: restore or purge it")
                 case None:
                     self._write(now, invitation)
-                case Invitation() if mark != invitation:
+                case Invitation() if owner_attr != invitation:
                     self._write(now, invitation)
-                    self._replaced[mark.instance, mark.namespace].append(entry_words(now))
+                    self._replaced[owner_attr.instance, owner_attr.namespace].append(
+                        entry_label(now)
+                    )
                 case Invitation():
                     pass
-                case Mark() if mark == mark_of(entry.attributes) and self._may_replace(
-                    now, mark, invitation, is_named=is_named
-                ):
+                case OwnerAttribute() if owner_attr == parse_owner(
+                    entry.attributes
+                ) and self._may_replace(now, owner_attr, invitation, is_named=is_named):
                     self._write(now, invitation)
-                case Mark() if is_named and mark.key != invitation.key:
-                    self._report.left_out(what, f"it belongs to {mark.key}: transfer it from there")
-                case Mark():
+                case OwnerAttribute() if is_named and owner_attr.key != invitation.key:
+                    self._report.left_out(
+                        what, f"it belongs to {owner_attr.key}: transfer it from there"
+                    )
+                case OwnerAttribute():
                     self._owned += 1
                 case _:
-                    why = f"its {MARK_ATTRIBUTE} is {quoted(str(mark))}: to invite {invitation.key}"
+                    why = f"its {MARK_ATTRIBUTE} is {quoted(str(owner_attr))}: to invite {invitation.key}"
                     clear = webui.clear_field("Users or Groups", "it", MARK_ATTRIBUTE)
                     self._report.left_out(what, f"{why} instead, {clear}")
         except NotFound:
             self._report.left_out(what, "it was deleted meanwhile: remove its manifest")
 
     def _may_replace(
-        self, entry: Entry, mark: Mark, invitation: Invitation, *, is_named: bool
+        self, entry: Entry, owner_attr: OwnerAttribute, invitation: Invitation, *, is_named: bool
     ) -> bool:
         """Tell whether the owner is gone, or is the invited object and has come uninvited."""
         if not (is_named or FORMER_OWNER_ATTRIBUTE in entry.attributes):
             return False
-        declared = self._declared()
-        if (owner := declared.owner(entry)) is None:
-            return is_named and declared.is_gone(entry)
-        is_invited = (mark.instance, mark.key) == (invitation.instance, invitation.key)
+        live_objects = self._live_objects()
+        if (owner := live_objects.owner(entry)) is None:
+            return is_named and live_objects.is_gone(entry)
+        is_invited = (owner_attr.instance, owner_attr.key) == (invitation.instance, invitation.key)
         return is_invited and bool(owner.recorded.get(TAKEN_FROM))
 
     def _read_again(self, entry: Entry) -> Entry:
@@ -188,7 +198,7 @@ class Inviter:
             self._report.note(f"not invited, because they have an owner already: {self._owned}")
 
 
-def _claim_of(manifest: Manifest) -> tuple[str, str] | None:
+def _kind_and_lldap_name(manifest: Manifest) -> tuple[str, str] | None:
     """Return the kind and the name in lldap, for the objects that adopt something."""
     if manifest.kind == LLDAP_USER.kind:
         return manifest.kind, manifest.body["spec"]["username"]

@@ -7,15 +7,20 @@ from typing import Final
 
 from controller.access.specs import named_groups
 from controller.api.commands import command_line, folder_command
-from controller.commands.checks.marks import how_to_restore
+from controller.commands.checks.owners import how_to_restore
 from controller.commands.servers import Servers
 from controller.configuration.config import ConfigError, CredentialsError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.record import Stage, read_record
-from controller.ownership.binned import Binned, binned, describe_stay, format_time
-from controller.ownership.entries import claim_of
-from controller.ownership.mark import Mark, mark_of
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import (
+    RecycleState,
+    describe_stay,
+    format_time,
+    recycle_state,
+)
 from controller.watching.polling import PHOTO_COST, PHOTO_FIX
 from lldap import LldapError, User
 from lldap.names import BUILT_IN_GROUPS, LLDAP_ADMIN, user_key
@@ -55,7 +60,7 @@ class Accounts:
 
     def describe_privileges(self, user: Resource) -> list[str]:
         """Name the account's built-in groups, also those given in the web UI."""
-        name, groups = claim_of(user), set(named_groups(user))
+        name, groups = lldap_name_of(user), set(named_groups(user))
         doubts = [f"lldap cannot be read, so only spec.groups of {name} was checked."]
         with suppress(*UNREADABLE):
             if self._serves(user):
@@ -66,7 +71,7 @@ class Accounts:
 
     def describe_photo(self, user: Resource) -> list[str]:
         """Name a photo that makes the checks of a disabled account costly."""
-        account = self.find(claim_of(user)) if self._serves(user) else None
+        account = self.find(lldap_name_of(user)) if self._serves(user) else None
         with suppress(*UNREADABLE):
             if account and self._servers.client.needs_photo_for_state(account):
                 return [f"note: while account {account.id} is disabled, {PHOTO_COST}: {PHOTO_FIX}."]
@@ -74,7 +79,7 @@ class Accounts:
 
     def has_replaced_first_password(self, user: Resource) -> bool:
         """Tell whether lldap is seen to have a password that the operator has not noticed yet."""
-        account = self.find(claim_of(user))
+        account = self.find(lldap_name_of(user))
         if account is None or account.uuid != user.recorded.get("uuid"):
             return False
         record = read_record(account)
@@ -82,7 +87,7 @@ class Accounts:
 
     def has_last_admin(self, users: Sequence[Resource]) -> bool:
         """Tell whether lldap is seen to have no other admins than these."""
-        names = set(map(claim_of, filter(self._serves, users)))
+        names = set(map(lldap_name_of, filter(self._serves, users)))
         return bool(self.admins and self.admins <= names)
 
     def advise_without_object(self, account: User) -> str:
@@ -91,15 +96,19 @@ class Accounts:
         instance, locks = config.lldap_instance, self._servers.flags["command"] == "disable"
         if name == user_key(config.lldap_admin_username):
             return "It is the operator's own account, which no object manages"
-        mark, flags = mark_of(account.attributes), self._servers.flags
-        if isinstance(mark, Mark) and mark.cluster != self._servers.cluster.value:
-            return (
-                f"Cluster {mark.cluster} owns it: run {command_line('doctor', instance=instance)}"
-            )
-        if state := binned(account):
+        owner_attr, flags = parse_owner(account.attributes), self._servers.flags
+        if (
+            isinstance(owner_attr, OwnerAttribute)
+            and owner_attr.cluster != self._servers.cluster.value
+        ):
+            return f"Cluster {owner_attr.cluster} owns it: run {command_line('doctor', instance=instance)}"
+        if state := recycle_state(account):
             return _advise_in_bin(account, state, locks=locks)
-        if isinstance(mark, Mark) and flags["namespace"] not in {None, mark.namespace}:
-            return f"Its object is {mark.key}: leave out -n"
+        if isinstance(owner_attr, OwnerAttribute) and flags["namespace"] not in {
+            None,
+            owner_attr.namespace,
+        }:
+            return f"Its object is {owner_attr.key}: leave out -n"
         if locks and not flags["output"]:
             return f"To write one, run {folder_command('disable', name, instance=instance)}"
         adopt = folder_command("adopt", name, instance=instance)
@@ -110,10 +119,10 @@ class Accounts:
         return is_read and self._servers.config.lldap_instance == instance_of(user.raw)
 
 
-def _advise_in_bin(account: User, state: Binned, *, locks: bool) -> str:
+def _advise_in_bin(account: User, state: RecycleState, *, locks: bool) -> str:
     if locks and state.held:
-        words = ("--confirm", f"user/{account.id}")
-        confirm = command_line("deletions", *words, instance=state.mark.instance)
+        command_args = ("--confirm", f"user/{account.id}")
+        confirm = command_line("deletions", *command_args, instance=state.owner_attr.instance)
         return f"Its deletion is held, so it can still log in. To lock it out, run {confirm}"
     until = f", and can log in until {format_time(state.lock_out_at)}" if locks else ""
     return (

@@ -31,13 +31,13 @@ from controller.commands.people.users import (
 from controller.commands.refusals import Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.output import Folder, OutputError
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.status import PasswordStatus
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from lldap.names import user_key
 
 _LAST_ADMIN: Final = (
@@ -129,7 +129,7 @@ class _Disable:
 
     def ask(self, users: list[Resource]) -> None:
         accounts = self._users.accounts
-        who = ", ".join(f"{claim_of(each)} (LldapUser {each.key})" for each in users)
+        who = ", ".join(f"{lldap_name_of(each)} (LldapUser {each.key})" for each in users)
         notes = [note for each in users for note in accounts.describe_privileges(each)]
         notes += [_LAST_ADMIN] if accounts.has_last_admin(users) else []
         passwords = "their passwords" if users[1:] else "the password"
@@ -148,7 +148,7 @@ class _Disable:
         return self._users.patch(user, {"spec": {"disabled": True}})
 
     def write(self, user: Resource) -> None:
-        name, instance = claim_of(user), instance_of(user.raw)
+        name, instance = lldap_name_of(user), instance_of(user.raw)
         manifest = self._without_file.get(name)
         if manifest and (why := self._misplaced.get(name)):
             complain(manifest.text())
@@ -174,7 +174,7 @@ class _Disable:
             raise RefusedError(f"{error}. The lock-out goes ahead. Commit {what}") from None
 
     def wait(self, user: Resource) -> Resource:
-        name = printable(claim_of(user))
+        name = printable(lldap_name_of(user))
         try:
             user = next(filter(_is_out, self._users.watch(user)))
         except BaseException:

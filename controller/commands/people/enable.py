@@ -32,11 +32,11 @@ from controller.commands.refusals import (
 )
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import list_names, printable
+from controller.commands.terminal.text import list_names, printable
 from controller.commands.writing.output import OutputError
 from controller.harness import Resource
 from controller.login.status import LOST_GROUPS, PasswordStatus
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from lldap.names import user_key
 
 
@@ -80,7 +80,7 @@ def _enable(servers: Servers, users: Users, files: Files, name: str) -> None:
 
 def _settle_file(files: Files, user: Resource) -> None:
     """Edit the file, and raise RefusedError as long as a sync would lock the account out again."""
-    refusal, tool = f"{claim_of(user)} was not enabled", application_of(user.raw)
+    refusal, tool = f"{lldap_name_of(user)} was not enabled", application_of(user.raw)
     try:
         is_unsynced = files.path and files.enable(user)
     except OutputError as error:
@@ -116,7 +116,9 @@ def _is_enabled(user: Resource) -> bool:
     if is_passing(user) or reason_of(user) == Reason.DELETED_IN_LLDAP:
         return False
     if reason_of(user) != Reason.VERIFIED:
-        raise RefusedError(f"{claim_of(user)} may have access again, but {describe_state(user)}")
+        raise RefusedError(
+            f"{lldap_name_of(user)} may have access again, but {describe_state(user)}"
+        )
     return True
 
 
@@ -144,7 +146,7 @@ def _print_password(servers: Servers, users: Users, user: Resource) -> None:
     policy, status = user.spec.get("passwordPolicy"), PasswordStatus(user.recorded)
     if policy == PasswordPolicy.GENERATE_ONCE:
         if status.state == PasswordState.INITIAL:
-            prefix = f"{printable(claim_of(user))}\t" if servers.flags["names"][1:] else ""
+            prefix = f"{printable(lldap_name_of(user))}\t" if servers.flags["names"][1:] else ""
             say(prefix + wait_for_password(servers, users, user))
     elif policy == PasswordPolicy.GENERATE:
         complain(f"Its password is in Secret {status.generated_secret}: restart the application.")

@@ -12,15 +12,15 @@ from controller.commands.appliers.managers import application_of
 from controller.commands.reading.files import mapping_in
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
-from controller.commands.terminal.words import list_names, printable
-from controller.commands.writing.existing import Existing, Written
+from controller.commands.terminal.text import list_names, printable
+from controller.commands.writing.existing import Existing, ExistingManifest
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.output import OBJECT_NAME, Folder, OutputError
 from controller.commands.writing.report import Report
 from controller.commands.writing.source import describe_other_sources
 from controller.harness import Object, Resource
 from controller.kubernetes.resource import instance_of
-from controller.ownership.binned import format_time
+from controller.ownership.recyclestate import format_time
 
 
 class Files:
@@ -60,7 +60,7 @@ class Files:
     def _existing(self, user: Resource) -> Existing:
         return self.folder_of(instance_of(user.raw)).existing
 
-    def _find(self, user: Resource, field: str) -> Written:
+    def _find(self, user: Resource, field: str) -> ExistingManifest:
         """Find the only source of a field. Even a file that needs no edit may be the wrong one."""
         existing = self._existing(user)
         if not (written := existing.find_object(user)):
@@ -71,7 +71,7 @@ class Files:
             raise OutputError(why)
         return written
 
-    def _edit(self, user: Resource, written: Written, spec: Object, cause: str) -> None:
+    def _edit(self, user: Resource, written: ExistingManifest, spec: Object, cause: str) -> None:
         metadata = dict(written.body["metadata"])
         if cause != cause_of(written.body):
             notes = {**mapping_in(metadata, "annotations"), CHANGE_CAUSE: cause}

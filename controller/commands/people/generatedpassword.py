@@ -28,7 +28,7 @@ from controller.kubernetes.secrets import Secrets
 from controller.login.record import GENERATING, reset_digest
 from controller.login.resets import UNDONE
 from controller.login.status import PasswordStatus
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 
 REPLACED: Final = "has another password than the first one"
 _WHY_NONE: Final = {
@@ -47,14 +47,16 @@ def require_enabled(user: Resource, now: datetime.datetime) -> None:
     require_unexpired(user, now)
     if user.spec.get("disabled") or reason_of(user) == Reason.DISABLED:
         enable = enable_command(user)
-        raise RefusedError(f"{claim_of(user)} is disabled. If that person is back, run {enable}")
+        raise RefusedError(
+            f"{lldap_name_of(user)} is disabled. If that person is back, run {enable}"
+        )
 
 
 def require_unexpired(user: Resource, now: datetime.datetime) -> None:
     """Raise RefusedError after spec.expiresAt. No command guesses how long access should last."""
     if has_expired(user, now):
         raise RefusedError(
-            f"{claim_of(user)} is locked out by spec.expiresAt of LldapUser {user.key}. Put a "
+            f"{lldap_name_of(user)} is locked out by spec.expiresAt of LldapUser {user.key}. Put a "
             "later time into its file, apply that, and repeat this command"
         )
 
@@ -103,7 +105,7 @@ def _why_none(user: Resource, status: PasswordStatus) -> str:
         why = "may have the password from before the last reset, which a restore of lldap undid"
     elif has_own_password(user):
         return (
-            f"{claim_of(user)} {why}: LldapUser {user.key} adopted an existing account, which "
+            f"{lldap_name_of(user)} {why}: LldapUser {user.key} adopted an existing account, which "
             "keeps its password. If you meant a new person, put the former address and groups "
             "into that file, and give the new person another username"
         )
@@ -112,7 +114,7 @@ def _why_none(user: Resource, status: PasswordStatus) -> str:
 
 def advise_reset(user: Resource, why: str) -> str:
     """Say why the account has no password to print, and name the command for a new one."""
-    return f"{claim_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
+    return f"{lldap_name_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
 
 
 def _tested_password(servers: Servers, user: Resource) -> str:

@@ -8,7 +8,7 @@ from controller.commands.people.users import Users
 from controller.commands.refusals import Batch, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
-from controller.commands.terminal.words import table
+from controller.commands.terminal.text import table
 from lldap.names import user_key
 
 

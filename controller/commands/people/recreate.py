@@ -15,9 +15,9 @@ from controller.commands.people.users import (
 from controller.commands.refusals import FAILED, RefusedError, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from controller.harness import Resource, is_ready, ready_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 
 
 @reporting
@@ -38,7 +38,7 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     code = 0
     for user in (next(filter(_is_answered, users.watch(each))) for each in asked):
         if is_ready(user):
-            text = f"{claim_of(user)} was created again: {ready_of(user.recorded)['message']}"
+            text = f"{lldap_name_of(user)} was created again: {ready_of(user.recorded)['message']}"
             say(with_context(printable(text), vars(arguments)))
         else:
             complain(printable(describe_state(user)))

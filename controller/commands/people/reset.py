@@ -28,13 +28,13 @@ from controller.commands.people.users import (
 from controller.commands.refusals import RefusedError, command_for, reporting
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from controller.harness import Object, Resource
 from controller.kubernetes.secrets import is_generated
 from controller.login.record import SETTING_ONCE, reset_digest
 from controller.login.status import PasswordStatus
-from controller.ownership.binned import format_time
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.recyclestate import format_time
 from informers import ApiFailure
 
 
@@ -48,7 +48,9 @@ def main(arguments: argparse.Namespace, servers: Servers) -> int:
     notes = users.accounts.describe_privileges(user)
     if has_own_password(user):
         notes.append("The account was adopted: give the password only to the person who had it.")
-    confirm(servers, f"destroys the password of {claim_of(user)} (LldapUser {user.key})", notes)
+    confirm(
+        servers, f"destroys the password of {lldap_name_of(user)} (LldapUser {user.key})", notes
+    )
     # A value that was used before resets nothing, so the time alone would not do.
     value = f"{format_time(servers.clock.now())}-{secrets.token_hex(3)}"
     user = users.patch(user, _annotation(value))
@@ -80,13 +82,13 @@ def _can_be_reset(servers: Servers, user: Resource) -> bool:
 def _check_secret(servers: Servers, user: Resource) -> None:
     """Read the Secret first, so that nobody resets a password that they could not see."""
     secret = read_secret(servers, user)
-    words = f"Secret {user.namespace}/{password_secret_ref(user.raw)['name']}"
+    label = f"Secret {user.namespace}/{password_secret_ref(user.raw)['name']}"
     if user.spec["passwordPolicy"] == PasswordPolicy.INITIAL_ONLY:
         if not password_in(secret, user):
-            raise RefusedError(f"InitialOnly takes the password from {words}. Put one there first")
+            raise RefusedError(f"InitialOnly takes the password from {label}. Put one there first")
     elif secret is not None and not is_generated(secret):
         raise RefusedError(
-            f"the operator did not make {words}, and will not write it. Delete it, or name another "
+            f"the operator did not make {label}, and will not write it. Delete it, or name another "
             f"in spec.passwordSecretRef of LldapUser {user.key}"
         )
 

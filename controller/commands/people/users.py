@@ -23,11 +23,11 @@ from controller.commands.refusals import (
 )
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import complain
-from controller.commands.terminal.words import list_names, printable, quoted
+from controller.commands.terminal.text import list_names, printable, quoted
 from controller.harness import Object, Resource, ready_of
 from controller.kubernetes.client import GROUP_PATH, Kube
 from controller.kubernetes.resource import instance_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from informers import ListWatch, PatchType, StatusError, StatusKind
 from lldap import User
 from lldap.names import user_key
@@ -90,7 +90,7 @@ class Users:
                 raise
             # A Role with resourceNames allows no list. Most objects are named after their account.
             users = self._chosen([self._kube.get(LLDAP_USER.kind, self._namespace, key)])
-        found = [each for each in users if claim_of(each) == key]
+        found = [each for each in users if lldap_name_of(each) == key]
         if not found:
             account = self.accounts.find(key)
             raise NoObjectError(self._describe_unknown(username, users, account), account)
@@ -177,9 +177,9 @@ class Users:
         if account:
             return f"{unknown}. {self.accounts.advise_without_object(account)}"
         spellings = {
-            str(spelling): claim_of(each)
+            str(spelling): lldap_name_of(each)
             for each in users
-            for spelling in (each.spec.get("email"), each.name, claim_of(each))
+            for spelling in (each.spec.get("email"), each.name, lldap_name_of(each))
         }
         meant = nearest(username, spellings)
         unknown += f"; the nearest is {quoted(spellings[meant])}" if meant else ""
@@ -220,7 +220,8 @@ def describe_refresh_tokens(user: Resource) -> str:
     password nor a lock-out revokes that token, and lldap's API has no call that does.
     """
     return (
-        f"A browser that logged in as {claim_of(user)} during the last 30 days can still get in. "
+        f"A browser that logged in as {lldap_name_of(user)} during the last 30 days can still get "
+        "in. "
         'To end that, see "Somebody else has used an account" in the manual.'
     )
 
@@ -243,7 +244,7 @@ def require_account(user: Resource, outcome: str) -> None:
     """Raise RefusedError if a change of the object would not reach the account."""
     require_active(user)
     if reason_of(user) in _WITHOUT_ACCOUNT:
-        raise RefusedError(f"{claim_of(user)} was not {outcome}. {describe_state(user)}")
+        raise RefusedError(f"{lldap_name_of(user)} was not {outcome}. {describe_state(user)}")
 
 
 def confirm(servers: Servers, what: str, notes: Iterable[str] = ()) -> None:

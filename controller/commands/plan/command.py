@@ -24,7 +24,7 @@ from controller.commands.servers import Servers
 from controller.commands.sources import BIND_THE_ROLE, Sources, connect_sources
 from controller.commands.terminal import colour
 from controller.commands.terminal.output import complain, say
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from controller.configuration.config import (
     ConfigError,
     CredentialsError,

@@ -8,7 +8,7 @@ from typing import Final
 
 from controller.commands.plan.renames import FormerGroupName
 from controller.commands.plan.result import Action, Blocked, Entry, GroupChange, Plan
-from controller.commands.terminal.words import counted, padded, printable, quoted, width
+from controller.commands.terminal.text import counted, padded, printable, quoted, width
 
 MAX_COMMENT_CHARACTERS: Final = 60_000  # GitHub refuses a comment of more than 65,536.
 MAX_LINE_CHARACTERS: Final = 1_000  # of a comment that is too long

@@ -26,27 +26,27 @@ from lldap.names import email_key, group_key, user_key
 from lldap.opaque import Version
 from lldap.operations import Values
 from lldap.passwords import Passwords
-from lldap.picture import Picture
+from lldap.snapshot import Snapshot
 
 _T = TypeVar("_T")
 
 _PASSWORD_DATE = "password_modified_date"  # noqa: S105 - the name of an attribute
 
 
-def picture_of(directory: Directory) -> Picture:
+def snapshot_of(directory: Directory) -> Snapshot:
     """Return the directory with its indexes."""
-    return Picture.of(directory, lambda _attributes: None)
+    return Snapshot.of(directory, lambda _attributes: None)
 
 
 class LldapCopy(Client):
-    """Answers from `picture`, and refuses what lldap's database does. It is not thread-safe.
+    """Answers from `snapshot`, and refuses what lldap's database does. It is not thread-safe.
 
     A call that it does not override goes to `session`, which must refuse writes.
     """
 
     def __init__(self, session: Session, directory: Directory, clock: Clock) -> None:
         super().__init__(session)
-        self.picture = picture_of(directory)
+        self.snapshot = snapshot_of(directory)
         self.writes = 0
         self._clock = clock
         # Far from lldap's own: a status or a grant may still name a group that is deleted.
@@ -54,31 +54,31 @@ class LldapCopy(Client):
 
     def read_directory(self, _known: Iterable[str] = ()) -> Directory:
         """Return all users, groups and attributes of the copy."""
-        users, groups = self.picture.users.values(), map(self.group, self.picture.groups)
+        users, groups = self.snapshot.users.values(), map(self.group, self.snapshot.groups)
         return Directory(list(users), list(groups), self.schema())
 
     def user_with_groups(self, user_id: str) -> tuple[User, dict[int, str]]:
         """Return a user and the names of its groups by id. Raises NotFound."""
-        user = _existing(self.picture.users.get(user_key(user_id)))
-        group_ids = self.picture.group_ids_by_user.get(user.id, ())
-        return user, {each: self.picture.groups[each].display_name for each in group_ids}
+        user = _existing(self.snapshot.users.get(user_key(user_id)))
+        group_ids = self.snapshot.group_ids_by_user.get(user.id, ())
+        return user, {each: self.snapshot.groups[each].display_name for each in group_ids}
 
     def find_user_by_email(self, email: str) -> str | None:
         """Return the id of the user with this e-mail address, if there is one."""
-        return self.picture.user_ids_by_email.get(email_key(email))
+        return self.snapshot.user_ids_by_email.get(email_key(email))
 
     def find_group_by_name(self, display_name: str) -> int | None:
         """Return the id of the group with this name, if there is one."""
-        return self.picture.group_ids_by_name.get(group_key(display_name))
+        return self.snapshot.group_ids_by_name.get(group_key(display_name))
 
     def group(self, group_id: int) -> GroupWithMembers:
         """Return a group with its members. Raises NotFound."""
-        group = _existing(self.picture.groups.get(group_id))
-        return group.with_members(self.picture.members[group_id])
+        group = _existing(self.snapshot.groups.get(group_id))
+        return group.with_members(self.snapshot.members[group_id])
 
     def schema(self) -> Schema:
         """Return the attributes of users and groups."""
-        return Schema(*(dict(self.picture.schemas[each]) for each in (Target.USER, Target.GROUP)))
+        return Schema(*(dict(self.snapshot.schemas[each]) for each in (Target.USER, Target.GROUP)))
 
     def create_user(
         self, user_id: str, email: str, *, attributes: Values | None = None, **names: str | None
@@ -148,7 +148,7 @@ class LldapCopy(Client):
 
     def add_attribute(self, target: Target, attribute: AttributeSchema) -> None:
         """Add an attribute to the schema. Raises UniqueViolation if the name is taken."""
-        if attribute.name in self.picture.schemas[target]:
+        if attribute.name in self.snapshot.schemas[target]:
             raise UniqueViolation("lldap has an attribute of this name")
         self._writable().put_attribute(target, attribute)
 
@@ -156,9 +156,9 @@ class LldapCopy(Client):
         """Delete an attribute and its values."""
         self._writable().drop_attribute(target, name)
 
-    def _writable(self) -> Picture:
+    def _writable(self) -> Snapshot:
         self.writes += 1
-        return self.picture
+        return self.snapshot
 
     def _put_user(self, user: User) -> None:
         if self.find_user_by_email(user.email) not in {None, user.id}:
@@ -179,7 +179,7 @@ class LldapCopy(Client):
 
     def _dates(self, target: Target, name: str) -> Attributes:
         """Return the present time as that attribute, if this version of lldap has it."""
-        return {name: (self._now(),)} if name in self.picture.schemas[target] else {}
+        return {name: (self._now(),)} if name in self.snapshot.schemas[target] else {}
 
     def _now(self) -> str:
         return self._clock.now().isoformat(timespec="microseconds")

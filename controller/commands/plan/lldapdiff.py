@@ -8,14 +8,14 @@ from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
-from controller.commands.terminal.words import duration
-from controller.ownership.binned import binned
+from controller.commands.terminal.text import duration
 from controller.ownership.losses import describe_loss
-from controller.ownership.mark import Mark, mark_of
-from controller.reconcilers.entry.passes import USER_FIELDS
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import recycle_state
+from controller.reconcilers.entry.context import USER_FIELDS
 from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
-from lldap.picture import Picture
+from lldap.snapshot import Snapshot
 
 HELD = "held until you confirm"
 
@@ -23,19 +23,19 @@ _E = TypeVar("_E", User, Group)
 
 
 def diff_lldap(
-    before: Picture, after: Picture, sets_password: Callable[[User], bool], delay: float
+    before: Snapshot, after: Snapshot, sets_password: Callable[[User], bool], delay: float
 ) -> Iterator[Entry]:
     """Yield an entry for each user, group and attribute; it is empty if nothing differs."""
     members = Counter(key for each in before.group_ids_by_user.values() for key in each)
     for old, new in _pairs(before.users.values(), after.users.values()):
-        if new is not None and not binned(new):
+        if new is not None and not recycle_state(new):
             entry = _user_entry(old, new, sets_password=sets_password(new))
             _add_groups(entry, _groups_of(before, old), _groups_of(after, new))
             yield entry
         elif old is not None:
             yield _removal("user", old, new, 0, delay)
     for was, now in _pairs(before.groups.values(), after.groups.values()):
-        if now is not None and not binned(now):
+        if now is not None and not recycle_state(now):
             yield _group_entry(was, now)
         elif was is not None:
             yield _removal("group", was, now, members[was.id], delay)
@@ -44,13 +44,13 @@ def diff_lldap(
 
 def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> Entry:
     """Return the entry of a user or group that ends up deleted or in the recycle bin."""
-    state = binned(old)
+    state = recycle_state(old)
     name = state.name if state else old.id if isinstance(old, User) else old.display_name
     if new is None:
         steps = [f"delete the {'account' if isinstance(old, User) else 'group'}"]
     else:
         steps = [] if state else ["move to the recycle bin"]
-    if new and (now := binned(new)) and now.held and not (state and state.held):
+    if new and (now := recycle_state(new)) and now.held and not (state and state.held):
         steps += [HELD, describe_loss(old, members, "then")]
     elif not state:
         steps.append(
@@ -59,7 +59,7 @@ def _removal(word: str, old: _E, new: _E | None, members: int, delay: float) -> 
     return Entry(word, name, Action.DELETE, steps=steps)
 
 
-def _diff_schemas(before: Picture, after: Picture) -> Iterator[Entry]:
+def _diff_schemas(before: Snapshot, after: Snapshot) -> Iterator[Entry]:
     for target in Target:
         had, has, word = before.schemas[target], after.schemas[target], target.name.lower()
         for action, here, there in ((Action.DELETE, had, has), (Action.CREATE, has, had)):
@@ -79,7 +79,7 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
     was_disabled = old is not None and has_disabled_address(old)
     if old is None:
         entry.action, entry.steps = Action.CREATE, ["create"]
-    elif binned(old):
+    elif recycle_state(old):
         entry.action, was_disabled = Action.CREATE, False
         entry.steps = ["restore", *_attribute_steps(old, new, Target.USER)]
     else:
@@ -101,7 +101,7 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
 def _group_entry(old: Group | None, new: Group) -> Entry:
     if old is None:
         return Entry("group", new.display_name, Action.CREATE, steps=["create"])
-    if binned(old):
+    if recycle_state(old):
         steps = ["restore", *_attribute_steps(old, new, Target.GROUP)]
         return Entry("group", new.display_name, Action.CREATE, steps=steps)
     steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.GROUP)]
@@ -112,8 +112,10 @@ def _group_entry(old: Group | None, new: Group) -> Entry:
 
 
 def _owner_steps(old: _E, new: _E) -> list[str]:
-    marks = (mark_of(each.attributes) for each in (old, new))
-    was, now = (mark if isinstance(mark, Mark) else None for mark in marks)
+    marks = (parse_owner(each.attributes) for each in (old, new))
+    was, now = (
+        owner_attr if isinstance(owner_attr, OwnerAttribute) else None for owner_attr in marks
+    )
     if was == now:
         return []
     if now is None:
@@ -132,25 +134,25 @@ def _attribute_steps(old: _E, new: _E, target: Target) -> Iterator[str]:
             yield f"{'set' if name in new.attributes else 'remove'} attribute {name}"
 
 
-def _groups_of(picture: Picture, user: User | None) -> dict[int, GroupChange]:
+def _groups_of(snapshot: Snapshot, user: User | None) -> dict[int, GroupChange]:
     if user is None:
         return {}
     through = {
         group_id: reasons[0].name
-        for group_id, reasons in parse_record(stored_values(user)).reasons.items()
+        for group_id, reasons in parse_record(stored_values(user)).grants.items()
         if all(each.source is Source.INCLUDE for each in reasons)
     }
     found = {
-        group_id: GroupChange(picture.groups[group_id].display_name, through.get(group_id))
-        for group_id in picture.group_ids_by_user.get(user.id, ())
-        if not _is_hidden(picture.groups[group_id])
+        group_id: GroupChange(snapshot.groups[group_id].display_name, through.get(group_id))
+        for group_id in snapshot.group_ids_by_user.get(user.id, ())
+        if not _is_hidden(snapshot.groups[group_id])
     }
     return dict(sorted(found.items(), key=lambda item: (bool(item[1].through), item[1].group)))
 
 
 def _is_hidden(group: Group) -> bool:
     """Return whether the recycle bin has renamed the group, so that no application finds it."""
-    state = binned(group)
+    state = recycle_state(group)
     return state is not None and state.is_locked_out
 
 

@@ -12,14 +12,14 @@ from controller.commands.plan.staging import Staging
 from controller.harness import Object, Resource
 from controller.login.record import GENERATING, policy_of
 from controller.login.status import PasswordStatus
-from controller.ownership.binned import binned
-from controller.ownership.entries import claim_of, name_of
+from controller.ownership.entries import lldap_name_of, name_of
+from controller.ownership.recyclestate import recycle_state
 from lldap.names import LLDAP_ADMIN, group_key
-from lldap.picture import Picture
+from lldap.snapshot import Snapshot
 
 
 def mark_last_admins(
-    changes: list[Entry], staging: Staging, before: Picture, after: Picture, own_user: str
+    changes: list[Entry], staging: Staging, before: Snapshot, after: Snapshot, own_user: str
 ) -> None:
     """Mark the changes after which lldap has no admin but the operator, at once or at an expiry."""
     had, has = (_admins(each) - {own_user} for each in (before, after))
@@ -37,19 +37,19 @@ def mark_last_admins(
             entry.steps.append(step)
 
 
-def _admins(picture: Picture) -> set[str]:
-    group_ids = {key for key, group in picture.groups.items() if name_of(group) == LLDAP_ADMIN}
+def _admins(snapshot: Snapshot) -> set[str]:
+    group_ids = {key for key, group in snapshot.groups.items() if name_of(group) == LLDAP_ADMIN}
     return {
         user.id
-        for user in picture.users.values()
-        if not group_ids.isdisjoint(picture.group_ids_by_user.get(user.id, ()))
-        and not (has_disabled_address(user) or binned(user))
+        for user in snapshot.users.values()
+        if not group_ids.isdisjoint(snapshot.group_ids_by_user.get(user.id, ()))
+        and not (has_disabled_address(user) or recycle_state(user))
     }
 
 
 def _expiring(objects: Iterable[Object]) -> set[str]:
     return {
-        claim_of(each) if each.kind == LLDAP_USER.kind else user_id_of(each)
+        lldap_name_of(each) if each.kind == LLDAP_USER.kind else user_id_of(each)
         for each in map(Resource, objects)
         if each.spec.get("expiresAt")
         and (each.kind == LLDAP_USER.kind or group_key(group_name_of(each)) == LLDAP_ADMIN)
@@ -60,9 +60,11 @@ def add_deleted_secrets(changes: list[Entry], staging: Staging) -> None:
     """Name each generated Secret that goes. It gets its own line if its account stays."""
     users = list(map(Resource, staging.cluster.objects[LLDAP_USER.kind].values()))
     # A first password that the person has replaced is no loss, and goes whatever the files say.
-    used = {claim_of(e) for e in users if PasswordStatus(e.recorded).state == PasswordState.CHANGED}
+    used = {
+        lldap_name_of(e) for e in users if PasswordStatus(e.recorded).state == PasswordState.CHANGED
+    }
     in_use = {
-        claim_of(each): f"{each.namespace}/{password_secret_ref(each.raw).get('name')}"
+        lldap_name_of(each): f"{each.namespace}/{password_secret_ref(each.raw).get('name')}"
         for each in users
         if policy_of(each) in GENERATING and "uuid" in each.recorded
     }
@@ -81,6 +83,6 @@ def _renamed_unseen(staging: Staging, in_use: dict[str, str]) -> Iterator[tuple[
     for user in map(Resource, staging.before.values()):
         name = user.kind == LLDAP_USER.kind and PasswordStatus(user.recorded).generated_secret
         if name and staging.secrets.why_unknown(user):
-            namespace, _, new = in_use.get(claim_of(user), "").partition("/")
+            namespace, _, new = in_use.get(lldap_name_of(user), "").partition("/")
             if namespace == user.namespace and new != name:
-                yield f"{namespace}/{name}", claim_of(user)
+                yield f"{namespace}/{name}", lldap_name_of(user)

@@ -11,9 +11,9 @@ from controller.commands.reading.findings import NAME_THE_NAMESPACE, FileObject
 from controller.commands.reading.loading import KINDS_BY_NAME
 from controller.harness import Resource
 from controller.kubernetes.cache import targets_of
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
 
-_Claim = tuple[str, str]  # The kind, and the name in lldap.
+_LldapName = tuple[str, str]  # The kind, and the name in lldap.
 
 
 class AssumedNamespace:
@@ -25,18 +25,18 @@ class AssumedNamespace:
         """`live` has the objects that the operator serves, by kind and key."""
         self._assumed = [each for each in files if each.is_namespace_assumed]
         self._names = Counter(map(str, files))
-        self._holders: dict[_Claim, list[Resource]] = defaultdict(list)
+        self._holders: dict[_LldapName, list[Resource]] = defaultdict(list)
         for each in live.values() if self._assumed else ():
-            for claim in _claims(each):
-                self._holders[claim].append(each)
+            for lldap_name in _lldap_names(each):
+                self._holders[lldap_name].append(each)
         # If the cluster has an object where it is assumed, its neighbours go there too.
         confirmed = {e.source for e in self._assumed if (e.resource.kind, e.resource.key) in live}
         self._unconfirmed = {str(each) for each in self._assumed if each.source not in confirmed}
 
     def namesakes(self, file: FileObject) -> list[Resource]:
         """Return the cluster's objects for the same user, group, membership or attribute."""
-        claims = _claims(file.resource) if file.is_namespace_assumed else ()
-        return [each for claim in claims for each in self._holders.get(claim, ())]
+        lldap_names = _lldap_names(file.resource) if file.is_namespace_assumed else ()
+        return [each for lldap_name in lldap_names for each in self._holders.get(lldap_name, ())]
 
     def doubt(self, file: FileObject) -> str | None:
         """Say why a manifest is probably meant for another namespace, if it is."""
@@ -66,7 +66,7 @@ class AssumedNamespace:
         return blocked
 
 
-def _claims(resource: Resource) -> list[_Claim]:
+def _lldap_names(resource: Resource) -> list[_LldapName]:
     return [
         (resource.kind, each) for each in targets_of(KINDS_BY_NAME[resource.kind])(resource.raw)
     ]

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
 from controller.access.specs import group_name_of, user_id_of
 from controller.api import (
@@ -21,7 +21,7 @@ from controller.commands.plan.renames import FormerGroupName, describe_rename
 from controller.commands.plan.result import Blocked, Entry, FieldChange
 from controller.commands.plan.staging import Staging
 from controller.harness import Object, Resource, ready_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 
 # These fields decide who has access later, so they are shown for a new object too.
 _ACCESS: Final = ("expiresAt", "exactMembers", "allowedNamespaces", "includeGroups")
@@ -78,7 +78,7 @@ def subject_of(resource: Resource) -> tuple[Entry, str]:
     """Return an empty entry for what an object stands for, and a suffix for its fields' names."""
     spec = resource.spec
     if resource.kind == LLDAP_USER.kind:
-        return Entry("user", claim_of(resource)), ""
+        return Entry("user", lldap_name_of(resource)), ""
     if resource.kind == LLDAP_MEMBERSHIP.kind:
         return Entry("user", user_id_of(resource)), f" in {group_name_of(resource)}"
     if resource.kind == LLDAP_GROUP.kind:
@@ -94,7 +94,7 @@ def _settings(obj: Object) -> Object:
     return {name: sorted(each) if isinstance(each, list) else each for name, each in found.items()}
 
 
-def find_blocked(staging: Staging, declared: Declarations) -> Iterator[Blocked]:
+def find_blocked(staging: Staging, declared: CacheView) -> Iterator[Blocked]:
     """Yield the files' objects that would not be as declared, and others that newly would not."""
     for kind in KINDS:
         for key, obj in sorted(staging.cluster.objects[kind.kind].items()):

@@ -24,13 +24,13 @@ from controller.commands.plan.stuck import find_recovered, refusals_to_retry, wi
 from controller.commands.reading.findings import Findings
 from controller.commands.reading.loading import Loaded
 from controller.commands.sources import PlanClock, Sources
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource
 from controller.kubernetes.resource import instance_of
 from controller.login.disabled import inherited_lock_out
-from controller.ownership.binned import binned_entries
-from controller.ownership.entries import claim_of
-from controller.reconcilers.common.publisher import list_names
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.recyclestate import recycled_entries
+from controller.reconcilers.common.telemetry import list_names
 from lldap import Group, User
 from lldap.names import email_key
 
@@ -58,7 +58,7 @@ def _simulate(
     # The cluster is read before lldap. If it changed in between, the operator in the copy would
     # undo what the real one has just done: it would restore a user who was just removed.
     for _ in range(MAX_READS):
-        staging = Staging(sources.rest, sources.rules, clock, findings)
+        staging = Staging(sources.rest, sources.settings, clock, findings)
         staging.stage(loaded, scope)
         if findings.count():
             return staging, None
@@ -72,23 +72,25 @@ def _simulate(
             raise staging.secrets.failure
 
     users = map(Resource, staging.cluster.objects[LLDAP_USER.kind].values())
-    unseen = {claim_of(user): why for user in users if (why := staging.secrets.why_unknown(user))}
-    blocked = find_blocked(staging, simulation.declarations())
+    unseen = {
+        lldap_name_of(user): why for user in users if (why := staging.secrets.why_unknown(user))
+    }
+    blocked = find_blocked(staging, simulation.cache_view())
     plan = Plan(
-        changes=_find_changes(staging, simulation, unseen, sources.rules),
+        changes=_find_changes(staging, simulation, unseen, sources.settings),
         blocked=list(map(staging.assumed.without_advice, blocked)),
         warnings=sorted(simulation.warnings | staging.warnings),
         unknown=list(_unknowns(sources, loaded, staging, unseen)),
         may_be_deleted=[PossibleDeletion(*each) for each in sorted(staging.may_be_deleted.items())],
     )
-    after = simulation.lldap.picture
+    after = simulation.lldap.snapshot
     entries: list[User | Group] = [*after.users.values(), *after.groups.values()]
     shared = describe_shared_ids(entries)
     plan.warnings.extend(f"{each}: {ADVICE}" for each in shared)
-    if any(state.held for _, state in binned_entries(entries, sources.rules)):
+    if any(state.held for _, state in recycled_entries(entries, sources.settings)):
         plan.warnings.append(
             "held accounts can still log in, and held groups keep their members, until you confirm "
-            f"with {command_line('deletions', instance=sources.rules.instance)}"
+            f"with {command_line('deletions', instance=sources.settings.instance)}"
         )
     plan.warnings.extend(_reused_addresses(sources, staging, simulation))
     plan.warnings.extend(_advice(sources, staging, plan))
@@ -101,14 +103,14 @@ def _simulate(
 
 
 def _reused_addresses(sources: Sources, staging: Staging, simulation: Simulation) -> Iterator[str]:
-    before, after = simulation.before.users, simulation.lldap.picture.users
+    before, after = simulation.before.users, simulation.lldap.snapshot.users
     objects = map(
         Resource, [*staging.before.values(), *staging.cluster.objects[LLDAP_USER.kind].values()]
     )
     users = (
         e
         for e in objects
-        if e.kind == LLDAP_USER.kind and instance_of(e.raw) == sources.rules.instance
+        if e.kind == LLDAP_USER.kind and instance_of(e.raw) == sources.settings.instance
     )
     holders = find_former_holders([*before.values(), *after.values()], users, sources.now)
     for name, user in sorted(after.items()):
@@ -123,7 +125,7 @@ def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:
             yield (
                 f"{user.kind} {user.key} stays disabled: an earlier object locked the account out, "
                 "and the file does not say `disabled: false`. "
-                + how_to_settle(claim_of(user), instance=sources.rules.instance)
+                + how_to_settle(lldap_name_of(user), instance=sources.settings.instance)
             )
     if staging.cluster.has_refused_secret:
         yield (
@@ -135,23 +137,23 @@ def _advice(sources: Sources, staging: Staging, plan: Plan) -> Iterator[str]:
 
 
 def _find_changes(
-    staging: Staging, simulation: Simulation, unseen: dict[str, str], rules: Rules
+    staging: Staging, simulation: Simulation, unseen: dict[str, str], settings: Settings
 ) -> list[Entry]:
-    before, after = simulation.before, simulation.lldap.picture
+    before, after = simulation.before, simulation.lldap.snapshot
     objects = (each for kind in KINDS for each in staging.cluster.objects[kind.kind].values())
     changes = _merged(
         *diff_lldap(
             before,
             after,
             lambda u: simulation.passwords.was_set(u) and u.id not in unseen,
-            rules.deletion_delay_seconds,
+            settings.deletion_delay_seconds,
         ),
         *diff_objects(staging),
         *prolonged_privileges(before, after, staging.before.values(), objects),
     )
     for entry in changes:
         entry.privileged |= entry.action is not Action.DELETE and is_privileged(entry, after)
-    mark_last_admins(changes, staging, before, after, rules.own_user)
+    mark_last_admins(changes, staging, before, after, settings.own_user)
     add_deleted_secrets(changes, staging)
     order = list(Action)
     return sorted(changes, key=lambda e: (order.index(e.action), e.privileged, e.type, e.name))

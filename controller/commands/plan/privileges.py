@@ -11,9 +11,9 @@ from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
 from controller.api.shared import parse_expiry
 from controller.commands.plan.result import Entry, FieldChange
 from controller.harness import Object, Resource
-from controller.ownership.entries import claim_of, is_reserved
+from controller.ownership.entries import is_reserved, lldap_name_of
 from lldap.names import group_key
-from lldap.picture import Picture
+from lldap.snapshot import Snapshot
 
 _NEVER: Final = datetime.datetime.max.replace(tzinfo=datetime.UTC)
 # Whoever has the password or the mailbox of an account has its privileges, and so has whoever
@@ -25,15 +25,15 @@ _HARMLESS_FIELDS: Final = ("displayName", "firstName", "lastName", "expiresAt", 
 _HOLDING_BACK: Final = ("paused", "dry-run")
 
 
-def privileged_groups(picture: Picture, user_id: str) -> dict[str, str]:
+def privileged_groups(snapshot: Snapshot, user_id: str) -> dict[str, str]:
     """Return the `lldap_…` groups of an account: each name, by the name as lldap compares it."""
     names = (
-        picture.groups[each].display_name for each in picture.group_ids_by_user.get(user_id, ())
+        snapshot.groups[each].display_name for each in snapshot.group_ids_by_user.get(user_id, ())
     )
     return {group_key(name): name for name in names if is_reserved(name)}
 
 
-def is_privileged(entry: Entry, after: Picture) -> bool:
+def is_privileged(entry: Entry, after: Snapshot) -> bool:
     """Return whether a reviewer has to look at the entry."""
     if entry.type == "group":
         return is_reserved(entry.name) and any(map(_opens_group, entry.fields))
@@ -71,7 +71,7 @@ def _prolongs(name: str, change: FieldChange) -> bool:
 
 
 def prolonged_privileges(
-    before: Picture, after: Picture, old: Iterable[Object], new: Iterable[Object]
+    before: Snapshot, after: Snapshot, old: Iterable[Object], new: Iterable[Object]
 ) -> Iterator[Entry]:
     """Yield the accounts that stay in a privileged group for longer than they would have.
 
@@ -100,7 +100,7 @@ class _Ends:
             expiry = each.spec.get("expiresAt")
             if each.kind == LLDAP_MEMBERSHIP.kind and not each.owners:
                 self._reasons[user_id_of(each), group_key(group_name_of(each))].append(expiry)
-            elif each.kind == LLDAP_USER.kind and (user := claim_of(each)) in self.users:
+            elif each.kind == LLDAP_USER.kind and (user := lldap_name_of(each)) in self.users:
                 self.users[user] = expiry
                 for group in named_groups(each):
                     self._reasons[user, group].append(None)

@@ -19,7 +19,7 @@ from controller.commands.reading.files import mapping_in
 from controller.commands.reading.kustomizations import Unapplied
 from controller.commands.reading.variables import variables_in
 from controller.harness import Object, Resource
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
 
 _SAY_WHICH: Final = "Give --selector without --namespace to say which objects the files own"
 

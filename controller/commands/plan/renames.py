@@ -7,12 +7,12 @@ were waiting for a missing group.
 
 from dataclasses import dataclass
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.specs import group_name_of, user_id_of
 from controller.commands.plan.result import Blocked
 from controller.harness import Resource
-from controller.ownership.binned import binned
 from controller.ownership.entries import name_of
+from controller.ownership.recyclestate import recycle_state
 from lldap.names import group_key
 
 
@@ -21,16 +21,16 @@ class FormerGroupName(Blocked):
     """An LldapUser that names a group by its former name. Text shows one line for all of them."""
 
 
-def describe_rename(declared: Declarations, membership: Resource) -> str | None:
+def describe_rename(declared: CacheView, membership: Resource) -> str | None:
     """Return what to do if the user is in the membership's group under a new name, else None."""
     user = declared.mirror.user(user_id_of(membership))
     if user is None:
         return None
     account, written = declared.account(user), group_key(group_name_of(membership))
     for group in declared.groups(account.group_ids):
-        if name_of(group) == written or binned(group):
+        if name_of(group) == written or recycle_state(group):
             continue
-        for reason in account.record.reasons_for(group):
+        for reason in account.record.grants_for(group):
             if group_key(reason.name) == written:
                 return (
                     f"renamed: {reason.name} to {group.display_name}. The account is still a "

@@ -5,17 +5,17 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.specs import included_groups, is_exact, user_id_of
 from controller.api import KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
 from controller.api.reasons import Reason
 from controller.commands.plan.clustercopy import SECRET, ClusterCopy
-from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, picture_of
+from controller.commands.plan.lldapcopy import LldapCopy, PasswordsCopy, snapshot_of
 from controller.commands.sources import PlanClock, Sources
 from controller.harness import EventType, Object, Resource, ready_of
 from controller.kubernetes.cache import metadata_only, stub_foreign
-from controller.operator import Operator, Parts
-from controller.ownership.entries import claim_of
+from controller.operator import Dependencies, Operator
+from controller.ownership.entries import lldap_name_of
 from controller.reconcilers.group.exactmembers import PATIENCE_SECONDS
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
@@ -24,7 +24,7 @@ from informers.handler import Notification, Registration, notifications
 from lldap import Client
 
 MAX_ROUNDS: Final = 100
-_PASSES_A_ROUND: Final = 50  # This is for each object, which needs only a few.
+_RECONCILES_PER_ROUND: Final = 50  # This is for each object, which needs only a few.
 
 _TOLD: Final = frozenset(EventReason) - {
     EventReason.RECORD_LOST,
@@ -58,7 +58,7 @@ class Simulation:
             Client(sources.session, ids_first=True).read_directory(known),
             _Warnings(),
         )
-        self.before = picture_of(directory)
+        self.before = snapshot_of(directory)
         self.lldap = LldapCopy(sources.session, directory, clock)
         self.passwords = PasswordsCopy(sources.passwords, self.lldap)
         self.warnings = events.notes
@@ -66,15 +66,15 @@ class Simulation:
         self._clock = clock
         # The delay and the rate limit change only when something happens, and no manifest
         # declares object classes. The guard has to see all deletions before the first lock-out.
-        rules = replace(
-            sources.rules,
-            deletion_delay_seconds=1 if sources.rules.mass_deletion_threshold else 0,
-            mass_deletion_seconds=sources.rules.deletion_delay_seconds,
+        settings = replace(
+            sources.settings,
+            deletion_delay_seconds=1 if sources.settings.mass_deletion_threshold else 0,
+            mass_deletion_seconds=sources.settings.deletion_delay_seconds,
             user_object_classes=(),
             group_object_classes=(),
         )
-        parts = Parts(
-            rules=rules,
+        parts = Dependencies(
+            settings=settings,
             rest=RestClient(cluster, call_seconds=1.0),
             session=sources.session,
             client=self.lldap,
@@ -84,13 +84,13 @@ class Simulation:
             metrics=Metrics(kinds=[kind.kind for kind in KINDS]),
             clock=clock,
             rng=random.Random(0),  # noqa: S311 - jitter
-            own_namespace=rules.virtual_group_namespace,
+            own_namespace=settings.virtual_group_namespace,
             max_deletions_per_minute=0,
             resync_seconds=0,
             workers=1,
         )
         self._operator = Operator(parts)
-        self._transform = stub_foreign(rules.instance)
+        self._transform = stub_foreign(settings.instance)
         self._behind: dict[Registration, None] = {}
         self._without_resync: set[tuple[str, str]] = set()
         self._is_watching = False
@@ -111,9 +111,9 @@ class Simulation:
             self._clock.seconds += PATIENCE_SECONDS + 1 if has_waited else 0.001
         raise UnsettledError
 
-    def declarations(self) -> Declarations:
+    def cache_view(self) -> CacheView:
         """Return the objects and lldap as the simulated operator sees them now."""
-        return self._operator.reconcilers.declarations()
+        return self._operator.reconcilers.cache_view()
 
     def _reconcile_all(self) -> bool:
         """Resync, work until the queue is empty, and return whether anything was written."""
@@ -126,7 +126,7 @@ class Simulation:
             self._deliver_events()
             passes += 1
             most = max(most, sum(map(len, self._cluster.objects.values())))
-            if passes > _PASSES_A_ROUND * most:
+            if passes > _RECONCILES_PER_ROUND * most:
                 raise UnsettledError
         return writes != (self.lldap.writes, self._cluster.writes)
 
@@ -150,8 +150,8 @@ class Simulation:
             # Only a resync shows such a group that its members have lost their reasons.
             has_rules = is_exact(resource) or included_groups(resource)
             return not has_rules and resource.recorded.get("groupId") not in self.before.groups
-        name = claim_of(resource) if resource.kind == LLDAP_USER.kind else user_id_of(resource)
-        return name in self.lldap.picture.users and name not in self.before.users
+        name = lldap_name_of(resource) if resource.kind == LLDAP_USER.kind else user_id_of(resource)
+        return name in self.lldap.snapshot.users and name not in self.before.users
 
     def _inform(self, kind: str, key: str, obj: Object | None) -> None:
         """Update the informer's store at once, and keep the event for its handlers."""

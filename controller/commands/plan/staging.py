@@ -16,13 +16,13 @@ from controller.commands.plan.secrets import StagedSecrets
 from controller.commands.plan.substitution import is_identified, may_stand_for, without_variables
 from controller.commands.reading.findings import NAME_THE_NAMESPACE, FileObject, Findings
 from controller.commands.reading.loading import KINDS_BY_NAME, Loaded
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Object, Resource
 from controller.kubernetes.cache import stub_foreign
 from controller.kubernetes.resource import instance_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from controller.process.clock import Clock
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
 from informers import RestClient, StatusError, StatusKind
 
 ObjectId = tuple[str, str]  # The kind, and namespace/name.
@@ -31,7 +31,9 @@ ObjectId = tuple[str, str]  # The kind, and namespace/name.
 class Staging:
     """The cluster before and after the files are applied. Raises what the REST client raises."""
 
-    def __init__(self, rest: RestClient, rules: Rules, clock: Clock, findings: Findings) -> None:
+    def __init__(
+        self, rest: RestClient, settings: Settings, clock: Clock, findings: Findings
+    ) -> None:
         self.secrets = StagedSecrets(rest, clock)
         self.cluster = self.secrets.cluster
         self.before: dict[ObjectId, Object] = {}
@@ -44,7 +46,7 @@ class Staging:
         self.assumed = AssumedNamespace([], {})
         self.warnings: set[str] = set()
         self._rest = rest
-        self._rules = rules
+        self._settings = settings
         self._findings = findings
         self._versions: dict[ObjectId, str] = {}
         self._notes: set[str] = set()
@@ -94,7 +96,7 @@ class Staging:
         """List our objects again, and return whether one has changed since they were copied."""
         return self._versions != {
             (kind.kind, live.key): live.metadata["resourceVersion"]
-            for namespace in self._rules.namespaces or [""]
+            for namespace in self._settings.namespaces or [""]
             for kind, live in listed(self._rest, namespace or None)
         }
 
@@ -106,7 +108,7 @@ class Staging:
             yield f"whether {path} of {list_names(names)} changes: it has the variable {variables}"
 
     def _load(self) -> Iterator[tuple[ObjectId, Resource]]:
-        for namespace in sorted(self._rules.namespaces or [""]):
+        for namespace in sorted(self._settings.namespaces or [""]):
             self.secrets.load(namespace)
             for kind, live in listed(self._rest, namespace or None):
                 live.raw["kind"] = kind.kind
@@ -187,8 +189,8 @@ class Staging:
                 self.may_be_deleted[f"{each.kind} {each.key}"] = f"the files lack it, and {why}"
 
     def _serves(self, resource: Resource) -> bool:
-        is_ours = instance_of(resource.raw) == self._rules.instance
-        return is_ours and self._rules.watches(resource.namespace)
+        is_ours = instance_of(resource.raw) == self._settings.instance
+        return is_ours and self._settings.watches(resource.namespace)
 
     def _apply(self, file: FileObject, live: Object | None) -> None:
         kind = KINDS_BY_NAME[file.resource.kind]
@@ -254,7 +256,7 @@ class Staging:
         ):
             self.warnings.add(
                 f"{file} stays disabled by a command, but its file does not say so. "
-                + how_to_settle(claim_of(new), instance=self._rules.instance)
+                + how_to_settle(lldap_name_of(new), instance=self._settings.instance)
             )
         if new.deleting:
             self._notes.add(f"whether {file}, which is being deleted, is applied again afterwards")

@@ -76,7 +76,7 @@ def _bound(reader: Reader) -> Mapping[str, Collection[str]]:
         bindings = reader.list("rbac.authorization.k8s.io", "clusterrolebindings")
     except NotAllowedError as error:
         advice = f", or name the operator's namespace with {_NAME_IT}"
-        raise NotAllowedError(*error.rights, advice=advice) from None
+        raise NotAllowedError(*error.permissions, advice=advice) from None
     accounts = defaultdict(set)
     for binding in bindings:
         # Helm's fullnameOverride changes the name, and an overlay may change the label.

@@ -11,9 +11,9 @@ from contextlib import suppress
 from ipaddress import ip_address
 
 from controller.commands.cluster.connections import OperatorDeployment
-from controller.commands.cluster.rights import Right, is_caller_allowed
+from controller.commands.cluster.permissions import Permission, is_caller_allowed
 from controller.commands.plugin.reader import NotAllowedError, Reader
-from controller.commands.terminal.words import printable
+from controller.commands.terminal.text import printable
 from informers import ApiFailure
 
 LOOPBACK = "127.0.0.1"
@@ -198,10 +198,12 @@ class Tunnels:
         return ("pod", pod, namespace) if pod else ("service", service, namespace)
 
     def _require_permissions(self, namespace: str) -> None:
-        rights = [Right(verb, "", "pods", namespace=namespace) for verb in ("get", "list")]
-        rights.append(Right("create", "", "pods", "portforward", namespace))
+        permissions = [
+            Permission(verb, "", "pods", namespace=namespace) for verb in ("get", "list")
+        ]
+        permissions.append(Permission("create", "", "pods", "portforward", namespace))
         with suppress(ApiFailure):
             if missing := [
-                each for each in rights if not is_caller_allowed(self._reader.rest, each)
+                each for each in permissions if not is_caller_allowed(self._reader.rest, each)
             ]:
                 raise NotAllowedError(*missing)

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from urllib.parse import quote
 
 from controller.commands.cluster.connections import pages
-from controller.commands.cluster.rights import Right
-from controller.commands.terminal.words import printable
+from controller.commands.cluster.permissions import Permission
+from controller.commands.terminal.text import printable
 from controller.configuration.config import ConfigError
 from controller.configuration.contradictions import Mistake
 from informers import ApiFailure, ListWatch, Object, RestClient, StatusError, StatusKind
@@ -24,9 +24,9 @@ class DiscoveryError(ConfigError):
 class NotAllowedError(DiscoveryError):
     """The user lacks permissions."""
 
-    def __init__(self, *rights: Right, advice: str = "") -> None:
-        super().__init__(f"you may not {', '.join(map(str, rights))}. {ASK_FOR_ROLES}{advice}")
-        self.rights = rights
+    def __init__(self, *permissions: Permission, advice: str = "") -> None:
+        super().__init__(f"you may not {', '.join(map(str, permissions))}. {ASK_FOR_ROLES}{advice}")
+        self.permissions = permissions
 
 
 class Reader:
@@ -34,35 +34,37 @@ class Reader:
 
     def __init__(self, rest: RestClient) -> None:
         self.rest = rest
-        self._read: dict[Right, Object | None] = {}
+        self._read: dict[Permission, Object | None] = {}
 
     def get(self, resource: str, name: str, namespace: str = "") -> Object | None:
         """Return an object of the core group, or None if it does not exist."""
-        right = Right("get", "", resource, namespace=namespace, name=name)
-        if right not in self._read:
+        permission = Permission("get", "", resource, namespace=namespace, name=name)
+        if permission not in self._read:
             try:
-                self._read[right] = self.rest.get(_path(right))
+                self._read[permission] = self.rest.get(_path(permission))
             except ApiFailure as error:
                 if not _is(error, StatusKind.NOT_FOUND):
-                    raise _explain(error, right) from None
-                self._read[right] = None
-        return self._read[right]
+                    raise _explain(error, permission) from None
+                self._read[permission] = None
+        return self._read[permission]
 
     def list(self, group: str, resource: str, namespace: str = "") -> Sequence[Object]:
         """Return all objects of a resource. There are none if the server does not serve it."""
-        right = Right("list", group, resource, namespace=namespace)
+        permission = Permission("list", group, resource, namespace=namespace)
         try:
-            return [obj for page in pages(ListWatch(self.rest, _path(right))) for obj in page.items]
+            return [
+                obj for page in pages(ListWatch(self.rest, _path(permission))) for obj in page.items
+            ]
         except ApiFailure as error:
             if _is(error, StatusKind.UNKNOWN_RESOURCE):
                 return []
-            raise _explain(error, right) from None
+            raise _explain(error, permission) from None
 
 
-def _path(right: Right) -> str:
-    root = f"/apis/{right.group}/v1" if right.group else "/api/v1"
-    scope = ["namespaces", right.namespace] if right.namespace else []
-    parts = filter(None, [*scope, right.resource, right.name])
+def _path(permission: Permission) -> str:
+    root = f"/apis/{permission.group}/v1" if permission.group else "/api/v1"
+    scope = ["namespaces", permission.namespace] if permission.namespace else []
+    parts = filter(None, [*scope, permission.resource, permission.name])
     return "/".join([root, *(quote(part, safe="") for part in parts)])
 
 
@@ -70,7 +72,7 @@ def _is(error: ApiFailure, kind: StatusKind) -> bool:
     return isinstance(error, StatusError) and error.kind is kind
 
 
-def _explain(error: ApiFailure, right: Right) -> DiscoveryError:
+def _explain(error: ApiFailure, permission: Permission) -> DiscoveryError:
     if _is(error, StatusKind.FORBIDDEN):
-        return NotAllowedError(right)
+        return NotAllowedError(permission)
     return DiscoveryError(f"the cluster cannot be read: {error}. Check with `kubectl version`")

@@ -14,7 +14,7 @@ from typing import Any, Final
 import yaml
 
 from controller.commands.reading.scalars import resolve_plain
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 
 MAX_DEPTH: Final = 100
 MAX_VALUES: Final = 5_000_000

@@ -9,7 +9,7 @@ from pathlib import PurePath
 from typing import Any, Final, NamedTuple
 
 from controller.commands.reading.documents import Fields, Items
-from controller.commands.terminal.words import counted, printable
+from controller.commands.terminal.text import counted, printable
 from controller.harness import Resource
 
 MAX_SUGGESTIONS: Final = 100  # each compares with all names

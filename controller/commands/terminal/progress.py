@@ -8,7 +8,7 @@ from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppres
 from typing import TextIO, cast
 
 from controller.commands.terminal.output import Stream
-from controller.commands.terminal.words import counted
+from controller.commands.terminal.text import counted
 from controller.process.clock import Clock
 
 QUIET_SECONDS = 2.0
@@ -51,9 +51,9 @@ class Progress:
                 sent = [
                     f"{counted(n, 'request')} to {to}" for to, n in dict(self._requests).items()
                 ]
-                words = ", ".join([f"working for {now - self._began:.0f} s", *sent])
+                message = ", ".join([f"working for {now - self._began:.0f} s", *sent])
                 # Without wrapping, a narrow terminal keeps it on the one line that is erased.
-                self._draw(f"\x1b[?7l{self._command}: {words}\x1b[?7h")
+                self._draw(f"\x1b[?7l{self._command}: {message}\x1b[?7h")
         return STEP_SECONDS
 
     @contextmanager

@@ -14,7 +14,7 @@ from controller.commands.reading.findings import Findings, Level
 from controller.commands.reading.loading import load_objects
 from controller.commands.servers import Servers
 from controller.commands.terminal.output import say
-from controller.commands.terminal.words import counted
+from controller.commands.terminal.text import counted
 from controller.commands.validate.references import References
 from controller.configuration.config import load_some
 from controller.kubernetes.resource import instance_of

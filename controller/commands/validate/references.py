@@ -25,12 +25,12 @@ from controller.commands.checks.addresses import describe_reuse
 from controller.commands.checks.unixids import ADVICE, ID_ATTRIBUTES, find_shared_ids
 from controller.commands.reading.findings import FileObject, Findings
 from controller.commands.reading.variables import may_become
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.harness import Resource
-from controller.kubernetes.cache import attribute_claim, names_in, on_other_target, targets_of
+from controller.kubernetes.cache import attribute_index_key, names_in, on_other_target, targets_of
 from controller.kubernetes.resource import instance_of
 from controller.login.record import GENERATING
-from controller.ownership.entries import claim_of, is_built_in, virtual_name
+from controller.ownership.entries import is_built_in, lldap_name_of, virtual_name
 from controller.reconcilers.entry.attributes import shape_of
 from lldap import AttributeSchema, AttributeType, InvalidValue
 from lldap.names import (
@@ -81,7 +81,7 @@ class References:
             kind: [o for o in found if not o.knows(f"spec.{_NAMED_BY[kind]}")]
             for kind, found in self._objects.items()
         }
-        self._claims = {kind: self._index_claims(kind) for kind in KINDS}
+        self._claims = {kind: self._index_lldap_names(kind) for kind in KINDS}
         self._groups = self._claims[LLDAP_GROUP]
         built_in = (
             each.resource.namespace
@@ -90,11 +90,13 @@ class References:
         )
         self._home = home or next(built_in, None)
         self._assumed = {id(each.resource) for each in objects if each.is_namespace_assumed}
-        self._shapes = {attribute_claim(Target.USER, _AVATAR.name): _AVATAR}
-        for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
+        self._shapes = {attribute_index_key(Target.USER, _AVATAR.name): _AVATAR}
+        for lldap_name, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
             with contextlib.suppress(InvalidSpec):  # It is reported as that.
                 if each.knows("spec"):
-                    self._shapes[claim] = shape_of(AttributeSchemaSpec.parse(each.resource.raw))
+                    self._shapes[lldap_name] = shape_of(
+                        AttributeSchemaSpec.parse(each.resource.raw)
+                    )
 
     def check(self) -> None:
         """Report all mistakes and warnings."""
@@ -116,12 +118,12 @@ class References:
 
     # --- two of one name -------------------------------------------------------------------
 
-    def _index_claims(self, kind: Kind) -> dict[str, FileObject]:
+    def _index_lldap_names(self, kind: Kind) -> dict[str, FileObject]:
         claims: dict[str, FileObject] = {}
         path = f"spec.{_NAMED_BY[kind]}"
         for each in self._objects[kind]:
-            for claim in targets_of(kind)(each.resource.raw):
-                first = claims.setdefault(claim, each)
+            for lldap_name in targets_of(kind)(each.resource.raw):
+                first = claims.setdefault(lldap_name, each)
                 if _clash(first, each, path):
                     report = (
                         self._findings.warning
@@ -182,19 +184,21 @@ class References:
     # --- names that nothing declares ---------------------------------------------------------
 
     def _find(
-        self, kind: Kind, claim: str, at: FileObject, path: str, name: str
+        self, kind: Kind, lldap_name: str, at: FileObject, path: str, name: str
     ) -> FileObject | None:
         claims, field = self._claims[kind], _NAMED_BY[kind]
-        if claim in claims or self._allow_external or not at.knows(path):
-            return claims.get(claim)
+        if lldap_name in claims or self._allow_external or not at.knows(path):
+            return claims.get(lldap_name)
         if source := self._find_possible_source(kind, name):
             self._findings.not_checked(at, path, f"the {kind.kind} may come from {source}")
             return None
-        meant = self._findings.nearest(name, self._spellings(kind, claim))
+        meant = self._findings.nearest(name, self._spellings(kind, lldap_name))
         advice = (
             f"write {quoted(meant)}, or add one" if meant else "add one, or give --allow-external"
         )
-        target = f" and the target {claim.partition('/')[0]}" * (kind is LLDAP_ATTRIBUTE_SCHEMA)
+        target = f" and the target {lldap_name.partition('/')[0]}" * (
+            kind is LLDAP_ATTRIBUTE_SCHEMA
+        )
         self._findings.mistake(
             at, path, f"no {kind.kind} has the {field} {quoted(name)}{target}: {advice}"
         )
@@ -210,8 +214,10 @@ class References:
 
     def _spellings(self, kind: Kind, missing: str) -> Iterator[tuple[str, str]]:
         """What people may write, and what they should: metadata.name is a common mistake."""
-        for claim, each in self._claims[kind].items():
-            if kind is not LLDAP_ATTRIBUTE_SCHEMA or claim.startswith(missing.partition("/")[0]):
+        for lldap_name, each in self._claims[kind].items():
+            if kind is not LLDAP_ATTRIBUTE_SCHEMA or lldap_name.startswith(
+                missing.partition("/")[0]
+            ):
                 name = each.resource.spec[_NAMED_BY[kind]]
                 yield from ((each.resource.name, name), (name, name))
         if kind is LLDAP_GROUP:
@@ -249,8 +255,8 @@ class References:
             self._findings.depends_on_namespace(at, path)
         else:
             why = (
-                f"namespace {namespace} may not join {quoted(claim_of(group))}: add {namespace} to "
-                f"spec.allowedNamespaces of LldapGroup {group.key}"
+                f"namespace {namespace} may not join {quoted(lldap_name_of(group))}: add "
+                f"{namespace} to spec.allowedNamespaces of LldapGroup {group.key}"
             )
             self._findings.mistake(at, path, why)
 
@@ -295,7 +301,7 @@ class References:
         return key in BUILT_IN_GROUPS and group.resource.name == virtual_name(self._instance, key)
 
     def _check_group(self, group: FileObject) -> None:
-        key = claim_of(group.resource)
+        key = lldap_name_of(group.resource)
         if problem := member_of_problem(key):
             self._findings.warning(group, "spec.displayName", problem)
         if is_built_in(key):
@@ -344,18 +350,18 @@ class References:
             name, texts = entry.get("name"), names_in(entry, "value")
             if not isinstance(name, str):
                 continue
-            claim = attribute_claim(target, name)
-            if claim not in self._shapes:
-                self._find(LLDAP_ATTRIBUTE_SCHEMA, claim, at, f"{path}.name", name)
+            lldap_name = attribute_index_key(target, name)
+            if lldap_name not in self._shapes:
+                self._find(LLDAP_ATTRIBUTE_SCHEMA, lldap_name, at, f"{path}.name", name)
             elif texts == entry.get("value") and not _has_unknown(at, path):
                 try:
-                    parse(self._shapes[claim], texts)
+                    parse(self._shapes[lldap_name], texts)
                 except InvalidValue as error:
                     self._findings.mistake(at, f"{path}.value", f"{name} {error.reason}")
 
     def _check_schemas(self) -> None:
-        for claim, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
-            own, other = self._shapes.get(claim), self._shapes.get(on_other_target(claim))
+        for lldap_name, each in self._claims[LLDAP_ATTRIBUTE_SCHEMA].items():
+            own, other = self._shapes.get(lldap_name), self._shapes.get(on_other_target(lldap_name))
             if own and other and own.attribute_type is not other.attribute_type:
                 why = "lldap needs one type for an attribute of users and of groups: rename one"
                 self._findings.mistake(each, "spec.attributeType", why)

@@ -32,19 +32,21 @@ from controller.commands.reading.files import (
 from controller.commands.reading.manifests import may_be_ours
 from controller.commands.reading.placeholders import is_encrypted_text
 from controller.commands.reading.variables import may_become, variables_in
-from controller.commands.writing.manifest import KINDS as KIND_WORDS
+from controller.commands.writing.manifest import KINDS as KIND_LABELS
 from controller.commands.writing.manifest import SECRET
 from controller.commands.writing.repository import Repository
 from controller.configuration import values
 from controller.harness import Resource
-from controller.kubernetes.cache import attribute_claim, pair, targets_of
+from controller.kubernetes.cache import attribute_index_key, pair, targets_of
 from controller.kubernetes.resource import instance_of
-from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in, kind_of, name_of
-from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import recycle_state
 from lldap import Directory
 
-FOLDERS: Final = {kind: f"{words.lower().replace(' ', '-')}s" for kind, words in KIND_WORDS.items()}
+FOLDERS: Final = {
+    kind: f"{words.lower().replace(' ', '-')}s" for kind, words in KIND_LABELS.items()
+}
 _ENCODINGS: Final = {
     codecs.BOM_UTF8: "utf-8",
     codecs.BOM_UTF16_LE: "utf-16-le",
@@ -82,7 +84,7 @@ class File:
 
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
-class Written:
+class ExistingManifest:
     """An object in a file."""
 
     file: File
@@ -130,8 +132,8 @@ class Existing:
             paths, folder = [folder], folder.parent
         self.repository = Repository(folder) if folder else None
         self.files = {path: File(path) for path in paths if path.suffix.lower() in SUFFIXES}
-        self._objects: dict[tuple[str, ...], list[Written]] = defaultdict(list)
-        self.stale: list[Written] = []
+        self._objects: dict[tuple[str, ...], list[ExistingManifest]] = defaultdict(list)
+        self.stale: list[ExistingManifest] = []
         """The objects for which `match` has found nothing."""
         self.unread = [
             Unread(path, "it is encrypted, or a template")
@@ -144,9 +146,9 @@ class Existing:
             if file.error:
                 self.unread.append(Unread(file.path, f"line {file.error.line or 1}: {file.error}"))
             for part, body in ((p, each) for p in file.documents for each in objects_in(p.value)):
-                self._add(Written(file, part, body), instance)
+                self._add(ExistingManifest(file, part, body), instance)
 
-    def _add(self, written: Written, instance: str) -> None:
+    def _add(self, written: ExistingManifest, instance: str) -> None:
         body, path = written.body, written.file.path
         kind, spec = str(body.get("kind")), mapping_in(body, "spec")
         fields = ["displayName"] if kind == LLDAP_GROUP.kind else _NAMING_FIELDS
@@ -192,11 +194,11 @@ class Existing:
         # A disabled account is in none of its declared groups.
         dormant = tuple(pair(user.id, "") for user in source.users if has_disabled_address(user))
         for identity, objects in list(self._objects.items()):
-            kind, claim = identity[0], identity[-1]
+            kind, lldap_name = identity[0], identity[-1]
             is_patch = not any(identity[1:])  # It has no name in lldap.
-            if kind == SECRET or is_patch or identity in known or claim.startswith(dormant):
+            if kind == SECRET or is_patch or identity in known or lldap_name.startswith(dormant):
                 continue
-            if not variables_in(claim):
+            if not variables_in(lldap_name):
                 self.stale += objects
                 continue
             for written in objects:
@@ -206,13 +208,13 @@ class Existing:
                     for other, owner in known.items()
                     if other[0] == kind
                     and other not in self._objects
-                    and may_become(claim, other[1])
+                    and may_become(lldap_name, other[1])
                     and (not owner or may_become(name, owner))
                 ]
                 if len(meant) == 1:
                     self._objects[meant[0]].append(written)
 
-    def objects(self, *kinds: str) -> list[Written]:
+    def objects(self, *kinds: str) -> list[ExistingManifest]:
         """Return the instance's objects of some kinds, or of all."""
         found = dict.fromkeys(each for objects in self._objects.values() for each in objects)
         return [each for each in found if not kinds or each.body["kind"] in kinds]
@@ -230,19 +232,19 @@ class Existing:
         )
         return max(sorted(counts), key=counts.__getitem__, default=None)
 
-    def find_copies(self, written: Written) -> list[Written]:
+    def find_copies(self, written: ExistingManifest) -> list[ExistingManifest]:
         """Find the objects that stand for the same as a written one, which is among them."""
         return self._objects[_identity(written.body)]
 
-    def find_all(self, entry: Entry) -> list[Written]:
+    def find_all(self, entry: Entry) -> list[ExistingManifest]:
         """Find the objects for an account or group."""
         return self._objects.get((kind_of(entry).kind, name_of(entry)), [])
 
-    def find_entry(self, entry: Entry) -> Written | None:
+    def find_entry(self, entry: Entry) -> ExistingManifest | None:
         """Find an object for an account or group."""
         return next(iter(self.find_all(entry)), None)
 
-    def find_object(self, resource: Resource) -> Written | None:
+    def find_object(self, resource: Resource) -> ExistingManifest | None:
         """Find an object by its name in lldap, or by its own if a variable hides that name."""
         by_name = (
             each
@@ -253,7 +255,7 @@ class Existing:
         )
         return next(by_name, None) or self.find(resource.raw, resource.namespace)
 
-    def find(self, body: Mapping[str, Any], namespace: str) -> Written | None:
+    def find(self, body: Mapping[str, Any], namespace: str) -> ExistingManifest | None:
         """Find the written form of a manifest, preferring its namespace and usual folder."""
         found = self._objects.get(_identity(body), [])
         if body["kind"] in {SECRET, "LldapMembership"}:  # they count only beside their user
@@ -270,15 +272,18 @@ def _identities(source: Directory) -> Iterator[tuple[tuple[str, ...], str]]:
     """Yield all that an object can stand for; an account or group with its object's likely name."""
     entries: list[Entry] = [*source.users, *source.groups]
     for entry in entries:
-        if not binned(entry):
-            mark, name = mark_of(entry.attributes), name_of(entry)
-            yield (kind_of(entry).kind, name), mark.name if isinstance(mark, Mark) else name
+        if not recycle_state(entry):
+            mark, name = parse_owner(entry.attributes), name_of(entry)
+            yield (
+                (kind_of(entry).kind, name),
+                mark.name if isinstance(mark, OwnerAttribute) else name,
+            )
     for group in source.groups:
         for user in group.members:
             yield (LLDAP_MEMBERSHIP.kind, pair(user, group.display_name)), ""
     for target, names in ((Target.USER, source.schema.user), (Target.GROUP, source.schema.group)):
         for name in names:
-            yield (LLDAP_ATTRIBUTE_SCHEMA.kind, attribute_claim(target, name)), ""
+            yield (LLDAP_ATTRIBUTE_SCHEMA.kind, attribute_index_key(target, name)), ""
 
 
 def _is_ours(body: Fields) -> bool:

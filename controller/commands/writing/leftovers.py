@@ -5,8 +5,8 @@ from pathlib import Path
 
 from controller.api import LLDAP_MEMBERSHIP
 from controller.commands.reading.variables import find_variables, is_substituted
-from controller.commands.terminal.words import list_names
-from controller.commands.writing.existing import FOLDERS, Existing, Written
+from controller.commands.terminal.text import list_names
+from controller.commands.writing.existing import FOLDERS, Existing, ExistingManifest
 from controller.commands.writing.manifest import Manifest
 from controller.commands.writing.manifests import Content
 from controller.commands.writing.report import Report
@@ -74,5 +74,5 @@ def note_stale_files(
         )
 
 
-def _paths(objects: Iterable[Written]) -> str:
+def _paths(objects: Iterable[ExistingManifest]) -> str:
     return list_names(sorted({str(each.file.path) for each in objects}))

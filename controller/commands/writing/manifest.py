@@ -9,7 +9,7 @@ import orjson
 
 from controller.api import LLDAP_USER, InvalidSpec, Kind
 from controller.api.specs import read_object
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.report import Report
 from controller.harness import Resource
 
@@ -136,7 +136,7 @@ _REQUIRED: Final = {
 _PATH: Final = re.compile(r"spec\.(\w+)(?:\[(\d+)\])?.*")
 
 
-def fit(kind: Kind, manifest: dict[str, Any], words: str, report: Report) -> bool:
+def fit(kind: Kind, manifest: dict[str, Any], label: str, report: Report) -> bool:
     """Take out of `manifest` what its CRD refuses; False if it cannot do without.
 
     `words` name it in the report, which learns of each thing that is left out.
@@ -146,10 +146,10 @@ def fit(kind: Kind, manifest: dict[str, Any], words: str, report: Report) -> boo
         dropped = _dropped(kind, spec, error.field)
         if not dropped:
             advice = _REQUIRED.get(error.field, "correct it")
-            report.left_out(words, f"{error}; {advice}")
+            report.left_out(label, f"{error}; {advice}")
             return False
-        report.left_out(f"{dropped} of {words}", str(error))
-    _shrink(manifest, words, report)
+        report.left_out(f"{dropped} of {label}", str(error))
+    _shrink(manifest, label, report)
     if not spec.get("attributes", True):
         del spec["attributes"]
     return True
@@ -177,14 +177,14 @@ def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
     return str(name)
 
 
-def _shrink(manifest: dict[str, Any], words: str, report: Report) -> None:
+def _shrink(manifest: dict[str, Any], label: str, report: Report) -> None:
     """Leave out the largest values until the object can be stored: pictures, that is."""
     entries = manifest["spec"].get("attributes")
     while entries and (size := len(orjson.dumps(manifest))) > LARGEST_OBJECT:
         entry = max(entries, key=lambda entry: sum(map(len, entry["value"])))
         entries.remove(entry)
         report.left_out(
-            f"attribute {quoted(entry['name'])} of {words}",
+            f"attribute {quoted(entry['name'])} of {label}",
             f"with it the object has {size} bytes, and Kubernetes stores at most "
             f"{LARGEST_OBJECT}: make the picture smaller, or leave it to lldap",
         )

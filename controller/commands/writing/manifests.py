@@ -22,16 +22,16 @@ from controller.api import (
 )
 from controller.api import Target as ApiTarget
 from controller.api.names import ProfilePolicy
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing import policies
-from controller.commands.writing.declared import Declared
 from controller.commands.writing.existing import Existing
+from controller.commands.writing.liveobjects import LiveObjects
 from controller.commands.writing.manifest import SECRET, Manifest, fit
 from controller.commands.writing.objectnames import LONGEST, LONGEST_OF_USERS, ObjectNames
 from controller.commands.writing.profile import PROFILE_POLICY, editable_attributes, without_profile
-from controller.commands.writing.report import Report, entry_words, group_words, user_words
+from controller.commands.writing.report import Report, entry_label, group_label, user_label
 from controller.harness import Resource
-from controller.kubernetes.cache import attribute_claim, names_in, targets_of
+from controller.kubernetes.cache import attribute_index_key, names_in, targets_of
 from controller.login.record import GENERATING
 from controller.ownership.entries import Entry, kind_of, name_of, virtual_name
 from controller.ownership.formerowner import former_emails
@@ -85,7 +85,7 @@ class Content:
     """The claims of the attributes that get no manifest."""
     allowed_namespaces: Mapping[str, Collection[str]] = field(default_factory=dict)
     """The namespaces that each group has to go on allowing."""
-    declared: Declared = field(default_factory=Declared)
+    live_objects: LiveObjects = field(default_factory=LiveObjects)
     once_created: Collection[str] = ()
     """The uuids of the accounts and groups that an operator has created."""
     taken_names: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
@@ -151,7 +151,7 @@ def manifests(
     What is `existing` keeps its namespace, and a membership its form. The report learns what the
     API does not take.
     """
-    making = _Making(content, place, report, existing or Existing())
+    making = _ManifestBuilder(content, place, report, existing or Existing())
     users = {each.body["spec"]["username"]: each for each in making.users()}
     memberships = list(making.memberships(users, groups_in_users=groups_in_users))
     groups = making.groups(users)
@@ -172,7 +172,7 @@ def _add_to_groups(user: Manifest, group: str) -> bool:
     return True
 
 
-class _Making:
+class _ManifestBuilder:
     """Builds the manifests of one run, and reports what the API server would refuse."""
 
     def __init__(self, content: Content, place: Place, report: Report, existing: Existing) -> None:
@@ -199,7 +199,7 @@ class _Making:
                 f"{prefix}-{name}": attribute
                 for name, attribute in self._content.directory.schema.of(target).items()
                 if not attribute.is_hardcoded
-                and attribute_claim(ApiTarget[target.name], name)
+                and attribute_index_key(ApiTarget[target.name], name)
                 not in self._content.omitted_schemas
             }
             for key, name in (
@@ -208,40 +208,40 @@ class _Making:
                 spec = _schema_spec(target, attributes[key])
                 if self._content.has_guards is not None:
                     spec[policies.POLICY] = policies.RETAIN_SCHEMA
-                words = f"attribute {quoted(attributes[key].name)} of {prefix}s"
-                yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, words)
+                label = f"attribute {quoted(attributes[key].name)} of {prefix}s"
+                yield from self._made(LLDAP_ATTRIBUTE_SCHEMA, name, spec, label)
 
     def groups(self, users: Mapping[str, Manifest]) -> Iterator[Manifest]:
         for key, group in sorted(self._groups.items()):
-            words = group_words(group.display_name)
+            label = group_label(group.display_name)
             if problem := member_of_problem(group.display_name):
-                self._report.note(f"{words}: {problem}")
+                self._report.note(f"{label}: {problem}")
             joining = {users[user].namespace for user in group.members if user in users}
-            for made in self._group(key, words):
-                live = self._content.declared.built_in(key)
+            for made in self._group(key, label):
+                live = self._content.live_objects.built_in(key)
                 needed = {n for n in joining - {made.namespace} if not (live and allows(live, n))}
                 if needed or key not in BUILT_IN_GROUPS:  # the operator makes these itself
-                    self._allow(made, key, needed, words)
+                    self._allow(made, key, needed, label)
                     yield made
 
-    def _allow(self, group: Manifest, key: str, needed: set[str], words: str) -> None:
+    def _allow(self, group: Manifest, key: str, needed: set[str], label: str) -> None:
         """Let the group allow the needed namespaces, and keep what is known of its object."""
-        spec, live = group.body["spec"], self._content.declared.built_in(key)
+        spec, live = group.body["spec"], self._content.live_objects.built_in(key)
         listed = names_in(live.spec, ALLOWED_NAMESPACES) if live else []
         guests = {*needed, *listed, *self._content.allowed_namespaces.get(key, ())}
         if guests := guests - {group.namespace}:
             spec[ALLOWED_NAMESPACES] = sorted(guests)
             self._report.note(
-                f"{words} allows {', '.join(sorted(guests))}: whoever may write objects there can "
+                f"{label} allows {', '.join(sorted(guests))}: whoever may write objects there can "
                 "put accounts into it"
             )
         if live is None and key in BUILT_IN_GROUPS:
             self._report.note(_KEEPS_SOME if self._content.as_read else _KEEPS_NOTHING)
 
-    def _group(self, key: str, words: str) -> Iterator[Manifest]:
+    def _group(self, key: str, label: str) -> Iterator[Manifest]:
         if key in BUILT_IN_GROUPS:
             name, namespace = virtual_name(self._place.instance, key), self._place.virtual_namespace
-            yield from self._made(LLDAP_GROUP, name, {"displayName": key}, words, namespace)
+            yield from self._made(LLDAP_GROUP, name, {"displayName": key}, label, namespace)
         elif key not in self._content.groups_without_manifest:
             spec = _group_spec(self._groups[key]) | self._deletion_spec(self._groups[key])
             if included := self._content.includes.get(key):
@@ -266,7 +266,7 @@ class _Making:
         namespace = ""
         if restored := self._content.restored.get(entry.uuid):
             namespace, name, spec = restored.namespace, restored.name, {**spec, **restored.spec}
-        return self._made(kind_of(entry), name, spec, entry_words(entry), namespace)
+        return self._made(kind_of(entry), name, spec, entry_label(entry), namespace)
 
     def _deletion_spec(self, entry: User | GroupWithMembers) -> dict[str, str]:
         if self._content.has_guards is not None:
@@ -274,7 +274,7 @@ class _Making:
                 return {policies.POLICY: policies.RETAIN_GROUP}
             if former := self._applications.get(entry.uuid):
                 self._report.note(
-                    f"{user_words(entry.id)} was the application {former.key}. To keep its "
+                    f"{user_label(entry.id)} was the application {former.key}. To keep its "
                     f"Secret, write namespace: {former.namespace} and passwordPolicy: Generate "
                     "into the new file, or use the former file instead"
                 )
@@ -287,7 +287,7 @@ class _Making:
             policy = DeletionPolicy.RETAIN
         is_new = not (
             self._existing.find_entry(entry)
-            or self._content.declared.claimant(kind_of(entry), name_of(entry))
+            or self._content.live_objects.find_by_lldap_name(kind_of(entry), name_of(entry))
         )
         if policy is None and is_new and entry.uuid in self._content.once_created:
             policy = DeletionPolicy.RETAIN
@@ -324,13 +324,13 @@ class _Making:
         edges = [edge for edge in edges if edge not in self._content.omitted_memberships]
         for user_id, key in sorted(edge for edge in edges if edge[0] in users):
             user, group = users[user_id], self._groups[key].display_name
-            words = f"{user_words(user_id)} in {group_words(group)}"
+            label = f"{user_label(user_id)} in {group_label(group)}"
             name = names.give_pair(user.name, self._names[key])
             spec = {"userName": user_id, "groupName": group}
             written = self._existing.find(user.body, user.namespace)
             known = written.body["spec"] if written else user.replaces.spec if user.replaces else {}
             names_groups = groups_in_users or self._content.access_only or "groups" in known
-            for made in self._made(LLDAP_MEMBERSHIP, name, spec, words, user.namespace):
+            for made in self._made(LLDAP_MEMBERSHIP, name, spec, label, user.namespace):
                 # A name in spec.groups would outlast the membership's expiry and its deletion.
                 there = self._existing.find(made.body, made.namespace)
                 stays = there and (not groups_in_users or there.body["spec"].get("expiresAt"))
@@ -338,7 +338,7 @@ class _Making:
                     yield made
 
     def _made(
-        self, kind: Kind, name: str, spec: dict[str, Any], words: str, namespace: str = ""
+        self, kind: Kind, name: str, spec: dict[str, Any], label: str, namespace: str = ""
     ) -> Iterator[Manifest]:
         """Yield the object, unless the API server would refuse it or an unread file has it."""
         namespace = namespace or self._namespace_of(kind, spec)
@@ -347,7 +347,7 @@ class _Making:
             if live := self._find_live(kind, spec):
                 name, namespace = live.name, live.namespace
             if hidden := self._existing.describe_hidden(kind.kind, namespace, name):
-                self._report.left_out(words, f"{hidden}: change that file by hand")
+                self._report.left_out(label, f"{hidden}: change that file by hand")
                 return
         metadata: dict[str, Any] = {"name": name, "namespace": namespace}
         if self._place.instance != DEFAULT_INSTANCE:
@@ -358,14 +358,14 @@ class _Making:
             "metadata": metadata,
             "spec": spec,
         }
-        if fit(kind, body, words, self._report):
+        if fit(kind, body, label, self._report):
             yield Manifest(body, replaces=live)
 
     def _find_live(self, kind: Kind, spec: dict[str, Any]) -> Resource | None:
-        (claim,) = targets_of(kind)({"spec": spec})
-        if kind is LLDAP_GROUP and claim in BUILT_IN_GROUPS:
-            return self._content.declared.built_in(claim)
-        return self._content.declared.claimant(kind, claim)
+        (lldap_name,) = targets_of(kind)({"spec": spec})
+        if kind is LLDAP_GROUP and lldap_name in BUILT_IN_GROUPS:
+            return self._content.live_objects.built_in(lldap_name)
+        return self._content.live_objects.find_by_lldap_name(kind, lldap_name)
 
     def _namespace_of(self, kind: Kind, spec: dict[str, Any]) -> str:
         wanted = self._place.namespace

@@ -14,9 +14,9 @@ from controller.api.specs import find_violations
 from controller.commands.reading.documents import Document
 from controller.commands.reading.files import mapping_in, objects_in
 from controller.commands.reading.variables import find_variables
-from controller.commands.terminal.words import counted, list_names
+from controller.commands.terminal.text import counted, list_names
 from controller.commands.writing.editing import NotEditableError, edit_document
-from controller.commands.writing.existing import FOLDERS, Existing, File, Written
+from controller.commands.writing.existing import FOLDERS, Existing, ExistingManifest, File
 from controller.commands.writing.leftovers import note_new_files, note_stale_files
 from controller.commands.writing.manifest import SECRET, Manifest
 from controller.commands.writing.manifests import Content
@@ -31,7 +31,7 @@ OBJECT_NAME: Final = re.compile(r"[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?")
 _ONLY_OWNER: Final = 0o600
 _EVERYBODY: Final = 0o644
 
-_Changes = dict[Written, dict[str, Any]]
+_Changes = dict[ExistingManifest, dict[str, Any]]
 
 
 class OutputError(Exception):
@@ -112,14 +112,14 @@ class Folder:
         self._create(path, manifest)
         note_new_files({path: manifest}, self.existing, self._report)
 
-    def set_field(self, written: Written, name: str, value: object) -> bool:
+    def set_field(self, written: ExistingManifest, name: str, value: object) -> bool:
         """Set one field of a spec as `edit` does, or remove it with None."""
         spec = {**written.body["spec"], name: value}
         if value is None:
             del spec[name]
         return self.edit(written, {**written.body, "spec": spec})
 
-    def edit(self, written: Written, wanted: dict[str, Any]) -> bool:
+    def edit(self, written: ExistingManifest, wanted: dict[str, Any]) -> bool:
         """Change an object in its file, and return whether it differed. Raises OutputError."""
         if wanted == written.body:
             return False
@@ -132,13 +132,13 @@ class Folder:
             raise OutputError(refused[written])
         return True
 
-    def edit_all(self, changes: _Changes) -> list[Written]:
+    def edit_all(self, changes: _Changes) -> list[ExistingManifest]:
         """Return the objects that were edited, and report the others. Raises OutputError."""
         by_file: dict[File, _Changes] = defaultdict(dict)
         for written, wanted in changes.items():
             if wanted != written.body:
                 by_file[written.file][written] = wanted
-        edited: list[Written] = []
+        edited: list[ExistingManifest] = []
         for file, its_changes in by_file.items():
             refused = self._edit_file(file, its_changes)
             edited += (each for each in its_changes if each not in refused)
@@ -184,10 +184,10 @@ class Folder:
         if not self.dry_run:
             write_file(path, manifest.text().encode(), is_secret=manifest.kind == SECRET)
 
-    def _edit_file(self, file: File, changes: _Changes) -> dict[Written, str]:
+    def _edit_file(self, file: File, changes: _Changes) -> dict[ExistingManifest, str]:
         """Edit each document only once, as a List may be long. Return the reasons of refusals."""
         refused = {e: why for e in changes if (why := describe_obstacle(self.existing, e))}
-        by_document: dict[Document, list[Written]] = defaultdict(list)
+        by_document: dict[Document, list[ExistingManifest]] = defaultdict(list)
         for written in (each for each in changes if each not in refused):
             by_document[written.document].append(written)
         texts = {}
@@ -206,7 +206,9 @@ class Folder:
             written.body.update(changes[written])
         return refused
 
-    def _merge(self, written: Written, manifest: Manifest, merger: Merger) -> dict[str, Any]:
+    def _merge(
+        self, written: ExistingManifest, manifest: Manifest, merger: Merger
+    ) -> dict[str, Any]:
         what = f"changes of {manifest.kind} {manifest.name} in {written.file.path}"
         if manifest.kind != SECRET and (error := _mistake_in(written.body)):
             self._report.left_out(what, f"{error}; correct the file")

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from controller.api import DeletionPolicy
-from controller.commands.terminal.words import duration, list_names
+from controller.commands.terminal.text import duration, list_names
 from controller.commands.writing.manifest import Commented
 from controller.configuration.config import Config
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, is_built_in
-from controller.ownership.mark import Mark
+from controller.ownership.ownerattribute import OwnerAttribute
+from controller.ownership.recyclestate import recycle_state
 from lldap import Directory, User
 
 APPLICATION_PREFIX: Final = "svc-"
@@ -65,12 +65,12 @@ def privileged_users(directory: Directory) -> set[str]:
     return {user for each in groups for user in each.members}
 
 
-def former_applications(entries: Iterable[Entry]) -> dict[str, Mark]:
+def former_applications(entries: Iterable[Entry]) -> dict[str, OwnerAttribute]:
     """Return by uuid the last owner of each account that looks as `create application` makes it."""
     return {
         each.uuid: owner
         for each in entries
         if isinstance(each, User) and each.id.startswith(APPLICATION_PREFIX)
         if (record := read_record(each)) and record.stage is Stage.MANAGED
-        if (owner := last_owner(each)) and not binned(each)
+        if (owner := last_owner(each)) and not recycle_state(each)
     }

@@ -2,7 +2,7 @@
 
 from typing import Final, TextIO
 
-from controller.commands.terminal.words import printable, quoted
+from controller.commands.terminal.text import printable, quoted
 from lldap import Group, User
 
 LEFT_OUT: Final = "not carried over"
@@ -37,16 +37,16 @@ class Report:
         self._stream.flush()
 
 
-def entry_words(entry: User | Group) -> str:
+def entry_label(entry: User | Group) -> str:
     """Name an account or a group in a message."""
-    return user_words(entry.id) if isinstance(entry, User) else group_words(entry.display_name)
+    return user_label(entry.id) if isinstance(entry, User) else group_label(entry.display_name)
 
 
-def user_words(user_id: str) -> str:
+def user_label(user_id: str) -> str:
     """Name an account in a message."""
     return f"user {quoted(user_id)}"
 
 
-def group_words(name: str) -> str:
+def group_label(name: str) -> str:
     """Name a group in a message."""
     return f"group {quoted(name)}"

@@ -18,7 +18,7 @@ from controller.commands.reading.kustomizations import (
     RENAMING,
     Kustomizations,
 )
-from controller.commands.terminal.words import list_names
+from controller.commands.terminal.text import list_names
 from controller.commands.writing.manifest import Manifest
 from controller.configuration import values
 

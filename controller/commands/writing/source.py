@@ -5,11 +5,11 @@ import re
 import stat
 
 from controller.commands.reading.kustomizations import Kustomizations
-from controller.commands.terminal.words import list_names
-from controller.commands.writing.existing import Existing, Written
+from controller.commands.terminal.text import list_names
+from controller.commands.writing.existing import Existing, ExistingManifest
 
 
-def describe_obstacle(existing: Existing, written: Written) -> str | None:
+def describe_obstacle(existing: Existing, written: ExistingManifest) -> str | None:
     """Say why a command must not edit the object, or return None if it may."""
     path = written.file.path
     if why := written.file.describe_error():
@@ -21,7 +21,9 @@ def describe_obstacle(existing: Existing, written: Written) -> str | None:
     return describe_other_sources(existing, written)
 
 
-def describe_other_sources(existing: Existing, written: Written, field: str = "spec") -> str | None:
+def describe_other_sources(
+    existing: Existing, written: ExistingManifest, field: str = "spec"
+) -> str | None:
     """Name the candidates, if a copy of the object or a patch may also set the field."""
     assert existing.repository, "a written object lies in a folder"
     path, builds = written.file.path, existing.repository.kustomizations
@@ -43,7 +45,7 @@ def describe_other_sources(existing: Existing, written: Written, field: str = "s
     return f"{path} was not edited, because {kind} {name} may also come from {names}{hint}"
 
 
-def _may_replace(copy: Written, written: Written, builds: Kustomizations) -> bool:
+def _may_replace(copy: ExistingManifest, written: ExistingManifest, builds: Kustomizations) -> bool:
     """Rule out a link to the same file, and an object that stays in another namespace."""
     paths = {each.file.path.resolve() for each in (copy, written)}
     if len({copy.namespace, written.namespace} - {""}) > 1:

@@ -14,26 +14,26 @@ from controller.api.reasons import Reason
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, converged, fail
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import can_inherit
-from controller.ownership.binned import (
-    binned,
+from controller.ownership.entries import Entry, describe_entry
+from controller.ownership.pending import MadeAttribute, PendingStatuses
+from controller.ownership.ranking import rank_candidates
+from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.recyclestate import (
     deleted_object,
-    describe_binned,
+    describe_recycled,
     describe_time,
     format_time,
     is_past_delay,
+    recycle_state,
 )
-from controller.ownership.claims import rank_claimants
-from controller.ownership.entries import Entry, describe_entry
-from controller.ownership.pending import MadeAttribute, PendingStatuses
-from controller.ownership.ratelimiter import DeletionRateLimiter
-from controller.ownership.transfer import refuse_while_suspended
+from controller.ownership.transfer import raise_if_successor_suspended
 from controller.reconcilers.common.changes import Change, Create
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
 from controller.reconcilers.common.locks import attribute_lock, lock_of
-from controller.reconcilers.common.publisher import Publisher, list_names
-from controller.reconcilers.common.reading import full_pass_asked, read_spec
-from controller.reconcilers.entry.attributes import declares, lldap_target, shape_of, type_word
+from controller.reconcilers.common.reading import is_full_reconcile_requested, read_spec
+from controller.reconcilers.common.telemetry import Telemetry, list_names
+from controller.reconcilers.entry.attributes import declares, lldap_target, shape_of, type_name
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from controller.watching.queues import PRIORITY_CHANGED, Queues
@@ -58,18 +58,18 @@ class AttributeSchemaReconciler:
     queues: Queues
     pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
-    publisher: Publisher
+    telemetry: Telemetry
 
     # --- converge --------------------------------------------------------------------------
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
         """Create the attribute if lldap lacks it. An attribute that exists costs no call."""
-        spec = self._claimed(resource)
+        spec = self._spec_if_owner(resource)
         live = self._live(spec)
-        if _plan(spec, live) or full_pass_asked(resource):
+        if _plan(spec, live) or is_full_reconcile_requested(resource):
             locks = [attribute_lock(target, spec.attribute_name) for target in Target]
             with self.directory.writing(resource, locks):
-                self._refuse_other_type(spec)
+                self._raise_if_type_conflicts(spec)
                 live = live and self._read_again(spec)
                 if _plan(spec, live):
                     live = self._add(resource, spec)
@@ -79,20 +79,22 @@ class AttributeSchemaReconciler:
     def _live(self, spec: AttributeSchemaSpec) -> AttributeSchema | None:
         return self.directory.mirror.attribute(lldap_target(spec.target), spec.attribute_name)
 
-    def _claimed(self, resource: Resource) -> AttributeSchemaSpec:
+    def _spec_if_owner(self, resource: Resource) -> AttributeSchemaSpec:
         """Return the spec if the object may have its attribute, or raise ReasonedError."""
         spec = read_spec(AttributeSchemaSpec, resource)
-        holder = self._winner([r for r in self._rivals(resource, spec) if not r.deleting], spec)
+        holder = self._winner(
+            [r for r in self._competitors(resource, spec) if not r.deleting], spec
+        )
         if holder is not None and self._winner([holder, resource], spec) is holder:
             raise fail(
                 Reason.CONFLICT,
                 f"LldapAttributeSchema {holder.key} already declares the attribute "
                 f"{spec.attribute_name} of {spec.target}s: delete one of the two objects",
             )
-        self._refuse_other_type(spec)
+        self._raise_if_type_conflicts(spec)
         return spec
 
-    def _rivals(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
+    def _competitors(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
         """List the other objects that declare it, whatever their shape."""
         schemas = self.cache.schemas(spec.target, spec.attribute_name)
         return [r for r in schemas if r.uid != resource.uid]
@@ -100,10 +102,10 @@ class AttributeSchemaReconciler:
     def _winner(self, contenders: list[Resource], spec: AttributeSchemaSpec) -> Resource | None:
         """Return the owner: an object that declares what lldap has, and then the oldest."""
         live = self._live(spec)
-        ranked = rank_claimants(contenders, lambda r: live is not None and declares(r, live))
+        ranked = rank_candidates(contenders, lambda r: live is not None and declares(r, live))
         return next(iter(ranked), None)
 
-    def _refuse_other_type(self, spec: AttributeSchemaSpec) -> None:
+    def _raise_if_type_conflicts(self, spec: AttributeSchemaSpec) -> None:
         """Users and groups cannot have attributes of one name and two types in lldap's LDAP."""
         other = Target.GROUP if spec.target is Target.USER else Target.USER
         twin = self.directory.mirror.attribute(lldap_target(other), spec.attribute_name)
@@ -111,7 +113,7 @@ class AttributeSchemaReconciler:
             raise fail(
                 Reason.SCHEMA_MISMATCH,
                 f"attribute {spec.attribute_name} of {other}s has another type in lldap "
-                f"({type_word(twin.attribute_type)}, not {spec.attribute_type}): choose another "
+                f"({type_name(twin.attribute_type)}, not {spec.attribute_type}): choose another "
                 "attributeName or the same type",
             )
 
@@ -126,7 +128,7 @@ class AttributeSchemaReconciler:
                 f"{', '.join(_differences(wanted, live))}: declare what is there or choose another "
                 "attributeName; lldap cannot change an attribute",
             )
-        self.publisher.record_pass(resource)
+        self.telemetry.record_reconcile(resource)
         return converged(
             Reason.VERIFIED, f"lldap has the attribute {wanted.name} of {spec.target}s as declared"
         )
@@ -145,27 +147,27 @@ class AttributeSchemaReconciler:
     def _add(self, resource: Resource, spec: AttributeSchemaSpec) -> AttributeSchema:
         """Create the attribute. After an error, read whether lldap has it all the same."""
         target, wanted = lldap_target(spec.target), shape_of(spec)
-        drift = self.publisher.drift(resource)
+        drift = self.telemetry.drift(resource)
         drift.differs()
         try:
             self.directory.client.add_attribute(target, wanted)
         except LldapError:
             found = self._read_again(spec)
             if found is None:
-                self._refuse_other_type(spec)
+                self._raise_if_type_conflicts(spec)
                 raise
             return found
         self.directory.mirror.put_attribute(target, wanted)
         self.pending.made(resource, MadeAttribute(self.directory.mirror.server_uuid))
         drift.repaired()
         reason = EventReason.DRIFT if drift.is_found else EventReason.CREATED
-        self.publisher.events.normal(resource, reason, f"{_words(spec)} was added to lldap")
+        self.telemetry.events.normal(resource, reason, f"{_label(spec)} was added to lldap")
         # A newly installed lldap lacks the attribute too, but nobody has deleted it there.
         if drift.is_found and resource.recorded.get("server") == self.directory.mirror.server_uuid:
-            self.publisher.events.warning(
+            self.telemetry.events.warning(
                 resource,
                 EventReason.CHANGE_UNDONE,
-                f"{resource.key}: the {_words(spec)} was deleted in lldap, and the operator has "
+                f"{resource.key}: the {_label(spec)} was deleted in lldap, and the operator has "
                 "created it again. Its values are lost, except those that objects declare. To make "
                 "the deletion stay, delete the object and its file first",
             )
@@ -175,11 +177,11 @@ class AttributeSchemaReconciler:
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what `converge` would change, for a dry run."""
-        return [change.words for change in self.changes(resource)]
+        return [change.description for change in self.changes(resource)]
 
     def changes(self, resource: Resource) -> list[Change]:
         """List what a reconcile would change."""
-        spec = self._claimed(resource)
+        spec = self._spec_if_owner(resource)
         live = self._live(spec)
         if live is not None:
             self._verify(resource, spec, live)
@@ -196,7 +198,7 @@ class AttributeSchemaReconciler:
         if spec is None or self._successor(resource, spec) is not None:
             return []
         owns = self._is_owner(resource, spec) and self._live(spec) == shape_of(spec)
-        return [Change(f"delete the {_words(spec)}")] if owns else []
+        return [Change(f"delete the {_label(spec)}")] if owns else []
 
     def release(self, resource: Resource) -> None:
         """Do nothing, because an attribute has no owner in lldap."""
@@ -211,8 +213,8 @@ class AttributeSchemaReconciler:
             return
         successor = self._successor(resource, spec)
         if successor is not None:
-            note = f"{_words(spec)} was handed over from {resource.key} to {successor.key}"
-            self.publisher.events.normal(resource, EventReason.HANDED_OVER, note)
+            note = f"{_label(spec)} was handed over from {resource.key} to {successor.key}"
+            self.telemetry.events.normal(resource, EventReason.HANDED_OVER, note)
         elif self._is_owner(resource, spec):
             self._delete(resource, spec)
         elif self._live(spec) is not None:
@@ -226,11 +228,15 @@ class AttributeSchemaReconciler:
 
     def _successor(self, resource: Resource, spec: AttributeSchemaSpec) -> Resource | None:
         """Return the object that takes over, which is the oldest that declares the same."""
-        return self._winner(list(filter(can_inherit, self._heirs(resource, spec))), spec)
+        return self._winner(
+            list(filter(can_inherit, self._successor_candidates(resource, spec))), spec
+        )
 
-    def _heirs(self, resource: Resource, spec: AttributeSchemaSpec) -> list[Resource]:
-        rivals = self._rivals(resource, spec)
-        return [r for r in rivals if not r.deleting and declares(r, shape_of(spec))]
+    def _successor_candidates(
+        self, resource: Resource, spec: AttributeSchemaSpec
+    ) -> list[Resource]:
+        competitors = self._competitors(resource, spec)
+        return [r for r in competitors if not r.deleting and declares(r, shape_of(spec))]
 
     def _is_owner(self, resource: Resource, spec: AttributeSchemaSpec) -> bool:
         """Tell whether the attribute belongs to this object.
@@ -242,12 +248,12 @@ class AttributeSchemaReconciler:
         was_made = self.pending.get(resource) == made
         if not was_made and not made.is_in_status(resource.recorded):
             return False
-        return self._winner([*self._rivals(resource, spec), resource], spec) is resource
+        return self._winner([*self._competitors(resource, spec), resource], spec) is resource
 
     def _delete(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
         if self._live(spec) == shape_of(spec):
-            refuse_while_suspended(_words(spec), self._heirs(resource, spec))
-            self._refuse_while_used(spec)  # By the cache, so that waiting costs no call.
+            raise_if_successor_suspended(_label(spec), self._successor_candidates(resource, spec))
+            self._raise_if_in_use(spec)  # By the cache, so that waiting costs no call.
             if self._leave_to_recycle_bin(resource, spec):
                 return
         lock = attribute_lock(spec.target, spec.attribute_name)
@@ -263,12 +269,12 @@ class AttributeSchemaReconciler:
     def _report_left_alone(
         self, resource: Resource, spec: AttributeSchemaSpec, reason: Reason, why: str
     ) -> None:
-        self.publisher.report_left_alone(resource, reason, _words(spec), why)
+        self.telemetry.report_left_alone(resource, reason, _label(spec), why)
 
     def _remove_unused(self, resource: Resource, spec: AttributeSchemaSpec) -> None:
-        self.rate_limiter.pass_or_wait(resource, _words(spec))
+        self.rate_limiter.pass_or_wait(resource, _label(spec))
         self.directory.refresh()  # somebody may have set a value since the last bulk read
-        self._refuse_while_used(spec)
+        self._raise_if_in_use(spec)
         if not all(map(is_past_delay, self._holding(spec.target, spec.attribute_name))):
             raise StaleObject  # An entry in the recycle bin has a value after all.
         self._remove(resource, spec.target, spec.attribute_name)
@@ -285,7 +291,7 @@ class AttributeSchemaReconciler:
                 continue
             with self.directory.writing(resource, [lock_of(entry)]):
                 live = self.directory.reread(entry, report=True)
-                if live is None or (state := binned(live)) is None or state.is_locked_out:
+                if live is None or (state := recycle_state(live)) is None or state.is_locked_out:
                     raise StaleObject
                 names = state.attributes_to_delete | {name}
                 self.bin.write(live, replace(state, attributes_to_delete=names))
@@ -294,15 +300,18 @@ class AttributeSchemaReconciler:
             last = max(ends, key=lambda each: each.lock_out_at)
             when = "with a held deletion" if last.held else f"at {format_time(last.lock_out_at)}"
             note = (
-                f"{_words(spec)} is deleted in lldap {when}, unless an entry "
+                f"{_label(spec)} is deleted in lldap {when}, unless an entry "
                 "of the recycle bin that has a value for it is restored until then"
             )
-            self.publisher.events.normal(resource, EventReason.RECYCLED, note)
+            self.telemetry.events.normal(resource, EventReason.RECYCLED, note)
         return bool(ends)
 
     def delete_after_delay(self, entry: Entry, name: str) -> None:
         """Delete an attribute whose object has left that to an entry in the recycle bin."""
-        target, state = Target.USER if isinstance(entry, User) else Target.GROUP, binned(entry)
+        target, state = (
+            Target.USER if isinstance(entry, User) else Target.GROUP,
+            recycle_state(entry),
+        )
 
         def is_unused() -> bool:
             live = self.directory.mirror.attribute(lldap_target(target), name)
@@ -321,13 +330,13 @@ class AttributeSchemaReconciler:
         for each in (r for other in Target for r in self.cache.schemas(other, name)):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
-    def _refuse_while_used(self, spec: AttributeSchemaSpec) -> None:
+    def _raise_if_in_use(self, spec: AttributeSchemaSpec) -> None:
         holders = self._holders(spec)
         if holders:
             raise fail(
                 Reason.ATTRIBUTE_IN_USE,
-                f"{_words(spec)} stays in lldap while {_shown(holders)} it: remove it there, or "
-                "set deletionPolicy Retain",
+                f"{_label(spec)} stays in lldap while {_list_holders(holders)} it: remove it "
+                "there, or set deletionPolicy Retain",
             )
 
     def _holders(self, spec: AttributeSchemaSpec) -> list[str]:
@@ -335,12 +344,12 @@ class AttributeSchemaReconciler:
         named = self.cache.naming_attribute(spec.target, spec.attribute_name)
         holders = [f"{r.kind} {r.key}" for r in named if not r.deleting]
         for entry in self._holding(spec.target, spec.attribute_name):
-            if (state := binned(entry)) is None:
+            if (state := recycle_state(entry)) is None:
                 holders.append(f"{describe_entry(entry)} of lldap")
-            elif not (state.is_locked_out or state.is_of(self.bin.rules)):
+            elif not (state.is_locked_out or state.is_of(self.bin.settings)):
                 holders.append(
-                    f"{describe_binned(entry, state)} (in the recycle bin of cluster "
-                    f"{state.mark.cluster}, in its delay until "
+                    f"{describe_recycled(entry, state)} (in the recycle bin of cluster "
+                    f"{state.owner_attr.cluster}, in its delay until "
                     f"{describe_time(state, state.lock_out_at)})"
                 )
         return holders
@@ -351,42 +360,42 @@ class AttributeSchemaReconciler:
         return [each for each in entries if name in each.attributes]
 
     def _remove(self, resource: Resource, target: Target, name: str) -> None:
-        states = ((each, binned(each)) for each in self._holding(target, name))
-        losing = [describe_binned(entry, state) for entry, state in states if state]
+        states = ((each, recycle_state(each)) for each in self._holding(target, name))
+        losing = [describe_recycled(entry, state) for entry, state in states if state]
         with contextlib.suppress(NotFound):  # somebody was faster: success
             self.directory.client.delete_attribute(lldap_target(target), name)
         self.directory.mirror.drop_attribute(lldap_target(target), name)
         note = f"attribute {name} of {target}s was deleted in lldap"
         if losing:
             note += f", with its values in the recycle bin: {list_names(losing)}"
-        self.publisher.events.normal(resource, EventReason.DELETED, note)
+        self.telemetry.events.normal(resource, EventReason.DELETED, note)
 
 
 def _plan(spec: AttributeSchemaSpec, live: AttributeSchema | None) -> list[Change]:
-    return [Create(f"add the {_words(spec)}")] if live is None else []
+    return [Create(f"add the {_label(spec)}")] if live is None else []
 
 
-def _words(spec: AttributeSchemaSpec) -> str:
+def _label(spec: AttributeSchemaSpec) -> str:
     return f"attribute {spec.attribute_name} of {spec.target}s"
 
 
 def _differences(wanted: AttributeSchema, live: AttributeSchema) -> list[str]:
     """Say what lldap has and what is declared, for each property that differs."""
-    words = {
-        "attributeType": (type_word(live.attribute_type), type_word(wanted.attribute_type)),
-        "isList": (_word(live.is_list), _word(wanted.is_list)),
-        "isVisible": (_word(live.is_visible), _word(wanted.is_visible)),
-        "isEditable": (_word(live.is_editable), _word(wanted.is_editable)),
-        "built-in flags": (_word(live.is_hardcoded or live.is_readonly), "false"),
+    labels = {
+        "attributeType": (type_name(live.attribute_type), type_name(wanted.attribute_type)),
+        "isList": (_format_bool(live.is_list), _format_bool(wanted.is_list)),
+        "isVisible": (_format_bool(live.is_visible), _format_bool(wanted.is_visible)),
+        "isEditable": (_format_bool(live.is_editable), _format_bool(wanted.is_editable)),
+        "built-in flags": (_format_bool(live.is_hardcoded or live.is_readonly), "false"),
     }
-    return [f"{name} {has}, not {asked}" for name, (has, asked) in words.items() if has != asked]
+    return [f"{name} {has}, not {asked}" for name, (has, asked) in labels.items() if has != asked]
 
 
-def _word(flag: bool) -> str:
+def _format_bool(flag: bool) -> str:
     return "true" if flag else "false"
 
 
-def _shown(holders: Iterable[str]) -> str:
+def _list_holders(holders: Iterable[str]) -> str:
     """Name the first few users of an attribute, for a message."""
     names = list(holders)
     if len(names) == 1:

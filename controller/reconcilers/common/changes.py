@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from controller.access.grants import GrantRecord
 from controller.access.verdict import Decision
 from controller.harness import ReasonedError, Resource
-from controller.ownership.adoption import Standing
+from controller.ownership.adoption import AdoptionState
 
 _SPEC_NAMES = {"display_name": "displayName", "first_name": "firstName", "last_name": "lastName"}
 
@@ -37,7 +37,7 @@ class Update:
 class Change:
     """One change. Without `words` it only keeps the operator's own records."""
 
-    words: str
+    description: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class Create(Change):
 class Adopt(Change):
     """Write the object's owner attribute."""
 
-    standing: Standing
+    adoption_state: AdoptionState
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,4 +110,4 @@ def report_of(error: ReasonedError) -> Change:
 
 def describe_changes(changes: list[Change]) -> list[str]:
     """What people are told of them."""
-    return [change.words for change in changes if change.words]
+    return [change.description for change in changes if change.description]

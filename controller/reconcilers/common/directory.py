@@ -9,10 +9,10 @@ from typing import Any, TypeVar
 from controller.api import LLDAP_USER
 from controller.dispatch.gate import Gate
 from controller.harness import Resource
-from controller.ownership.entries import Entry, claim_of, kind_of
+from controller.ownership.entries import Entry, kind_of, lldap_name_of
 from controller.ownership.formerowner import FORMER_OWNER_SHAPE
-from controller.ownership.mark import OperatorAttribute
 from controller.ownership.notes import Notes, notes_of
+from controller.ownership.ownerattribute import OperatorAttribute
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.locks import Key, KeyedLocks, group_lock
 from lldap import AttributeSchema, Client, Group, Mirror, NotFound, Target, UnknownAttribute, User
@@ -34,7 +34,7 @@ class LiveDirectory:
     client: Client
     mirror: Mirror
     gate: Gate
-    owner_attribute: OperatorAttribute
+    owner_attribute_schema: OperatorAttribute
     server_key: ServerKey
     refresh: Callable[[], None]
     """Reads all of lldap into the mirror, now."""
@@ -53,20 +53,20 @@ class LiveDirectory:
     def writing(self, resource: Resource, locks: Iterable[Key]) -> Iterator[None]:
         """Do the same as `reading`, and add the owner attribute to lldap's schema if needed."""
         with self.reading(resource, locks):
-            self.owner_attribute.ensure()
+            self.owner_attribute_schema.ensure()
             yield
 
     def named_by(self, resource: Resource) -> Entry | None:
         """What has the name in the spec of an LldapUser or LldapGroup, by the mirror."""
         if kind_of(resource) is LLDAP_USER:
-            return self.mirror.user(claim_of(resource))
-        return self.mirror.group_by_name(claim_of(resource))
+            return self.mirror.user(lldap_name_of(resource))
+        return self.mirror.group_by_name(lldap_name_of(resource))
 
     def read_named_by(self, resource: Resource) -> Entry | None:
         """The same by lldap itself."""
         if kind_of(resource) is LLDAP_USER:
-            return self.read_user(claim_of(resource), report=False)
-        found = self.client.find_group_by_name(claim_of(resource))
+            return self.read_user(lldap_name_of(resource), report=False)
+        found = self.client.find_group_by_name(lldap_name_of(resource))
         return None if found is None else self.read_group(found, report=False)
 
     def reread(self, entry: Entry, *, report: bool = False) -> Entry | None:

@@ -12,8 +12,8 @@ from controller.api.shared import MAX_UNDONE, UNDONE_CHANGES
 from controller.harness import Object, Resource, ready_of
 from controller.kubernetes.resource import instance_of
 from controller.login.disabled import disabled_reason
-from controller.ownership.binned import format_time
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.recyclestate import format_time
 from controller.process.clock import Clock
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.telemetry.metrics import Metrics
@@ -28,7 +28,7 @@ def advise_on_reopened_account(user: Resource, now: datetime.datetime) -> str:
     Usually an admin wanted to let the person back in, so that advice comes first. Otherwise the
     change came from a browser that is still logged in to the account.
     """
-    name = claim_of(user)
+    name = lldap_name_of(user)
     if disabled_reason(user, now) is Reason.EXPIRED:
         way_back = "set a later spec.expiresAt"
     else:
@@ -55,7 +55,7 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
     There is no edit for access that has ended, because the person may have left.
     """
     is_user = resource.kind == LLDAP_USER.kind
-    user, group = (claim_of(resource), name) if is_user else (name, claim_of(resource))
+    user, group = (lldap_name_of(resource), name) if is_user else (name, lldap_name_of(resource))
     edit = f"write the new value of {name} into the spec"
     if is_user and name == "email":
         edit = f"ask {user} for the address, which was not recorded, and write it into spec.email"
@@ -63,7 +63,7 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
         edit += "; profilePolicy: InitialOnly leaves to people what they may edit"
     elif not is_user and name == "displayName":
         edit += ", and into every manifest that names the group"
-    words: dict[str, tuple[str, str]] = {
+    labels: dict[str, tuple[str, str]] = {
         UndoneType.EDITED: (f"{name} was changed", edit),
         UndoneType.MEMBER_REMOVED: (
             f"{user} was removed from {group}",
@@ -84,7 +84,7 @@ def describe_undone(resource: Resource, what: str, name: str) -> tuple[str, str]
             "delete the object and its file",
         ),
     }
-    return words.get(what, (f"{what} {name}", ""))
+    return labels.get(what, (f"{what} {name}", ""))
 
 
 @dataclass(frozen=True)

@@ -20,7 +20,7 @@ from controller.kubernetes.resource import instance_of
 from controller.reconcilers.common.backoff import report_back_off
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.watching.queues import Queues
 from lldap import LldapError
 
@@ -80,7 +80,7 @@ class FinalizingHandler:
     guard: UninstallGuard
     directory: LiveDirectory
     queues: Queues
-    publisher: Publisher
+    telemetry: Telemetry
 
     @property
     def finalizer(self) -> str:
@@ -97,13 +97,13 @@ class FinalizingHandler:
         try:
             if (seconds := self.queues.deferred_seconds(resource)) and (
                 waiting := report_back_off(
-                    resource, lambda each: self.plan(each, client), seconds, self.publisher.events
+                    resource, lambda each: self.plan(each, client), seconds, self.telemetry.events
                 )
             ):
                 return waiting
             return self.reconciler.converge(resource, client)
         finally:
-            self.publisher.undone.copy_to_status(resource)
+            self.telemetry.undone.copy_to_status(resource)
 
     def plan(self, resource: Resource, client: object) -> list[str]:
         """Describe what `converge` would change, for a dry run."""
@@ -166,8 +166,8 @@ class FinalizingHandler:
         if closes_gate(error):
             gate.close(why)
         if why.reason is Reason.LLDAP_UNAVAILABLE and gate.wait((resource.kind, resource.key)):
-            words = "--namespace", resource.namespace
-            release = command_line("release", *words, instance=instance_of(resource.raw))
+            command_args = "--namespace", resource.namespace
+            release = command_line("release", *command_args, instance=instance_of(resource.raw))
             advice = f"If this namespace is Terminating and lldap ran in it, run {release}"
             raise fail(why.reason, f"{why.message}. {advice}", after=UNTIL_WOKEN) from error
 

@@ -7,7 +7,7 @@ from weakref import WeakValueDictionary
 
 from controller.api import LLDAP_USER
 from controller.harness import Resource
-from controller.ownership.entries import Entry, claim_of, kind_of, name_of
+from controller.ownership.entries import Entry, kind_of, lldap_name_of, name_of
 from lldap import Group
 
 Key = tuple[str, str]
@@ -59,7 +59,7 @@ def attribute_lock(target: str, name: str) -> Key:
 def entry_locks(resource: Resource, entries: Iterable[Entry]) -> set[Key]:
     """Those of what an object names and has. A group's name counts too: it may have no id yet."""
     if kind_of(resource) is LLDAP_USER:
-        return {user_lock(claim_of(resource))}
+        return {user_lock(lldap_name_of(resource))}
     groups = [each for each in entries if isinstance(each, Group)]
-    names = [claim_of(resource), *map(name_of, groups)]
+    names = [lldap_name_of(resource), *map(name_of, groups)]
     return {*(("groupname", name) for name in names), *(group_lock(each.id) for each in groups)}

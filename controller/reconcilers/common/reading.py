@@ -25,7 +25,7 @@ def read_spec(spec: type[S], resource: Resource) -> S:
         raise fail(Reason.INVALID_SPEC, f"{resource.key}: {error}") from None
 
 
-def full_pass_asked(resource: Resource) -> bool:
+def is_full_reconcile_requested(resource: Resource) -> bool:
     """Whether somebody has set a new value of the annotation reconcile-at."""
     asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)
     return asked is not None and asked != resource.status.get("reconcileAt")
@@ -35,4 +35,8 @@ def is_repeated_dry_run(resource: Resource) -> bool:
     """Return whether a dry run has reported on this spec already, so that the cache will do."""
     ready = ready_of(resource.recorded)
     is_reported = ready.get("observedGeneration") == resource.generation
-    return is_reported and ready.get("reason") == Reason.DRY_RUN and not full_pass_asked(resource)
+    return (
+        is_reported
+        and ready.get("reason") == Reason.DRY_RUN
+        and not is_full_reconcile_requested(resource)
+    )

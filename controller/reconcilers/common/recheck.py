@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.lockout import accounts_to_lock_out
 from controller.access.specs import is_exact
 from controller.api import LLDAP_USER
@@ -24,12 +24,12 @@ class Recheck:
 
     def __init__(
         self,
-        declarations: Callable[[], Declarations],
+        cache_view: Callable[[], CacheView],
         directory: LiveDirectory,
         queues: Queues,
         clock: Clock,
     ) -> None:
-        self._declarations = declarations
+        self._cache_view = cache_view
         self._directory = directory
         self._queues = queues
         self._clock = clock
@@ -45,17 +45,17 @@ class Recheck:
         must_read = now >= self._read_at + RECHECK_SECONDS
         if must_read:
             self._read_at = now
-            self._check_disabled_accounts(self._declarations())
+            self._check_disabled_accounts(self._cache_view())
         if must_read or now >= self._queued_at + RECHECK_SECONDS:
             # A member can also become undeclared by a change in Kubernetes, which no poll shows.
             self._queued_at = now
-            self._check_built_in_groups(self._declarations(), must_read=must_read)
+            self._check_built_in_groups(self._cache_view(), must_read=must_read)
         due = min(self._read_at, self._queued_at) + RECHECK_SECONDS
         return max(0.0, due - self._clock.monotonic())
 
-    def _check_disabled_accounts(self, declared: Declarations) -> None:
-        mirror = declared.mirror
-        names = {user.id for user in accounts_to_lock_out(declared)}
+    def _check_disabled_accounts(self, view: CacheView) -> None:
+        mirror = view.mirror
+        names = {user.id for user in accounts_to_lock_out(view)}
         states = self._directory.client.account_states(names, mirror.user_with_groups)
         for user_id, now in states.items():
             user = mirror.user(user_id)
@@ -64,13 +64,13 @@ class Recheck:
             known = (user.email, user.password_modified_date, mirror.groups_of(user_id))
             if known != (now.email, now.password_modified_date, now.group_ids):
                 self._reread_user(user_id)
-                for key in lock_out_keys(declared.cache, user, declared.now):
+                for key in lock_out_keys(view.cache, user, view.now):
                     self._queues.add(LLDAP_USER.kind, key, PRIORITY_DUE)
 
-    def _check_built_in_groups(self, declared: Declarations, *, must_read: bool) -> None:
-        mirror = declared.mirror
+    def _check_built_in_groups(self, view: CacheView, *, must_read: bool) -> None:
+        mirror = view.mirror
         for group in filter(None, map(mirror.group_by_name, sorted(BUILT_IN_GROUPS))):
-            owner = declared.active_owner(group)
+            owner = view.active_owner(group)
             if owner is None or not is_exact(owner):
                 continue
             if must_read:

@@ -13,7 +13,7 @@ from controller.api.names import ProfilePolicy
 from controller.api.reasons import Reason
 from controller.harness import ReasonedError, Resource, fail, ready_of
 from controller.kubernetes.cache import Cache
-from controller.ownership.entries import Entry, claim_of
+from controller.ownership.entries import Entry, lldap_name_of
 from lldap import Attributes as LiveAttributes
 from lldap import AttributeSchema, InvalidValue, Mirror, Schema
 from lldap import AttributeType as LldapAttributeType
@@ -26,7 +26,7 @@ def lldap_target(target: Target) -> LldapTarget:
     return LldapTarget[target.name]
 
 
-def type_word(attribute_type: LldapAttributeType) -> str:
+def type_name(attribute_type: LldapAttributeType) -> str:
     """The type as a spec names it."""
     return AttributeType[attribute_type.name].value
 
@@ -50,7 +50,7 @@ def declares(resource: Resource, live: AttributeSchema) -> bool:
     """
     spec = resource.spec
     return (
-        spec.get("attributeType") == type_word(live.attribute_type)
+        spec.get("attributeType") == type_name(live.attribute_type)
         and bool(spec.get("isList")) is live.is_list
         and bool(spec.get("isVisible")) is live.is_visible
         and bool(spec.get("isEditable")) is live.is_editable
@@ -58,7 +58,7 @@ def declares(resource: Resource, live: AttributeSchema) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
+class DesiredAttributes:
     """The attributes of a spec: those to have, those declared empty, those that must wait.
 
     `schemas`: what the values were read by, since the mirror's may change during a pass.
@@ -94,22 +94,22 @@ class Wanted:
         dropped = self.cleared | managed.difference(self.values, self.missing)
         return insert, tuple(sorted(name for name in dropped if name in live))
 
-    def refuse_invalid(self) -> None:
+    def raise_if_invalid(self) -> None:
         """Raise InvalidValue if a value cannot be set."""
         if self.invalid is not None:
             raise self.invalid
 
-    def refuse_missing(self, words: str) -> None:
+    def raise_if_schema_missing(self, label: str) -> None:
         """Raise DependencyNotReady if an attribute has to wait for its schema."""
         if self.missing:
             raise fail(
                 Reason.DEPENDENCY_NOT_READY,
-                f"{words} waits for an LldapAttributeSchema that is Ready for: "
+                f"{label} waits for an LldapAttributeSchema that is Ready for: "
                 f"{', '.join(self.missing)}. {'. '.join(dict.fromkeys(self.missing.values()))}",
             )
 
 
-class AttributeDependencies:
+class AttributeResolver:
     """Says which custom attributes may be set. It is thread-safe, and makes no call.
 
     With `required`, lldap must have the attribute as an LldapAttributeSchema of this instance
@@ -123,14 +123,18 @@ class AttributeDependencies:
         self._mirror = mirror
         self._required = required
 
-    def wanted(self, target: Target, attributes: Attributes, resource: Resource) -> Wanted:
+    def desired(
+        self, target: Target, attributes: Attributes, resource: Resource
+    ) -> DesiredAttributes:
         """Sort the attributes of `resource` into those to set, to clear and to wait for."""
         try:
             return self._sorted(target, attributes, resource)
         except ReasonedError as error:
-            return Wanted(invalid=error)
+            return DesiredAttributes(invalid=error)
 
-    def _sorted(self, target: Target, attributes: Attributes, resource: Resource) -> Wanted:
+    def _sorted(
+        self, target: Target, attributes: Attributes, resource: Resource
+    ) -> DesiredAttributes:
         values: dict[str, tuple[str, ...]] = {}
         schemas: dict[str, AttributeSchema] = {}
         cleared: set[str] = set()
@@ -146,7 +150,7 @@ class AttributeDependencies:
                 values[name], schemas[name] = texts, schema
             else:
                 missing[name] = self._advice(target, name)
-        return Wanted(values, frozenset(cleared), missing, schemas)
+        return DesiredAttributes(values, frozenset(cleared), missing, schemas)
 
     def _accepts_new_values(self, target: Target, live: AttributeSchema) -> bool:
         """Return whether a schema declares the attribute, and is neither deleted nor failing.
@@ -176,12 +180,12 @@ class AttributeDependencies:
     def _entry(self, target: Target, resource: Resource) -> Entry | None:
         """Return the cached user or group. A group may still have its name from before a rename."""
         if target is Target.USER:
-            return self._mirror.user(claim_of(resource))
+            return self._mirror.user(lldap_name_of(resource))
         group_id = resource.recorded.get("groupId")
         group = self._mirror.group(group_id) if isinstance(group_id, int) else None
         if group is not None and group.uuid == resource.recorded.get("uuid"):
             return group
-        return self._mirror.group_by_name(claim_of(resource))
+        return self._mirror.group_by_name(lldap_name_of(resource))
 
     def _advice(self, target: Target, name: str) -> str:
         """Return a sentence that names the attribute's schema, or says which one to create."""
@@ -208,9 +212,9 @@ class AttributeDependencies:
         declared = (declares(each, live) for each in self._cache.schemas(target, name))
         return live if any(declared) else None
 
-    def may_have_appeared(self, wanted: Wanted) -> bool:
+    def may_have_appeared(self, desired: DesiredAttributes) -> bool:
         """Whether somebody may have made a missing attribute in lldap since the last read."""
-        return bool(wanted.missing) and not self._required
+        return bool(desired.missing) and not self._required
 
     def learn(self, target: Target, schema: Schema) -> None:
         """Update the mirror with the attributes that lldap has now."""

@@ -9,37 +9,37 @@ from typing import Any, Final
 
 from controller.api.reasons import Reason
 from controller.harness import Outcome, converged, progressing, ready_of, seconds_since
-from controller.reconcilers.entry.passes import EntryPass
+from controller.reconcilers.entry.context import EntryContext
 from lldap import Group
 
 FIRST_RETRY_SECONDS: Final = 1.0
 LAST_RETRY_SECONDS: Final = 600.0
 
 
-def compare_fields(task: EntryPass[Any]) -> list[str]:
+def compare_fields(ctx: EntryContext[Any]) -> list[str]:
     """Return how the fields and attributes of a user or group differ from its spec."""
-    update = task.difference(task.entry, task.before or frozenset())
+    update = ctx.difference(ctx.entry, ctx.before or frozenset())
     if not update:
         return []
-    return [f"still to do: {update.describe(is_group=isinstance(task.entry, Group))}"]
+    return [f"still to do: {update.describe(is_group=isinstance(ctx.entry, Group))}"]
 
 
 def conclude(
-    task: EntryPass[Any], differences: Sequence[str], reason: Reason, message: str
+    ctx: EntryContext[Any], differences: Sequence[str], reason: Reason, message: str
 ) -> Outcome:
     """Return Ready with `reason` and `message` if nothing differs, and Progressing otherwise."""
     if not differences:
-        task.drift.repaired()
+        ctx.drift.repaired()
         return converged(reason, message)
     found = "; ".join(differences)
-    words = f"{task.words} is not in lldap as declared yet: {found}. It is tried again"
-    return progressing(Reason.PROGRESSING, words).after(_retry_seconds(task))
+    text = f"{ctx.label} is not in lldap as declared yet: {found}. It is tried again"
+    return progressing(Reason.PROGRESSING, text).after(_retry_seconds(ctx))
 
 
-def _retry_seconds(task: EntryPass[Any]) -> float:
+def _retry_seconds(ctx: EntryContext[Any]) -> float:
     """Wait as long as the difference has lasted, so that a lasting one does not flood lldap."""
-    ready = ready_of(task.resource.recorded)
+    ready = ready_of(ctx.resource.recorded)
     if ready.get("reason") != Reason.PROGRESSING:
         return FIRST_RETRY_SECONDS
-    lasted = seconds_since(ready.get("lastTransitionTime"), lambda: task.declarations.now)
+    lasted = seconds_since(ready.get("lastTransitionTime"), lambda: ctx.cache_view.now)
     return min(max(lasted, FIRST_RETRY_SECONDS), LAST_RETRY_SECONDS)

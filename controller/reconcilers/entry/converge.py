@@ -4,18 +4,18 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
-from controller.access.privileges import refuse_protected
+from controller.access.privileges import raise_if_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Target
 from controller.api.names import GRANTS_ATTRIBUTE, UndoneType
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, StatusWriter
 from controller.login.status import LOST_GROUPS, PasswordStatus
-from controller.ownership.adoption import AdoptionRules, Standing
-from controller.ownership.binned import Binned, binned
+from controller.ownership.adoption import AdoptionRules, AdoptionState
 from controller.ownership.entries import Entry, kind_of
 from controller.ownership.formerowner import TAKEN_FROM
-from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_owner
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
+from controller.ownership.recyclestate import RecycleState, recycle_state
 from controller.ownership.transfer import Transfers
 from controller.reconcilers.common.changes import (
     Adopt,
@@ -28,11 +28,11 @@ from controller.reconcilers.common.changes import (
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import entry_locks
-from controller.reconcilers.common.publisher import Publisher
-from controller.reconcilers.common.reading import full_pass_asked, is_repeated_dry_run
-from controller.reconcilers.entry.attributes import AttributeDependencies
-from controller.reconcilers.entry.owners import Owners
-from controller.reconcilers.entry.passes import EntryPass
+from controller.reconcilers.common.reading import is_full_reconcile_requested, is_repeated_dry_run
+from controller.reconcilers.common.telemetry import Telemetry
+from controller.reconcilers.entry.attributes import AttributeResolver
+from controller.reconcilers.entry.context import EntryContext
+from controller.reconcilers.entry.owners import OwnerWriter
 from controller.telemetry.events import EventReason
 from lldap import LldapError, UnknownAttribute, User
 
@@ -41,9 +41,9 @@ RECORD_LOST = (
     "changed: the operator checks lldap and signs the status again"
 )
 
-P = TypeVar("P", bound=EntryPass[Any])
-P_contra = TypeVar("P_contra", bound=EntryPass[Any], contravariant=True)
-Task = EntryPass[Any]
+P = TypeVar("P", bound=EntryContext[Any])
+P_contra = TypeVar("P_contra", bound=EntryContext[Any], contravariant=True)
+Context = EntryContext[Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,21 +68,21 @@ class EntryKind(Protocol[P_contra]):
     def steps(self) -> Sequence[Step[P_contra]]:
         """What follows the creation or adoption, in order."""
 
-    def as_created(self, task: P_contra) -> Entry:
+    def as_created(self, ctx: P_contra) -> Entry:
         """The entry that `create` makes, as far as that is known before."""
 
-    def create(self, task: P_contra, attributes: Mapping[str, tuple[str, ...]]) -> Entry:
+    def create(self, ctx: P_contra, attributes: Mapping[str, tuple[str, ...]]) -> Entry:
         """Send it to lldap, and put the answer into the mirror."""
 
-    def explain_refusal(self, task: P_contra, error: LldapError) -> None:
+    def explain_refusal(self, ctx: P_contra, error: LldapError) -> None:
         """Raise ReasonedError if more can be said of lldap's refusal than `error` does."""
 
-    def foresee_refusal(self, task: P_contra) -> None:
+    def check_before_write(self, ctx: P_contra) -> None:
         """Raise the ReasonedError that writing the spec's fields to lldap would end in."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Entries:
+class EntryReconciler:
     """Creates or adopts a user or group, and runs the steps of its kind.
 
     It is thread-safe as long as each object is reconciled by one thread at a time.
@@ -90,89 +90,91 @@ class Entries:
 
     directory: LiveDirectory
     ownership: Ownership
-    owners: Owners
+    owners: OwnerWriter
     adoption: AdoptionRules
     transfers: Transfers
-    dependencies: AttributeDependencies
+    attribute_resolver: AttributeResolver
     pending: PendingStatuses
     status: StatusWriter
-    publisher: Publisher
+    telemetry: Telemetry
 
-    def converge(self, task: P, kind: EntryKind[P]) -> Outcome | None:
+    def converge(self, ctx: P, kind: EntryKind[P]) -> Outcome | None:
         """Change lldap to match the spec, and return what a step waits for, if anything.
 
         The caller compares `task.live` with the spec afterwards. If the cache shows nothing to do,
         no call is made and no lock is taken.
         """
-        task.live = self._look_up(task.resource)
-        if self._is_settled(task, kind):
-            self._record_entry(task)
-            self._finish(task)
+        ctx.live = self._look_up(ctx.resource)
+        if self._is_settled(ctx, kind):
+            self._record_entry(ctx)
+            self._finish(ctx)
             return None
-        locks = entry_locks(task.resource, [task.live] if task.live else [])
-        with self.directory.writing(task.resource, locks):
-            if self.dependencies.may_have_appeared(task.wanted):
-                self._reread_schema(task)
+        locks = entry_locks(ctx.resource, [ctx.live] if ctx.live else [])
+        with self.directory.writing(ctx.resource, locks):
+            if self.attribute_resolver.may_have_appeared(ctx.desired):
+                self._reread_schema(ctx)
             try:
-                return self._apply(task, kind)
+                return self._apply(ctx, kind)
             except UnknownAttribute:  # deleted since the last read: again without it
-                self._reread_schema(task)
-                return self._apply(task, kind)
+                self._reread_schema(ctx)
+                return self._apply(ctx, kind)
 
-    def changes(self, task: P, kind: EntryKind[P]) -> list[Change]:
+    def changes(self, ctx: P, kind: EntryKind[P]) -> list[Change]:
         """Return what `converge` would apply.
 
         The first dry run of a spec reads from lldap whatever `converge` reads. Later ones use the
         cache, so that a resync costs no request for each object in dry-run.
         """
-        task.live = self._look_up(task.resource)
-        if not self._is_settled(task, kind):
-            self._observe(task)
-        changes = _plan_ownership(task, self.adoption.standing(task.resource, task.live))
-        if task.live is None:
-            task.live, task.created = kind.as_created(task), True
-        elif changes and not self.ownership.is_ours(task.resource, task.live):
-            task.resource.status.pop("managed", None)
-        self._load_record(task)
-        changes += _plan_steps(task, kind.steps)
-        if state := binned(task.entry):
-            changes += self._preview_restore(task, state, changes)
+        ctx.live = self._look_up(ctx.resource)
+        if not self._is_settled(ctx, kind):
+            self._observe(ctx)
+        changes = _plan_ownership(ctx, self.adoption.adoption_state(ctx.resource, ctx.live))
+        if ctx.live is None:
+            ctx.live, ctx.created = kind.as_created(ctx), True
+        elif changes and not self.ownership.is_ours(ctx.resource, ctx.live):
+            ctx.resource.status.pop("managed", None)
+        self._load_record(ctx)
+        changes += _plan_steps(ctx, kind.steps)
+        if state := recycle_state(ctx.entry):
+            changes += self._preview_restore(ctx, state, changes)
         if any(isinstance(each, (Create, SetFields)) for each in changes):
-            kind.foresee_refusal(task)
-        if task.wanted.missing:
-            changes.append(Change(f"wait for a schema of {', '.join(task.wanted.missing)}"))
+            kind.check_before_write(ctx)
+        if ctx.desired.missing:
+            changes.append(Change(f"wait for a schema of {', '.join(ctx.desired.missing)}"))
         return changes
 
-    def _preview_restore(self, task: Task, state: Binned, planned: list[Change]) -> list[Change]:
-        words = [
-            task.dropped(state.managed).describe(is_group=not isinstance(task.entry, User)),
-            *self.owners.restoring.preview(task.resource, task.entry, state),
+    def _preview_restore(
+        self, ctx: Context, state: RecycleState, planned: list[Change]
+    ) -> list[Change]:
+        descriptions = [
+            ctx.dropped(state.managed).describe(is_group=not isinstance(ctx.entry, User)),
+            *self.owners.restorer.preview(ctx.resource, ctx.entry, state),
         ]
         said = describe_changes(planned)
-        return [Change(each) for each in words if each and each not in said]
+        return [Change(each) for each in descriptions if each and each not in said]
 
-    def successor_note(self, task: Task) -> str:
+    def successor_note(self, ctx: Context) -> str:
         """Return a sentence for the Ready message if the named successor could not take over."""
-        policy = self.ownership.deletion_policy(task.resource, task.entry)
-        return self.transfers.warning(task.resource, task.entry, policy).lstrip(".; ")
+        policy = self.ownership.deletion_policy(ctx.resource, ctx.entry)
+        return self.transfers.warning(ctx.resource, ctx.entry, policy).lstrip(".; ")
 
-    def _apply(self, task: P, kind: EntryKind[P]) -> Outcome | None:
-        self._create_or_adopt(task, kind)
-        self._load_record(task)
-        self._record_entry(task)
+    def _apply(self, ctx: P, kind: EntryKind[P]) -> Outcome | None:
+        self._create_or_adopt(ctx, kind)
+        self._load_record(ctx)
+        self._record_entry(ctx)
         independent, dependent, waiting = Failures(), Failures(), None
         for step in kind.steps:
             if step.independent or step.runs_after_failure or dependent.first is None:
                 with (independent if step.independent else dependent).deferred():
-                    if changes := step.plan(task):
-                        task.plans.expire()
-                        waiting = step.apply(task, changes) or waiting
+                    if changes := step.plan(ctx):
+                        ctx.plans.expire()
+                        waiting = step.apply(ctx, changes) or waiting
         if dependent.first is None:
-            task.resource.status["managed"] = sorted(task.owned)
+            ctx.resource.status["managed"] = sorted(ctx.owned)
         independent.raise_first()
         dependent.raise_first()
         if waiting is None:
-            self._finish(task)
+            self._finish(ctx)
         return waiting
 
     # --- observing -------------------------------------------------------------------------
@@ -184,130 +186,135 @@ class Entries:
             return named if named in owned else owned[0]
         return self.ownership.group_in_bin(resource) or named
 
-    def _observe(self, task: Task) -> None:
+    def _observe(self, ctx: Context) -> None:
         """Read the entry for a dry run. A real reconcile meets a new namesake when it creates."""
-        locks = entry_locks(task.resource, [task.live] if task.live else [])
-        with self.directory.reading(task.resource, locks):
-            if self.dependencies.may_have_appeared(task.wanted):
-                self._read_schema(task)
-            if is_repeated_dry_run(task.resource):
+        locks = entry_locks(ctx.resource, [ctx.live] if ctx.live else [])
+        with self.directory.reading(ctx.resource, locks):
+            if self.attribute_resolver.may_have_appeared(ctx.desired):
+                self._read_schema(ctx)
+            if is_repeated_dry_run(ctx.resource):
                 return
-            if task.live is None or self.directory.reread(task.live) is None:
-                self.directory.read_named_by(task.resource)
-        task.live = self._look_up(task.resource)
+            if ctx.live is None or self.directory.reread(ctx.live) is None:
+                self.directory.read_named_by(ctx.resource)
+        ctx.live = self._look_up(ctx.resource)
 
-    def _is_settled(self, task: P, kind: EntryKind[P]) -> bool:
+    def _is_settled(self, ctx: P, kind: EntryKind[P]) -> bool:
         """Whether the mirror shows nothing to do."""
-        if task.live is None:
-            task.wanted.refuse_invalid()
-        if task.live is None or not self.ownership.marked_ours(task.resource, task.live):
+        if ctx.live is None:
+            ctx.desired.raise_if_invalid()
+        if ctx.live is None or not self.ownership.is_named_as_owner(ctx.resource, ctx.live):
             return False
-        self._load_record(task)
-        if _has_plans(task, [step for step in kind.steps if step.independent]):
+        self._load_record(ctx)
+        if _has_plans(ctx, [step for step in kind.steps if step.independent]):
             return False
-        task.wanted.refuse_invalid()
-        if full_pass_asked(task.resource) or self.dependencies.may_have_appeared(task.wanted):
+        ctx.desired.raise_if_invalid()
+        if is_full_reconcile_requested(ctx.resource) or self.attribute_resolver.may_have_appeared(
+            ctx.desired
+        ):
             return False
         dependent = [step for step in kind.steps if not step.independent]
-        return not _has_plans(task, dependent) and task.before == task.owned
+        return not _has_plans(ctx, dependent) and ctx.before == ctx.owned
 
-    def _reread_schema(self, task: Task) -> None:
-        self._read_schema(task)
-        self.directory.owner_attribute.ensure()
+    def _reread_schema(self, ctx: Context) -> None:
+        self._read_schema(ctx)
+        self.directory.owner_attribute_schema.ensure()
 
-    def _read_schema(self, task: Task) -> None:
-        target = Target.USER if kind_of(task.resource) is LLDAP_USER else Target.GROUP
-        self.dependencies.learn(target, self.directory.client.schema())
-        task.wanted = self.dependencies.wanted(target, task.spec.attributes, task.resource)
+    def _read_schema(self, ctx: Context) -> None:
+        target = Target.USER if kind_of(ctx.resource) is LLDAP_USER else Target.GROUP
+        self.attribute_resolver.learn(target, self.directory.client.schema())
+        ctx.desired = self.attribute_resolver.desired(target, ctx.spec.attributes, ctx.resource)
 
     # --- creating and adopting -------------------------------------------------------------
 
-    def _create_or_adopt(self, task: P, kind: EntryKind[P]) -> None:
-        task.live = task.live and self.directory.reread(task.live)
-        meant = self._look_up(task.resource)
-        if (meant and meant.id) != (task.live and task.live.id):
+    def _create_or_adopt(self, ctx: P, kind: EntryKind[P]) -> None:
+        ctx.live = ctx.live and self.directory.reread(ctx.live)
+        meant = self._look_up(ctx.resource)
+        if (meant and meant.id) != (ctx.live and ctx.live.id):
             raise StaleObject  # lldap changed meanwhile: again, with the other one's locks
-        for change in _plan_ownership(task, self.adoption.standing(task.resource, task.live)):
+        for change in _plan_ownership(ctx, self.adoption.adoption_state(ctx.resource, ctx.live)):
             if not isinstance(change, Adopt):
-                self._create(task, kind)
-            elif state := binned(task.entry):
-                self._restore(task, state)
+                self._create(ctx, kind)
+            elif state := recycle_state(ctx.entry):
+                self._restore(ctx, state)
             else:
-                self._adopt(task, change.standing)
+                self._adopt(ctx, change.adoption_state)
 
-    def _adopt(self, task: Task, standing: Standing) -> None:
+    def _adopt(self, ctx: Context, adoption_state: AdoptionState) -> None:
         """Count how often an object of this cluster's id has taken the entry from this one."""
-        resource, mark = task.resource, mark_of(task.entry.attributes)
-        task.observe(self.owners.adopt(resource, task.entry, standing))
-        is_same_id = isinstance(mark, Mark) and mark.cluster == task.declarations.rules.cluster
-        if is_same_id and resource.recorded.get("uuid") == task.entry.uuid:
-            self.publisher.undone.add(resource, UndoneType.EDITED, MARK_ATTRIBUTE)
+        resource, owner_attr = ctx.resource, parse_owner(ctx.entry.attributes)
+        ctx.observe(self.owners.adopt(resource, ctx.entry, adoption_state))
+        is_same_id = (
+            isinstance(owner_attr, OwnerAttribute)
+            and owner_attr.cluster == ctx.cache_view.settings.cluster
+        )
+        if is_same_id and resource.recorded.get("uuid") == ctx.entry.uuid:
+            self.telemetry.undone.add(resource, UndoneType.EDITED, MARK_ATTRIBUTE)
 
-    def _restore(self, task: Task, state: Binned) -> None:
-        resource, dropped = task.resource, task.dropped(state.managed)
+    def _restore(self, ctx: Context, state: RecycleState) -> None:
+        resource, dropped = ctx.resource, ctx.dropped(state.managed)
         remembered = {
-            LOST_GROUPS: self.owners.restoring.lost_groups(resource, task.entry, state),
-            "managed": sorted(state.managed & task.declared - {task.required_field}),
+            LOST_GROUPS: self.owners.restorer.lost_groups(resource, ctx.entry, state),
+            "managed": sorted(state.managed & ctx.spec_fields - {ctx.required_field}),
         }
         resource.status.pop("managed", None)  # The recycle bin knows what was managed.
         if kept := {name: values for name, values in remembered.items() if values}:
             resource.status.update(kept)
-            task.persist_status(self.status)  # lldap is about to forget them.
-        task.observe(self.owners.adopt(resource, task.entry, Standing.RESTORE, dropped))
+            ctx.persist_status(self.status)  # lldap is about to forget them.
+        ctx.observe(self.owners.adopt(resource, ctx.entry, AdoptionState.RESTORE, dropped))
 
     def _owner_attribute(self, owner: Resource, origin: Origin) -> Mapping[str, tuple[str, ...]]:
-        return {MARK_ATTRIBUTE: (str(self.ownership.new_mark(owner, origin)),)}
+        return {MARK_ATTRIBUTE: (str(self.ownership.new_owner_attribute(owner, origin)),)}
 
-    def _create(self, task: P, kind: EntryKind[P]) -> None:
-        task.drift.differs()
-        mark = self._owner_attribute(task.resource, Origin.CREATED)
+    def _create(self, ctx: P, kind: EntryKind[P]) -> None:
+        ctx.drift.differs()
+        owner_attr = self._owner_attribute(ctx.resource, Origin.CREATED)
         try:
-            task.live = kind.create(task, {**task.wanted.values, **mark})
+            ctx.live = kind.create(ctx, {**ctx.desired.values, **owner_attr})
         except LldapError as error:
-            task.live = self._recover_lost_create(task, kind, error)
-        task.created = True
-        self.pending.made(task.resource, MadeAccount(task.live.uuid, task.declared))
-        note = f"{task.words} was created in lldap"
-        self.publisher.events.normal(task.resource, EventReason.CREATED, note)
-        if task.resource.recorded.get("uuid") not in {None, task.live.uuid}:
+            ctx.live = self._recover_lost_create(ctx, kind, error)
+        ctx.created = True
+        self.pending.made(ctx.resource, MadeAccount(ctx.live.uuid, ctx.spec_fields))
+        note = f"{ctx.label} was created in lldap"
+        self.telemetry.events.normal(ctx.resource, EventReason.CREATED, note)
+        if ctx.resource.recorded.get("uuid") not in {None, ctx.live.uuid}:
             note = (
-                f"{task.words} was gone from lldap, and {task.resource.key} has made a new one "
+                f"{ctx.label} was gone from lldap, and {ctx.resource.key} has made a new one "
                 "with another uuid and only what the manifests declare. It counts as created by "
                 "the operator. To remove it for good, delete the object"
             )
-            self.publisher.events.warning(task.resource, EventReason.CREATED_AGAIN, note)
-            if task.resource.recorded.get("server") == self.directory.mirror.server_uuid:
-                task.drift.undid(UndoneType.DELETED)
+            self.telemetry.events.warning(ctx.resource, EventReason.CREATED_AGAIN, note)
+            if ctx.resource.recorded.get("server") == self.directory.mirror.server_uuid:
+                ctx.drift.undid(UndoneType.DELETED)
 
-    def _recover_lost_create(self, task: P, kind: EntryKind[P], error: LldapError) -> Entry:
+    def _recover_lost_create(self, ctx: P, kind: EntryKind[P], error: LldapError) -> Entry:
         """The entry, if only the answer was lost."""
-        found = self.directory.read_named_by(task.resource)
+        found = self.directory.read_named_by(ctx.resource)
         if found is None:
-            kind.explain_refusal(task, error)
+            kind.explain_refusal(ctx, error)
             raise error
-        if not self.ownership.marked_ours(task.resource, found):
+        if not self.ownership.is_named_as_owner(ctx.resource, found):
             raise StaleObject  # somebody was faster; the mirror knows it now
         return found
 
     # --- the status ------------------------------------------------------------------------
 
-    def _load_record(self, task: Task) -> None:
+    def _load_record(self, ctx: Context) -> None:
         """Read the status, which counts for this very entry of this very lldap alone."""
-        recorded, status = task.resource.recorded, task.resource.status
-        other = recorded.get("uuid") not in {None, task.entry.uuid}
+        recorded, status = ctx.resource.recorded, ctx.resource.status
+        other = recorded.get("uuid") not in {None, ctx.entry.uuid}
         if other or recorded.get("server") not in {None, self.directory.mirror.server_uuid}:
             PasswordStatus(status).forget_account()
             status.pop("managed", None)
-        managed = None if task.created else status.get("managed")
-        task.before = None if managed is None else frozenset(managed)
-        task.declarations = task.declarations.of(task.resource, task.entry)
+        managed = None if ctx.created else status.get("managed")
+        ctx.before = None if managed is None else frozenset(managed)
+        ctx.cache_view = ctx.cache_view.of(ctx.resource, ctx.entry)
 
-    def _record_entry(self, task: Task) -> None:
+    def _record_entry(self, ctx: Context) -> None:
         """Write into the status which entry the object has, and seal it."""
-        resource, entry, status = task.resource, task.entry, task.resource.status
+        resource, entry, status = ctx.resource, ctx.entry, ctx.resource.status
         if self.ownership.has_valid_signature(resource) is False:
-            self.publisher.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
-        self.publisher.record_server(resource)
+            self.telemetry.events.warning(resource, EventReason.RECORD_LOST, RECORD_LOST)
+        self.telemetry.record_server(resource)
         status["userId" if isinstance(entry, User) else "groupId"] = entry.id
         if isinstance(entry, User):
             status[TAKEN_FROM] = self.ownership.taken_from(resource, entry)
@@ -318,40 +325,40 @@ class Entries:
         # None, without a key, is left out when it is written.
         status["seal"] = self.ownership.sign(resource, entry.uuid, origin)
 
-    def _finish(self, task: Task) -> None:
-        task.wanted.refuse_missing(task.words)
-        self.publisher.record_pass(task.resource)
+    def _finish(self, ctx: Context) -> None:
+        ctx.desired.raise_if_schema_missing(ctx.label)
+        self.telemetry.record_reconcile(ctx.resource)
 
 
-def _has_plans(task: P, steps: Sequence[Step[P]]) -> bool:
+def _has_plans(ctx: P, steps: Sequence[Step[P]]) -> bool:
     try:
-        return any(step.plan(task) for step in steps)
+        return any(step.plan(ctx) for step in steps)
     except ReasonedError:
         return True  # A refusal counts only by what lldap has now.
 
 
-def _plan_ownership(task: Task, standing: Standing) -> list[Change]:
-    if standing is Standing.OURS:
+def _plan_ownership(ctx: Context, adoption_state: AdoptionState) -> list[Change]:
+    if adoption_state is AdoptionState.OURS:
         return []
-    if standing is Standing.FREE:
-        task.wanted.refuse_invalid()
-        task.wanted.refuse_missing(task.words)
-        return [Create(f"create {task.words}")]
-    if GRANTS_ATTRIBUTE not in task.entry.attributes and standing is Standing.ADOPT:
-        task.wanted.refuse_invalid()  # otherwise there may be something to revoke
-    refuse_protected(task.declarations, task.resource.namespace, task.entry)
-    if standing is Standing.RESTORE:
-        return [Adopt(f"restore {task.words} from the recycle bin", standing)]
-    return [Adopt(f"take over {task.words}", standing)]
+    if adoption_state is AdoptionState.FREE:
+        ctx.desired.raise_if_invalid()
+        ctx.desired.raise_if_schema_missing(ctx.label)
+        return [Create(f"create {ctx.label}")]
+    if GRANTS_ATTRIBUTE not in ctx.entry.attributes and adoption_state is AdoptionState.ADOPT:
+        ctx.desired.raise_if_invalid()  # otherwise there may be something to revoke
+    raise_if_protected(ctx.cache_view, ctx.resource.namespace, ctx.entry)
+    if adoption_state is AdoptionState.RESTORE:
+        return [Adopt(f"restore {ctx.label} from the recycle bin", adoption_state)]
+    return [Adopt(f"take over {ctx.label}", adoption_state)]
 
 
-def _plan_steps(task: P, steps: Sequence[Step[P]]) -> list[Change]:
+def _plan_steps(ctx: P, steps: Sequence[Step[P]]) -> list[Change]:
     """Raise a step's refusal, or report it after the changes that do not wait for that step."""
     changes, refusal = list[Change](), None
     for step in steps:
         if step.independent or step.runs_after_failure or refusal is None:
             try:
-                changes += step.plan(task)
+                changes += step.plan(ctx)
             except ReasonedError as error:
                 refusal = refusal or error
     if refusal is not None and not describe_changes(changes):

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from controller.api import webui
 from controller.api.reasons import Reason
 from controller.harness import Resource
-from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, describe_entry
-from controller.ownership.mark import Invitation, Mark, mark_of
+from controller.ownership.ownerattribute import Invitation, OwnerAttribute, parse_owner
+from controller.ownership.recyclestate import recycle_state
 
 Refusal = tuple[Reason, str]
 
@@ -37,7 +37,7 @@ class DeletionFacts:
     """These objects of the protecting groups are paused or in dry-run, and no other is active."""
     successor: Resource | None = None
     """This object can take over now."""
-    suspended_heirs: tuple[Resource, ...] = ()
+    suspended_successors: tuple[Resource, ...] = ()
     invitation: Invitation | None = None
     retains: bool = False
     """The deletion policy, written or not, is Retain."""
@@ -55,7 +55,7 @@ class Deletion:
 
     entry: Entry
     action: Action
-    words: str = ""
+    description: str = ""
     successor: Resource | None = None
     refusal: Refusal | None = None
     waits_for: tuple[Resource, ...] = ()
@@ -64,7 +64,7 @@ class Deletion:
 def decide_deletion(facts: DeletionFacts) -> Deletion:
     """Decide for the real reconcile and for the dry run alike."""
     entry, name = facts.entry, describe_entry(facts.entry)
-    if binned(entry):
+    if recycle_state(entry):
         return Deletion(entry, Action.IGNORE)
     if facts.built_in or not facts.is_owned:
         refusal = None if facts.retains else facts.built_in or _not_owned(entry)
@@ -76,21 +76,21 @@ def decide_deletion(facts: DeletionFacts) -> Deletion:
             f"namespace may not change it. To end its login, {webui.delete_entry('Users', 'it')}"
         )
         refusal, waits_for = (Reason.PROTECTED_ACCOUNT, why), facts.suspended_groups
-        words = _waiting(waits_for) or leave
-        return Deletion(entry, Action.PROTECT, words, refusal=refusal, waits_for=waits_for)
+        description = _waiting(waits_for) or leave
+        return Deletion(entry, Action.PROTECT, description, refusal=refusal, waits_for=waits_for)
     if facts.successor is not None:
-        words = f"hand {name} over to {facts.successor.key}"
-        return Deletion(entry, Action.TRANSFER, words, facts.successor)
+        description = f"hand {name} over to {facts.successor.key}"
+        return Deletion(entry, Action.TRANSFER, description, facts.successor)
     if facts.retains:
-        words = f"keep {name} for {facts.invitation.key}" if facts.invitation else leave
-        return Deletion(entry, Action.RETAIN, words)
-    action, words = (
+        description = f"keep {name} for {facts.invitation.key}" if facts.invitation else leave
+        return Deletion(entry, Action.RETAIN, description)
+    action, description = (
         (Action.RECYCLE, f"move {name} to the recycle bin")
         if facts.has_recycle_bin
         else (Action.DELETE, f"delete {name}")
     )
-    waits_for = facts.suspended_heirs
-    return Deletion(entry, action, _waiting(waits_for) or words, waits_for=waits_for)
+    waits_for = facts.suspended_successors
+    return Deletion(entry, action, _waiting(waits_for) or description, waits_for=waits_for)
 
 
 def _waiting(suspended: tuple[Resource, ...]) -> str:
@@ -100,12 +100,12 @@ def _waiting(suspended: tuple[Resource, ...]) -> str:
 
 
 def _not_owned(entry: Entry) -> Refusal:
-    match mark := mark_of(entry.attributes):
+    match owner_attr := parse_owner(entry.attributes):
         case None:
             return Reason.NOT_ADOPTED, "lldap does not name this object as its owner"
-        case Mark():
-            where = f"cluster {mark.cluster}, instance {mark.instance}"
-            return Reason.CONFLICT, f"it belongs to {mark.key} ({where})"
+        case OwnerAttribute():
+            where = f"cluster {owner_attr.cluster}, instance {owner_attr.instance}"
+            return Reason.CONFLICT, f"it belongs to {owner_attr.key} ({where})"
         case Invitation():
-            return Reason.CONFLICT, f"it is kept for {mark.key}"
-    return Reason.CONFLICT, f'it has an owner that this operator does not know ("{mark}")'
+            return Reason.CONFLICT, f"it is kept for {owner_attr.key}"
+    return Reason.CONFLICT, f'it has an owner that this operator does not know ("{owner_attr}")'

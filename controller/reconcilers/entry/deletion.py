@@ -4,30 +4,30 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.privileges import may_write, protecting_groups
 from controller.access.specs import says_retain
 from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource, StaleObject, fail, reread, seconds_since
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import can_inherit, is_suspended
-from controller.ownership.adoption import Standing
-from controller.ownership.binned import binned
+from controller.ownership.adoption import AdoptionState
 from controller.ownership.entries import Entry, describe_entry, is_built_in, kind_of
-from controller.ownership.mark import Origin
+from controller.ownership.ownerattribute import Origin
 from controller.ownership.ownership import Ownership
 from controller.ownership.pending import MadeAccount, PendingStatuses
 from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.recyclestate import recycle_state
 from controller.ownership.successors import LIST_SECONDS, LiveSuccessors
-from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, refuse_while_suspended
+from controller.ownership.transfer import SUSPENDED_SECONDS, Transfers, raise_if_successor_suspended
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import entry_locks
-from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import is_repeated_dry_run
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.entry.decision import Action, Deletion, DeletionFacts, decide_deletion
-from controller.reconcilers.entry.owners import Owners
+from controller.reconcilers.entry.owners import OwnerWriter
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason
 from lldap import Group, Refused, User
@@ -40,18 +40,18 @@ class EntryDeletion:
     One thread at a time works on an object.
     """
 
-    rules: Rules
+    settings: Settings
     kube: Kube
     directory: LiveDirectory
-    owners: Owners
+    owners: OwnerWriter
     bin: RecycleBin
     ownership: Ownership
     transfers: Transfers
     live_successors: LiveSuccessors
     pending: PendingStatuses
     rate_limiter: DeletionRateLimiter
-    publisher: Publisher
-    declarations: Callable[[], Declarations]
+    telemetry: Telemetry
+    cache_view: Callable[[], CacheView]
 
     def retains(self, resource: Resource) -> bool:
         """Tell from the caches whether the policy, written or not, is Retain."""
@@ -64,7 +64,7 @@ class EntryDeletion:
 
     def is_counted(self, resource: Resource) -> bool:
         """Return whether the guard against mass deletion has to record this deletion in lldap."""
-        return bool(self.rules.mass_deletion_threshold) and "uuid" in resource.recorded
+        return bool(self.settings.mass_deletion_threshold) and "uuid" in resource.recorded
 
     def stays_without_successor(self, resource: Resource) -> bool:
         """Return whether the entry is retained, and no invitation has to be written for it."""
@@ -91,9 +91,9 @@ class EntryDeletion:
         deletion = decide_deletion(self._facts(resource, entry, is_owned=True))
         if deletion.action not in {Action.DELETE, Action.RECYCLE} or deletion.waits_for:
             return deletion
-        delay = self.rules.deletion_delay_seconds
+        delay = self.settings.deletion_delay_seconds
         loss = self.bin.describe_loss(entry, f"after {delay:g} s" if delay else "at once")
-        return replace(deletion, words=f"{deletion.words} ({loss})")
+        return replace(deletion, description=f"{deletion.description} ({loss})")
 
     def release(self, resource: Resource) -> None:
         """Hand the entry over or take its owner attribute off, and change nothing else."""
@@ -138,10 +138,13 @@ class EntryDeletion:
         return decide_deletion(replace(facts, successor=self.transfers.successor(resource, entry)))
 
     def _facts(self, resource: Resource, entry: Entry, *, is_owned: bool) -> DeletionFacts:
-        declared, heirs = self.declarations(), self.transfers.heirs(resource, entry)
-        protecting = protecting_groups(declared, resource.namespace, entry)
-        groups = filter(None, map(declared.mirror.group_by_name, protecting))
-        owners = [declared.owner(group) for group in groups]
+        view, successor_candidates = (
+            self.cache_view(),
+            self.transfers.successor_candidates(resource, entry),
+        )
+        protecting = protecting_groups(view, resource.namespace, entry)
+        groups = filter(None, map(view.mirror.group_by_name, protecting))
+        owners = [view.owner(group) for group in groups]
         suspended = tuple(each for each in owners if each is not None and is_suspended(each))
         return DeletionFacts(
             entry=entry,
@@ -149,25 +152,27 @@ class EntryDeletion:
             built_in=self._built_in(entry),
             protecting_groups=tuple(protecting),
             suspended_groups=suspended if len(suspended) == len(owners) else (),
-            successor=next(filter(can_inherit, heirs), None),
-            suspended_heirs=tuple(filter(is_suspended, heirs)),
+            successor=next(filter(can_inherit, successor_candidates), None),
+            suspended_successors=tuple(filter(is_suspended, successor_candidates)),
             invitation=self.transfers.invitation(resource),
             retains=self.ownership.deletion_policy(resource, entry) is DeletionPolicy.RETAIN,
             says_retain=says_retain(resource),
-            has_recycle_bin=self.rules.recycle_bin_seconds > 0,
+            has_recycle_bin=self.settings.recycle_bin_seconds > 0,
         )
 
     def wait_for_turn(self, resource: Resource, entry: Entry) -> None:
         """Raise ReasonedError Deleting while the deletion in lldap has to wait."""
-        delay, words = self.rules.deletion_delay_seconds, describe_entry(entry)
+        delay, label = self.settings.deletion_delay_seconds, describe_entry(entry)
         loss = self.bin.describe_loss(entry, "then")
-        refuse_while_suspended(words, self.transfers.heirs(resource, entry), loss)
+        raise_if_successor_suspended(
+            label, self.transfers.successor_candidates(resource, entry), loss
+        )
         since = resource.metadata.get("deletionTimestamp")
-        left = delay and delay - seconds_since(since, lambda: self.declarations().now)
+        left = delay and delay - seconds_since(since, lambda: self.cache_view().now)
         if left > 0:
             raise fail(
                 Reason.DELETING,
-                f"{words} is deleted in lldap {delay:g} s after {since}, by "
+                f"{label} is deleted in lldap {delay:g} s after {since}, by "
                 f"LLDAP_DELETION_DELAY_SECONDS: {loss}. To keep it, set deletionPolicy: Retain, or "
                 "create an object with another metadata.name for it. Applying this object again "
                 "does not stop the deletion",
@@ -178,13 +183,13 @@ class EntryDeletion:
             reread(self.kube, resource)
             if resource.resource_version != cached:
                 raise StaleObject  # the informer lags, and may lack a successor too
-        self.rate_limiter.pass_or_wait(resource, words, loss)
+        self.rate_limiter.pass_or_wait(resource, label, loss)
         if key := self.live_successors.find(
             resource, entry, self.ownership.owns_group, overdue_seconds=-left
         ):
             raise fail(
                 Reason.DELETING,
-                f"{words} is kept for {resource.kind} {key}, which the operator has not seen yet. "
+                f"{label} is kept for {resource.kind} {key}, which the operator has not seen yet. "
                 "If this lasts, check the operator's connection to the API server",
                 after=LIST_SECONDS,
             )
@@ -196,7 +201,7 @@ class EntryDeletion:
             self._delete(resource, entry)
         elif deletion.action is Action.RECYCLE:
             self._recycle(resource, entry)
-        elif binned(entry):  # The answer to the call that put it there may have been lost.
+        elif recycle_state(entry):  # The answer to the call that put it there may have been lost.
             self.bin.enqueue(entry)
         elif deletion.action is Action.RETAIN:
             self._retain(resource, entry)
@@ -204,7 +209,7 @@ class EntryDeletion:
             self._transfer(resource, entry, deletion.successor)
         elif deletion.refusal is not None and self.refetch_and_check_finalizer(resource):
             reason, why = deletion.refusal
-            self.publisher.report_left_alone(resource, reason, describe_entry(entry), why)
+            self.telemetry.report_left_alone(resource, reason, describe_entry(entry), why)
 
     def _find(self, resource: Resource) -> Entry | None:
         """Read the named entry. An object that was restored and deleted unseen takes it back."""
@@ -212,14 +217,14 @@ class EntryDeletion:
         if entry is None or not (resource.deleting and self.ownership.is_restored(resource, entry)):
             return entry
         allowed = not self._built_in(entry) and may_write(
-            self.declarations(), resource.namespace, entry
+            self.cache_view(), resource.namespace, entry
         )
         if allowed and self.refetch_and_check_finalizer(resource):
-            return self.owners.adopt(resource, entry, Standing.TAKE_BACK)
+            return self.owners.adopt(resource, entry, AdoptionState.TAKE_BACK)
         return entry
 
     def _built_in(self, entry: Entry) -> tuple[Reason, str] | None:
-        if isinstance(entry, User) and entry.id == self.rules.own_user:
+        if isinstance(entry, User) and entry.id == self.settings.own_user:
             return Reason.PROTECTED_ACCOUNT, "it is the operator's own account"
         if isinstance(entry, Group) and is_built_in(entry.display_name):
             return Reason.BUILT_IN_CONFLICT, "it is built into lldap"
@@ -231,23 +236,25 @@ class EntryDeletion:
         return kind_of(resource).finalizer in resource.finalizers
 
     def _delete(self, resource: Resource, entry: Entry) -> None:
-        words = describe_entry(entry)
+        label = describe_entry(entry)
         try:
             self.directory.delete(entry)
         except Refused:
-            self.publisher.report_left_alone(resource, Reason.REFUSED, words, "lldap guards it")
+            self.telemetry.report_left_alone(resource, Reason.REFUSED, label, "lldap guards it")
         else:
-            self.publisher.events.normal(
-                resource, EventReason.DELETED, f"{words} was deleted in lldap"
+            self.telemetry.events.normal(
+                resource, EventReason.DELETED, f"{label} was deleted in lldap"
             )
 
     def _recycle(self, resource: Resource, entry: Entry) -> None:
         loss = self.bin.describe_loss(entry, "after the deletion delay")
-        refuse_while_suspended(describe_entry(entry), self.transfers.heirs(resource, entry), loss)
+        raise_if_successor_suspended(
+            describe_entry(entry), self.transfers.successor_candidates(resource, entry), loss
+        )
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
-        mark = self.ownership.new_mark(resource, origin)
+        owner_attr = self.ownership.new_owner_attribute(resource, origin)
         successor = self.live_successors.named_key(resource)
-        self.bin.put(resource, entry, mark, successor, self._managed(resource, entry))
+        self.bin.put(resource, entry, owner_attr, successor, self._managed(resource, entry))
         self.bin.enqueue_deleted_with(resource)
 
     def _managed(self, resource: Resource, entry: Entry) -> frozenset[str]:
@@ -264,7 +271,7 @@ class EntryDeletion:
         self.directory.reread(entry)
         self.bin.enqueue_deleted_with(resource)
         note = f"{describe_entry(entry)} stays in lldap, unmanaged"
-        self.publisher.events.normal(resource, EventReason.RETAINED, note)
+        self.telemetry.events.normal(resource, EventReason.RETAINED, note)
 
     def _transfer(self, resource: Resource, entry: Entry, successor: Resource) -> None:
         self.owners.hand_over(resource, entry, successor)
@@ -275,4 +282,4 @@ class EntryDeletion:
         self.directory.reread(entry)
         note = f"{describe_entry(entry)} was handed over from {resource.key} to {successor.key}"
         for each in (resource, successor):
-            self.publisher.events.normal(each, EventReason.HANDED_OVER, note)
+            self.telemetry.events.normal(each, EventReason.HANDED_OVER, note)

@@ -6,8 +6,7 @@ from dataclasses import dataclass
 from controller.api import MARK_ATTRIBUTE, webui
 from controller.api.names import FORMER_OWNER_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
 from controller.harness import Resource
-from controller.ownership.adoption import Standing
-from controller.ownership.binned import binned, describe_stay
+from controller.ownership.adoption import AdoptionState
 from controller.ownership.entries import Entry, describe_entry
 from controller.ownership.formerowner import (
     FORMER_OWNER_SHAPE,
@@ -17,52 +16,61 @@ from controller.ownership.formerowner import (
     former_owner,
     former_owner_values,
 )
-from controller.ownership.mark import Invitation, Origin
+from controller.ownership.ownerattribute import Invitation, Origin
 from controller.ownership.ownership import Ownership
+from controller.ownership.recyclestate import describe_stay, recycle_state
 from controller.ownership.returning import real_addresses
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.recyclebin.restoring import Restoring
+from controller.reconcilers.recyclebin.restorer import Restorer
 from controller.telemetry.events import EventReason, EventRecorder
 from lldap import Group
 
 
 @dataclass(frozen=True, kw_only=True)
-class Owners:
+class OwnerWriter:
     """Writes each change of owner in one call to lldap. The caller holds the entry's lock."""
 
     directory: LiveDirectory
     ownership: Ownership
-    restoring: Restoring
+    restorer: Restorer
     events: EventRecorder
 
     def adopt(
-        self, resource: Resource, entry: Entry, standing: Standing, dropped: Update | None = None
+        self,
+        resource: Resource,
+        entry: Entry,
+        adoption_state: AdoptionState,
+        dropped: Update | None = None,
     ) -> Entry | None:
         """Make the object the owner, and return the entry as it is then.
 
         A restore sends `dropped` in the same call, so that no crash can leave a key behind.
         """
-        former, state = former_owner(resource, entry), binned(entry)
+        former, state = former_owner(resource, entry), recycle_state(entry)
         origin = self.ownership.signed_origin(resource, entry)
-        if origin is None and former and standing in {Standing.TAKE_BACK, Standing.RESTORE}:
+        if (
+            origin is None
+            and former
+            and adoption_state in {AdoptionState.TAKE_BACK, AdoptionState.RESTORE}
+        ):
             origin = former.origin
         taken_from = self.ownership.taken_from(resource, entry)
-        mark = self.ownership.new_mark(resource, origin or Origin.ADOPTED)
+        owner_attr = self.ownership.new_owner_attribute(resource, origin or Origin.ADOPTED)
         if state is None:
             cluster = former_cluster_values(resource, entry) if taken_from else ()
-            self._write(entry, str(mark), (*former_owner_values(None, taken_from), *cluster))
-            self._report_adoption(resource, entry, standing, taken_from)
-            if standing is Standing.ADOPT and isinstance(entry, Group):
+            self._write(entry, str(owner_attr), (*former_owner_values(None, taken_from), *cluster))
+            self._report_adoption(resource, entry, adoption_state, taken_from)
+            if adoption_state is AdoptionState.ADOPT and isinstance(entry, Group):
                 self._warn_of_namesake_in_bin(resource, entry)
             adopted = self.directory.reread(entry)
         else:
-            with self.restoring.restore(resource, entry, state, dropped or Update()) as also:
-                self._write(entry, str(mark), former_owner_values(None, taken_from), also)
+            with self.restorer.restore(resource, entry, state, dropped or Update()) as also:
+                self._write(entry, str(owner_attr), former_owner_values(None, taken_from), also)
                 adopted = self.directory.reread(entry)
         if taken_from is None:
             resource.status.pop(TAKEN_FROM, None)
-        if standing not in {Standing.UNMARKED, Standing.RESTORE}:
+        if adoption_state not in {AdoptionState.UNMARKED, AdoptionState.RESTORE}:
             resource.status.pop("managed", None)  # The list was about another entry.
         return adopted
 
@@ -70,7 +78,7 @@ class Owners:
         """Make the successor the owner. The entry keeps its origin."""
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
         note = former_owner_values(None, self.ownership.taken_from(resource, entry))
-        self._write(entry, str(self.ownership.new_mark(successor, origin)), note)
+        self._write(entry, str(self.ownership.new_owner_attribute(successor, origin)), note)
 
     def disown(
         self,
@@ -81,9 +89,9 @@ class Owners:
     ) -> None:
         """Replace the owner by a note of it, and by an invitation for a named successor."""
         origin = self.ownership.origin(resource, entry) or Origin.ADOPTED
-        mark = self.ownership.new_mark(resource, origin)
+        owner_attr = self.ownership.new_owner_attribute(resource, origin)
         email = min(real_addresses(resource.spec.get("email")), default="")
-        note = former_owner_values(mark, self.ownership.taken_from(resource, entry), email)
+        note = former_owner_values(owner_attr, self.ownership.taken_from(resource, entry), email)
         self._write(entry, str(invitation or ""), (*note, *deletion_values(deleted_at)))
 
     def _write(
@@ -93,13 +101,13 @@ class Owners:
         note: tuple[str, ...],
         also: Update | None = None,
     ) -> None:
-        wanted = {
+        desired = {
             MARK_ATTRIBUTE: (owner,) if owner else (),
             FORMER_OWNER_ATTRIBUTE: note,
             RECYCLE_BIN_ATTRIBUTE: (),
         }
-        insert = {name: values for name, values in wanted.items() if values}
-        remove = tuple(name for name in wanted if name in entry.attributes and name not in insert)
+        insert = {name: values for name, values in desired.items() if values}
+        remove = tuple(name for name in desired if name in entry.attributes and name not in insert)
         also = also or Update()
         update = Update(also.fields, insert, (*remove, *also.remove))
         if not update.remove and all(entry.attributes.get(k) == v for k, v in insert.items()):
@@ -121,23 +129,27 @@ class Owners:
             )
 
     def _report_adoption(
-        self, resource: Resource, entry: Entry, standing: Standing, taken_from: str | None
+        self,
+        resource: Resource,
+        entry: Entry,
+        adoption_state: AdoptionState,
+        taken_from: str | None,
     ) -> None:
-        events, words = self.events, describe_entry(entry)
-        if standing is Standing.UNMARKED:
+        events, label = self.events, describe_entry(entry)
+        if adoption_state is AdoptionState.UNMARKED:
             note = (
-                f"somebody removed the attribute {MARK_ATTRIBUTE} from {words} in lldap, or "
+                f"somebody removed the attribute {MARK_ATTRIBUTE} from {label} in lldap, or "
                 "restored an older database; it was put back"
             )
             events.warning(resource, EventReason.MARK_RESTORED, note)
-        elif standing is Standing.TAKE_BACK:
-            events.normal(resource, EventReason.TAKEN_BACK, f"{words} was taken back in lldap")
+        elif adoption_state is AdoptionState.TAKE_BACK:
+            events.normal(resource, EventReason.TAKEN_BACK, f"{label} was taken back in lldap")
         elif taken_from is not None:
             note = (
-                f"{words} was adopted in lldap. It comes from another namespace or cluster, so it "
+                f"{label} was adopted in lldap. It comes from another namespace or cluster, so it "
                 "joins no built-in group until this object is invited. If spec.groups names one, "
                 "the condition GroupsReady gives the command"
             )
             events.warning(resource, EventReason.ADOPTED, note)
         else:
-            events.normal(resource, EventReason.ADOPTED, f"{words} was adopted in lldap")
+            events.normal(resource, EventReason.ADOPTED, f"{label} was adopted in lldap")

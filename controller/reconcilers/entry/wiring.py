@@ -6,95 +6,97 @@ from controller.access.privileges import privilege_gained
 from controller.ownership.adoption import AdoptionRules
 from controller.ownership.successors import LiveSuccessors
 from controller.ownership.transfer import Transfers
-from controller.reconcilers.common.parts import SharedParts
-from controller.reconcilers.entry.attributes import AttributeDependencies
-from controller.reconcilers.entry.converge import Entries
+from controller.reconcilers.common.dependencies import SharedDependencies
+from controller.reconcilers.entry.attributes import AttributeResolver
+from controller.reconcilers.entry.converge import EntryReconciler
 from controller.reconcilers.entry.deletion import EntryDeletion
-from controller.reconcilers.entry.fields import Fields
-from controller.reconcilers.entry.owners import Owners
-from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.entry.fields import FieldWriter
+from controller.reconcilers.entry.owners import OwnerWriter
+from controller.reconcilers.membership.wiring import AccessDependencies
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
-from controller.reconcilers.recyclebin.restoring import Restoring
+from controller.reconcilers.recyclebin.restorer import Restorer
 
 
 @dataclass(frozen=True, kw_only=True)
-class EntryParts:
+class EntryDependencies:
     """Holds the parts that create, adopt, update and delete a user or group."""
 
-    dependencies: AttributeDependencies
+    attribute_resolver: AttributeResolver
     adoption: AdoptionRules
-    entries: Entries
-    fields: Fields
+    entries: EntryReconciler
+    fields: FieldWriter
     deletion: EntryDeletion
 
 
-def build_entry_parts(parts: SharedParts, access: AccessParts) -> EntryParts:
+def build_entry_dependencies(
+    deps: SharedDependencies, access: AccessDependencies
+) -> EntryDependencies:
     """Build the parts that the reconcilers of users and groups share."""
-    rules, directory, ownership = parts.rules, parts.directory, parts.ownership
-    declarations, events = access.declarations, parts.publisher.events
-    dependencies = AttributeDependencies(
-        parts.cache, directory.mirror, required=rules.require_attribute_schema
+    settings, directory, ownership = deps.settings, deps.directory, deps.ownership
+    cache_view, events = access.cache_view, deps.telemetry.events
+    attribute_resolver = AttributeResolver(
+        deps.cache, directory.mirror, required=settings.require_attribute_schema
     )
-    transfers = Transfers(rules, parts.cache, parts.kube, ownership)
+    transfers = Transfers(settings, deps.cache, deps.kube, ownership)
     adoption = AdoptionRules(
-        rules,
-        parts.cache,
+        settings,
+        deps.cache,
         ownership,
         transfers,
-        lambda namespace, entry: privilege_gained(declarations(), namespace, entry),
+        lambda namespace, entry: privilege_gained(cache_view(), namespace, entry),
     )
     recycle_bin = RecycleBin(
-        rules=rules,
+        settings=settings,
         directory=directory,
-        clock=parts.clock,
-        rate_limiter=parts.rate_limiter,
-        queues=parts.queues,
+        clock=deps.clock,
+        rate_limiter=deps.rate_limiter,
+        queues=deps.queues,
         events=events,
     )
-    restoring = Restoring(
-        declarations=declarations,
+    restorer = Restorer(
+        cache_view=cache_view,
         directory=directory,
         members=access.members,
         events=events,
         bin=recycle_bin,
     )
-    owners = Owners(directory=directory, ownership=ownership, restoring=restoring, events=events)
-    entries = Entries(
+    owners = OwnerWriter(directory=directory, ownership=ownership, restorer=restorer, events=events)
+    entries = EntryReconciler(
         owners=owners,
         directory=directory,
         ownership=ownership,
         adoption=adoption,
         transfers=transfers,
-        dependencies=dependencies,
-        pending=parts.pending,
-        status=parts.status,
-        publisher=parts.publisher,
+        attribute_resolver=attribute_resolver,
+        pending=deps.pending,
+        status=deps.status,
+        telemetry=deps.telemetry,
     )
-    fields = Fields(
+    fields = FieldWriter(
         directory=directory,
         ownership=ownership,
-        pending=parts.pending,
-        status=parts.status,
-        events=parts.publisher.events,
+        pending=deps.pending,
+        status=deps.status,
+        events=deps.telemetry.events,
     )
     deletion = EntryDeletion(
-        rules=rules,
-        kube=parts.kube,
+        settings=settings,
+        kube=deps.kube,
         directory=directory,
         owners=owners,
         bin=recycle_bin,
         ownership=ownership,
         transfers=transfers,
         live_successors=LiveSuccessors(
-            rules, parts.cache, parts.kube, transfers, parts.clock.monotonic
+            settings, deps.cache, deps.kube, transfers, deps.clock.monotonic
         ),
-        pending=parts.pending,
-        rate_limiter=parts.rate_limiter,
-        publisher=parts.publisher,
-        declarations=declarations,
+        pending=deps.pending,
+        rate_limiter=deps.rate_limiter,
+        telemetry=deps.telemetry,
+        cache_view=cache_view,
     )
-    return EntryParts(
-        dependencies=dependencies,
+    return EntryDependencies(
+        attribute_resolver=attribute_resolver,
         adoption=adoption,
         entries=entries,
         fields=fields,

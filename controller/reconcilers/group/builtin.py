@@ -11,15 +11,15 @@ from controller.api import (
     LLDAP_GROUP,
 )
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Object, Outcome, Resource, converged, fail
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import instance_of
 from controller.ownership.entries import virtual_groups
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.publisher import Publisher
-from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.common.reading import is_full_reconcile_requested
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.group.access import MEMBER_COUNT, GroupMembers
 from controller.telemetry.events import EventReason
 from lldap.names import LLDAP_ADMIN
@@ -32,40 +32,40 @@ class VirtualGroupReconciler:
     kind = LLDAP_GROUP
     finalizer = ""  # one would hang an uninstall
 
-    rules: Rules
+    settings: Settings
     kube: Kube
     directory: LiveDirectory
     members: GroupMembers
-    publisher: Publisher
+    telemetry: Telemetry
 
     def ensure(self, key: str) -> None:
         """Create the object if it is one of the three; raises what the REST client raises."""
-        if key in virtual_groups(self.rules):
+        if key in virtual_groups(self.settings):
             self._apply(key)
 
     def _apply(self, key: str) -> Object:
         """Create the object, or undo changes of its spec, label and annotation."""
-        rules, (namespace, name) = self.rules, key.split("/")
+        settings, (namespace, name) = self.settings, key.split("/")
         body: Object = {
             "apiVersion": API_VERSION,
             "kind": LLDAP_GROUP.kind,
             "metadata": {
                 "name": name,
                 "namespace": namespace,
-                "labels": {INSTANCE_LABEL: rules.instance},
+                "labels": {INSTANCE_LABEL: settings.instance},
                 "annotations": {BUILT_IN_ANNOTATION: "true"},
             },
-            "spec": {"displayName": virtual_groups(rules)[key]},
+            "spec": {"displayName": virtual_groups(settings)[key]},
         }
         return self.kube.apply(LLDAP_GROUP.kind, namespace, name, body)
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
         """Undo edits of the object, and apply what it says about the group's members."""
-        group = virtual_groups(self.rules)[resource.key]
+        group = virtual_groups(self.settings)[resource.key]
         self._restore(resource, group)
         if group == LLDAP_ADMIN and self.directory.gate.outage:
             self.directory.gate.check((resource.kind, resource.key))
-        if full_pass_asked(resource):
+        if is_full_reconcile_requested(resource):
             with self.directory.writing(resource, ()):
                 self.directory.refresh()
         live = self.directory.mirror.group_by_name(group)
@@ -79,41 +79,41 @@ class VirtualGroupReconciler:
         note = self.members.converge(resource, live)
         if group == LLDAP_ADMIN:
             self._warn_of_last_admin(resource)
-        self.publisher.undone.copy_to_status(resource)
-        self.publisher.record_pass(resource)
+        self.telemetry.undone.copy_to_status(resource)
+        self.telemetry.record_reconcile(resource)
         return converged(Reason.BUILT_IN, f"{group} is a built-in group of lldap{note}")
 
     def _warn_of_last_admin(self, resource: Resource) -> None:
         """Go by the count of members, so that it does not matter how the last one has left."""
         has_shrunk = resource.recorded.get(MEMBER_COUNT, 0) > resource.status[MEMBER_COUNT]
-        if has_shrunk and not other_admins(self.directory.mirror, self.rules.own_user):
+        if has_shrunk and not other_admins(self.directory.mirror, self.settings.own_user):
             note = f"{NO_ADMIN_LEFT}. Add lldap_admin to a person's spec.groups, or see {WAY_BACK}"
-            self.publisher.events.warning(resource, EventReason.NO_ADMIN_LEFT, note)
+            self.telemetry.events.warning(resource, EventReason.NO_ADMIN_LEFT, note)
 
     def _restore(self, resource: Resource, group: str) -> None:
         """Undo somebody's change and send an event."""
         spec = {name: value for name, value in resource.spec.items() if value is not None}
-        wanted = {
+        desired = {
             name: value
             for name, value in spec.items()
             if name in {EXACT_MEMBERS, ALLOWED_NAMESPACES}
         }
-        wanted["displayName"] = group
-        foreign = spec != wanted
+        desired["displayName"] = group
+        foreign = spec != desired
         unmarked = resource.annotations.get(BUILT_IN_ANNOTATION) != "true"
-        moved = instance_of(resource.raw) != self.rules.instance
+        moved = instance_of(resource.raw) != self.settings.instance
         if not (foreign or unmarked or moved):
             return
         if foreign:  # an apply leaves the fields that others have added
             operations: list[Object] = [
                 {"op": "test", "path": "/metadata/uid", "value": resource.uid},
-                {"op": "replace", "path": "/spec", "value": wanted},
+                {"op": "replace", "path": "/spec", "value": desired},
             ]
             resource.refreshed(self.kube.json_patch(resource, operations))
         resource.refreshed(self._apply(resource.key))
         if not (foreign or moved or resource.recorded):
             return  # A manifest has made the object before the operator could.
-        self.publisher.events.warning(
+        self.telemetry.events.warning(
             resource,
             EventReason.SPEC_RESTORED,
             f"the operator manages the object of the built-in group {group}, and undid a change "
@@ -126,7 +126,7 @@ class VirtualGroupReconciler:
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a pass would change."""
-        group = self.directory.mirror.group_by_name(virtual_groups(self.rules)[resource.key])
+        group = self.directory.mirror.group_by_name(virtual_groups(self.settings)[resource.key])
         return [] if group is None else self.members.changes(resource, group)
 
     def delete(self, _resource: Resource, _client: object) -> None:

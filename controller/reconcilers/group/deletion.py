@@ -8,7 +8,7 @@ from controller.ownership.entries import Entry, describe_entry, is_built_in, nam
 from controller.reconcilers.common.changes import Change, Leave
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.handler import Effect
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.decision import Action
 from controller.reconcilers.entry.deletion import EntryDeletion
 from controller.reconcilers.group.access import GRANTS_ACCESS, GroupMembers
@@ -41,7 +41,7 @@ class GroupDeletion:
         changes = self._revocations(resource)
         if group and deletion and deletion.action is Action.RETAIN:
             changes += self.members.leaves_above(resource, group)
-        return [*changes, *([Change(deletion.words)] if deletion else [])]
+        return [*changes, *([Change(deletion.description)] if deletion else [])]
 
     def finalize(self, resource: Resource) -> None:
         """Revoke first, because the group may stay or may have to wait for its turn."""

@@ -3,10 +3,10 @@
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated
 from controller.access.plan import decide_one
-from controller.access.specs import is_exact, spares, user_id_of
+from controller.access.specs import exempts, is_exact, user_id_of
 from controller.api import LLDAP_MEMBERSHIP
 from controller.harness import Resource, StaleObject
 from controller.kubernetes.client import Kube
@@ -16,7 +16,7 @@ from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock
-from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.membership.writer import MembershipWriter
 from controller.watching.queues import Queues
 from lldap import Group, NotFound
 
@@ -34,68 +34,68 @@ class ExactMembers:
 
     kube: Kube
     directory: LiveDirectory
-    members: Members
+    members: MembershipWriter
     queues: Queues
     clock: Clock
     # By the uid of the object: its generation, and since when each stranger was seen.
     _seen: dict[str, tuple[int, dict[str, float]]] = field(default_factory=dict)
 
-    def enforce(self, declared: Declarations, resource: Resource, group: Group) -> Collection[str]:
+    def enforce(self, view: CacheView, resource: Resource, group: Group) -> Collection[str]:
         """Take out who has been a stranger for a minute; returns those who are next."""
         if resource.recorded.get("observedGeneration") != resource.generation:
-            self.reread_if_exact(declared, resource, group)
-        strangers = self.strangers(declared, resource, group)
-        if not strangers:
+            self.reread_if_exact(view, resource, group)
+        undeclared_members = self.undeclared_members(view, resource, group)
+        if not undeclared_members:
             self.forget(resource.uid)
             return ()
         generation, before = self._seen.get(resource.uid, (0, {}))
         if generation != resource.generation:
             before = {}
         now = self.clock.monotonic()
-        seen = {user: before.get(user, now) for user in strangers}
+        seen = {user: before.get(user, now) for user in undeclared_members}
         self._seen[resource.uid] = resource.generation, seen
         waiting = {user for user, since in seen.items() if now - since < PATIENCE_SECONDS}
         if waiting:
             first = min(seen[user] for user in waiting)
             self.queues.set_timer(resource, first + PATIENCE_SECONDS - now)
         if len(waiting) < len(seen) and not self._is_unchanged(resource, group):
-            self._reread(declared, resource, group)
+            self._reread(view, resource, group)
         failures = Failures()
         for user in sorted(seen.keys() - waiting):
             with failures.deferred():
-                self.members.converge(declared, user, [group], overdue=group)
+                self.members.converge(view, user, [group], overdue=group)
                 del seen[user]
         failures.raise_first()
         return waiting
 
-    def strangers(self, declared: Declarations, resource: Resource, group: Group) -> list[str]:
+    def undeclared_members(self, view: CacheView, resource: Resource, group: Group) -> list[str]:
         """Return who is to be taken out. If the caches know of any, the API server is asked."""
         if not (is_exact(resource) or is_built_in(group.display_name)):
             return []
-        users = filter(None, map(declared.mirror.user, declared.mirror.members(group.id)))
+        users = filter(None, map(view.mirror.user, view.mirror.members(group.id)))
         nominated = {
             account.user.id
-            for account in map(declared.account, users)
+            for account in map(view.account, users)
             if (is_exact(resource) or account.owner is None)
-            and decide_one(declared, account, group).leaves_soon
+            and decide_one(view, account, group).leaves_soon
         }
-        return sorted(nominated and nominated.difference(self._spared(declared, resource, group)))
+        return sorted(nominated and nominated.difference(self._exempted(view, resource, group)))
 
-    def reread_if_exact(self, declared: Declarations, resource: Resource, group: Group) -> None:
+    def reread_if_exact(self, view: CacheView, resource: Resource, group: Group) -> None:
         """Read the members from lldap, because the cache may be a whole resync behind."""
         if is_exact(resource):
-            self._reread(declared, resource, group)
+            self._reread(view, resource, group)
 
     def forget(self, uid: str) -> None:
         """Drop what is kept for an object that is gone, or has no strangers."""
         self._seen.pop(uid, None)
 
-    def _spared(self, declared: Declarations, resource: Resource, group: Group) -> Iterator[str]:
+    def _exempted(self, view: CacheView, resource: Resource, group: Group) -> Iterator[str]:
         """Yield the users of memberships next to the group, which the cache may still lack."""
         for each in map(Resource, self.kube.objects(LLDAP_MEMBERSHIP.kind, resource.namespace)):
-            counts = not (is_generated(each) or has_expired(each, declared.now))
-            is_ours = instance_of(each.raw) == declared.rules.instance
-            if counts and is_ours and spares(each, resource, group):
+            counts = not (is_generated(each) or has_expired(each, view.now))
+            is_ours = instance_of(each.raw) == view.settings.instance
+            if counts and is_ours and exempts(each, resource, group):
                 yield user_id_of(each)
 
     def _is_unchanged(self, resource: Resource, group: Group) -> bool:
@@ -106,13 +106,13 @@ class ExactMembers:
         except NotFound:
             return False
 
-    def _reread(self, declared: Declarations, resource: Resource, group: Group) -> None:
+    def _reread(self, view: CacheView, resource: Resource, group: Group) -> None:
         """Read the group and its members; raise StaleObject if it is not the object's any more."""
         is_preview = is_suspended(resource)  # It may show a group that the object would adopt.
         self.directory.gate.check((resource.kind, resource.key))
         with self.directory.locks.hold([group_lock(group.id)]):
             now = self.directory.read_group(group.id)
-        if now is None or not (is_preview or declared.is_subject(declared.of(resource).owner(now))):
+        if now is None or not (is_preview or view.is_subject(view.of(resource).owner(now))):
             raise StaleObject
-        if not all(map(declared.mirror.user, declared.mirror.members(group.id))):
+        if not all(map(view.mirror.user, view.mirror.members(group.id))):
             self.directory.refresh()  # a member is an account that is new

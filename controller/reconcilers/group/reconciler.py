@@ -4,32 +4,32 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.formergroups import is_former_object
 from controller.api import LLDAP_GROUP, GroupSpec, Target
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, fail
 from controller.ownership.adoption import AdoptionRules
-from controller.ownership.binned import describe_delay
 from controller.ownership.entries import (
     NAME_FREED_SECONDS,
-    claim_of,
     is_built_in,
+    lldap_name_of,
     name_of,
     virtual_name,
 )
-from controller.ownership.mark import Mark, mark_of
+from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.ownership import Ownership
+from controller.ownership.recyclestate import describe_delay
 from controller.reconcilers.common.changes import Change, describe_changes
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import read_spec
-from controller.reconcilers.entry.attributes import AttributeDependencies
+from controller.reconcilers.common.telemetry import Telemetry
+from controller.reconcilers.entry.attributes import AttributeResolver
 from controller.reconcilers.entry.comparison import compare_fields, conclude
-from controller.reconcilers.entry.converge import Entries, Step
-from controller.reconcilers.entry.fields import Fields
-from controller.reconcilers.entry.passes import GroupPass
+from controller.reconcilers.entry.context import GroupContext
+from controller.reconcilers.entry.converge import EntryReconciler, Step
+from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.group.access import GroupMembers
 from controller.reconcilers.group.deletion import GroupDeletion
 from controller.telemetry.events import EventReason
@@ -43,21 +43,21 @@ class GroupReconciler:
 
     kind = LLDAP_GROUP
 
-    declarations: Callable[[], Declarations]
+    cache_view: Callable[[], CacheView]
     directory: LiveDirectory
-    dependencies: AttributeDependencies
+    attribute_resolver: AttributeResolver
     ownership: Ownership
     adoption: AdoptionRules
-    entries: Entries
-    fields: Fields
+    entries: EntryReconciler
+    fields: FieldWriter
     members: GroupMembers
     deletion: GroupDeletion
-    publisher: Publisher
+    telemetry: Telemetry
 
     @cached_property
-    def steps(self) -> list[Step[GroupPass]]:
+    def steps(self) -> list[Step[GroupContext]]:
         """Return the steps of a reconcile. Members come afterwards, under their own locks."""
-        return [self.fields.step(self._refuse_rename, self.explain_refusal)]
+        return [self.fields.step(self._raise_if_rename_conflicts, self.explain_refusal)]
 
     def converge(self, resource: Resource, _client: object) -> Outcome:
         """Change the group to match the spec. Members are removed whatever else fails."""
@@ -65,20 +65,20 @@ class GroupReconciler:
         failures, note = Failures(), ""
         former = set(map(name_of, self.ownership.entries(resource)))
         with failures.deferred():
-            task = self._begin(resource)
-            self.entries.converge(task, self)
+            ctx = self._begin(resource)
+            self.entries.converge(ctx, self)
         owned = self.ownership.entries(resource)
         if freed := former - set(map(name_of, owned)):
-            self.members.wake_naming([*freed, *map(name_of, owned)])
+            self.members.enqueue_referrers([*freed, *map(name_of, owned)])
         elif gained := set(map(name_of, owned)) - former:
             self.members.wake_refused_users(resource, gained)
-        group = min(owned, key=lambda each: name_of(each) != claim_of(resource), default=None)
+        group = min(owned, key=lambda each: name_of(each) != lldap_name_of(resource), default=None)
         if isinstance(group, Group) and not is_built_in(group.display_name):
             note = self.members.converge(resource, group)
         failures.raise_first()
-        verified = f"{task.words} is in lldap as declared{note}"
-        message = ". ".join(filter(None, (verified, self.entries.successor_note(task))))
-        return conclude(task, compare_fields(task), Reason.VERIFIED, message)
+        verified = f"{ctx.label} is in lldap as declared{note}"
+        message = ". ".join(filter(None, (verified, self.entries.successor_note(ctx))))
+        return conclude(ctx, compare_fields(ctx), Reason.VERIFIED, message)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what a reconcile would change, for a dry run."""
@@ -87,91 +87,91 @@ class GroupReconciler:
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a reconcile would change."""
-        task = self._begin(resource)
-        changes = self.entries.changes(task, self)
-        assert isinstance(task.live, Group)
+        ctx = self._begin(resource)
+        changes = self.entries.changes(ctx, self)
+        assert isinstance(ctx.live, Group)
         # The members change after a renaming, or a return from the recycle bin.
-        group = replace(task.live, display_name=task.spec.display_name)
+        group = replace(ctx.live, display_name=ctx.spec.display_name)
         return [*changes, *self.members.changes(resource, group)]
 
-    def _begin(self, resource: Resource) -> GroupPass:
-        spec, declared = read_spec(GroupSpec, resource), self.declarations()
-        if is_former_object(declared.rules, resource):
+    def _begin(self, resource: Resource) -> GroupContext:
+        spec, view = read_spec(GroupSpec, resource), self.cache_view()
+        if is_former_object(view.settings, resource):
             raise fail(
                 Reason.BUILT_IN_CONFLICT,
                 f"{resource.key} stood for {spec.display_name} until LLDAP_VIRTUAL_GROUP_NAMESPACE "
-                f"became {declared.rules.virtual_group_namespace}. If that was a slip, set it back "
+                f"became {view.settings.virtual_group_namespace}. If that was a slip, set it back "
                 "(in Helm: setup or virtualGroupNamespace). Otherwise copy any allowedNamespaces "
                 "to the object there, and delete this one",
             )
         if is_built_in(spec.display_name):
-            name = virtual_name(declared.rules.instance, claim_of(resource).strip())
+            name = virtual_name(view.settings.instance, lldap_name_of(resource).strip())
             raise fail(
                 Reason.BUILT_IN_CONFLICT,
                 f"{spec.display_name} is a built-in group of lldap, whose object is in the "
-                f"namespace {declared.rules.virtual_group_namespace}: use that namespace and the "
+                f"namespace {view.settings.virtual_group_namespace}: use that namespace and the "
                 f"name {name}. For a group of your own, choose another displayName",
             )
-        return GroupPass(
+        return GroupContext(
             resource=resource,
             spec=spec,
-            claim=claim_of(resource),
-            words=f"group {spec.display_name}",
-            wanted=self.dependencies.wanted(Target.GROUP, spec.attributes, resource),
-            drift=self.publisher.drift(resource),
-            declarations=declared,
+            lldap_name=lldap_name_of(resource),
+            label=f"group {spec.display_name}",
+            desired=self.attribute_resolver.desired(Target.GROUP, spec.attributes, resource),
+            drift=self.telemetry.drift(resource),
+            cache_view=view,
         )
 
     # --- the group -------------------------------------------------------------------------
 
-    def as_created(self, task: GroupPass) -> Group:
+    def as_created(self, ctx: GroupContext) -> Group:
         """Return the group that `create` would make."""
-        return Group(0, task.spec.display_name, "", "", task.wanted.values)
+        return Group(0, ctx.spec.display_name, "", "", ctx.desired.values)
 
-    def create(self, task: GroupPass, attributes: Mapping[str, tuple[str, ...]]) -> Group:
+    def create(self, ctx: GroupContext, attributes: Mapping[str, tuple[str, ...]]) -> Group:
         """Create the group in lldap, and put it into the cache."""
-        group = self.directory.client.create_group_with_details(task.spec.display_name, attributes)
+        group = self.directory.client.create_group_with_details(ctx.spec.display_name, attributes)
         self.directory.mirror.put_group(group.with_members(()))
         return group
 
-    def explain_refusal(self, task: GroupPass, error: LldapError) -> None:
+    def explain_refusal(self, ctx: GroupContext, error: LldapError) -> None:
         """Raise Conflict if the database takes the name for that of another group."""
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes the name {task.spec.display_name} for that of another "
+                f"lldap's database takes the name {ctx.spec.display_name} for that of another "
                 "group: choose another displayName",
             ) from error
 
-    def foresee_refusal(self, task: GroupPass) -> None:
+    def check_before_write(self, ctx: GroupContext) -> None:
         """Do nothing, since planning a rename has already looked for a group of that name."""
 
     def _warn_of_name(self, resource: Resource) -> None:
         is_new = resource.recorded.get("observedGeneration") != resource.generation
-        if is_new and (problem := member_of_problem(claim_of(resource))):
+        if is_new and (problem := member_of_problem(lldap_name_of(resource))):
             note = f"group {resource.spec['displayName']}: {problem}"
-            self.publisher.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
+            self.telemetry.events.warning(resource, EventReason.NAME_NOT_SEARCHABLE, note)
 
-    def _refuse_rename(self, task: GroupPass) -> None:
+    def _raise_if_rename_conflicts(self, ctx: GroupContext) -> None:
         """A rename onto a claimed or existing name is a conflict, never an adoption."""
-        name = task.entry.display_name
-        if task.claim == name_of(task.entry):
+        name = ctx.entry.display_name
+        if ctx.lldap_name == name_of(ctx.entry):
             return
         if is_built_in(name):
             raise fail(
                 Reason.BUILT_IN_CONFLICT, f"group {name} is built into lldap and keeps its name"
             )
-        other = self.directory.named_by(task.resource)
+        other = self.directory.named_by(ctx.resource)
         if other is not None and (delay := describe_delay(other, "that name")):
             raise fail(
                 Reason.CONFLICT,
                 f"group {name} keeps its name for now: {delay}. The renaming follows then",
                 after=NAME_FREED_SECONDS,
             )
-        self.adoption.refuse_if_claimed(task.resource, other)
-        if other is not None and other.id != task.entry.id:
-            mark = mark_of(other.attributes)
-            whose = f" of {mark.key}" if isinstance(mark, Mark) else ""
+        self.adoption.raise_if_name_taken(ctx.resource, other)
+        if other is not None and other.id != ctx.entry.id:
+            owner_attr = parse_owner(other.attributes)
+            whose = f" of {owner_attr.key}" if isinstance(owner_attr, OwnerAttribute) else ""
             raise fail(
                 Reason.CONFLICT,
                 f"group {name} keeps its name: lldap has another group {other.display_name}"

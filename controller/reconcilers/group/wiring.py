@@ -1,55 +1,55 @@
 """Builds the reconcilers of ordinary and of built-in groups."""
 
-from controller.reconcilers.common.parts import SharedParts
-from controller.reconcilers.entry.wiring import EntryParts
+from controller.reconcilers.common.dependencies import SharedDependencies
+from controller.reconcilers.entry.wiring import EntryDependencies
 from controller.reconcilers.group.access import GroupMembers
 from controller.reconcilers.group.builtin import VirtualGroupReconciler
 from controller.reconcilers.group.deletion import GroupDeletion
 from controller.reconcilers.group.exactmembers import ExactMembers
 from controller.reconcilers.group.reconciler import GroupReconciler
-from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.membership.wiring import AccessDependencies
 
 
 def build_group_reconcilers(
-    parts: SharedParts, entry: EntryParts, access: AccessParts
+    deps: SharedDependencies, entry: EntryDependencies, access: AccessDependencies
 ) -> tuple[GroupReconciler, VirtualGroupReconciler]:
     """Build the reconciler of ordinary groups, and that of lldap's built-in groups."""
     exact = ExactMembers(
-        kube=parts.kube,
-        directory=parts.directory,
+        kube=deps.kube,
+        directory=deps.directory,
         members=access.members,
-        queues=parts.queues,
-        clock=parts.clock,
+        queues=deps.queues,
+        clock=deps.clock,
     )
     members = GroupMembers(
-        declarations=access.declarations,
+        cache_view=access.cache_view,
         members=access.members,
         exact=exact,
-        queues=parts.queues,
-        events=parts.publisher.events,
+        queues=deps.queues,
+        events=deps.telemetry.events,
     )
     ordinary = GroupReconciler(
-        declarations=access.declarations,
-        directory=parts.directory,
-        dependencies=entry.dependencies,
-        ownership=parts.ownership,
+        cache_view=access.cache_view,
+        directory=deps.directory,
+        attribute_resolver=entry.attribute_resolver,
+        ownership=deps.ownership,
         adoption=entry.adoption,
         entries=entry.entries,
         fields=entry.fields,
         members=members,
         deletion=GroupDeletion(
-            directory=parts.directory,
+            directory=deps.directory,
             entries=entry.deletion,
             members=members,
-            events=parts.publisher.events,
+            events=deps.telemetry.events,
         ),
-        publisher=parts.publisher,
+        telemetry=deps.telemetry,
     )
     built_in = VirtualGroupReconciler(
-        rules=parts.rules,
-        kube=parts.kube,
-        directory=parts.directory,
+        settings=deps.settings,
+        kube=deps.kube,
+        directory=deps.directory,
         members=members,
-        publisher=parts.publisher,
+        telemetry=deps.telemetry,
     )
     return ordinary, built_in

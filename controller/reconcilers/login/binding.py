@@ -7,7 +7,7 @@ import string
 from urllib.parse import urlsplit
 
 from controller.api.names import BINDING_ENTRIES
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Object
 
 _LETTERS = string.ascii_letters + string.digits  # every program, shell and URL takes them as is
@@ -30,24 +30,27 @@ def readable_password(strong: str) -> str:
     return "-".join(letters[start : start + 4] for start in range(0, 16, 4))
 
 
-def binding_entries(rules: Rules, user_id: str) -> Object:
+def binding_entries(settings: Settings, user_id: str) -> Object:
     """Return what a program needs in addition to the password. None removes an entry."""
-    server = urlsplit(rules.ldap_url or "")
+    server = urlsplit(settings.ldap_url or "")
     port = server.port or _DEFAULT_PORTS.get(server.scheme)
     # lldap looks for the name as it stands there, without the escapes of other servers.
-    bind_dn = f"uid={user_id},ou=people,{rules.base_dn}" if rules.base_dn else None
+    bind_dn = f"uid={user_id},ou=people,{settings.base_dn}" if settings.base_dn else None
     values = (
         "ldap",
         "lldap",
         user_id,
         server.hostname,
         port and str(port),
-        rules.ldap_url,
-        rules.base_dn,
+        settings.ldap_url,
+        settings.base_dn,
         bind_dn,
     )
     entries = dict(zip(BINDING_ENTRIES, values, strict=True))
-    entries |= {"urls": rules.ldap_url, "base": rules.base_dn}  # as Spring Cloud Bindings has them
+    entries |= {
+        "urls": settings.ldap_url,
+        "base": settings.base_dn,
+    }  # as Spring Cloud Bindings has them
     return {name: value and encode_value(value) for name, value in entries.items()}
 
 

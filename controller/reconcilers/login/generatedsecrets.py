@@ -4,7 +4,7 @@ import base64
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from controller.access.privileges import refuse_protected
+from controller.access.privileges import raise_if_protected
 from controller.api import PasswordPolicy
 from controller.api.names import (
     ACCOUNT_ANNOTATION,
@@ -18,18 +18,18 @@ from controller.api.passwordsecret import (
     password_secret_ref,
 )
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Object, ReasonedError, Resource, fail
 from controller.kubernetes.cache import GENERATED_LABELS, Cache, user_owners
 from controller.kubernetes.secrets import Secrets, is_generated, owners_but_users
 from controller.login.record import GENERATING, policy_of
 from controller.login.status import PasswordStatus
-from controller.ownership.binned import describe_delay
-from controller.ownership.claims import rank_claimants
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.ranking import rank_candidates
+from controller.ownership.recyclestate import describe_delay
 from controller.reconcilers.common.failures import DENIED
 from controller.reconcilers.login.binding import binding_entries, encode_value, readable_password
-from controller.reconcilers.login.passes import LoginPass
+from controller.reconcilers.login.context import LoginContext
 from controller.telemetry.events import EventReason, EventRecorder
 from informers import StatusError, StatusKind
 from lldap import Mirror
@@ -38,7 +38,7 @@ PASSWORD = "password"  # noqa: S105 - the entry of that name, whatever the objec
 TYPE = "servicebinding.io/ldap"
 COMPONENT = "deploy/components/generated-passwords"
 
-_ADD_RIGHT = (
+_ADD_PERMISSION = (
     f"{APPLY_SECRETS_PERMISSION} (raw manifest), add the component {COMPONENT} (Kustomize), or "
     "set generatedPasswords.enabled (Helm)"
 )
@@ -57,7 +57,7 @@ class GeneratedSecrets:
     It is thread-safe. Methods raise ReasonedError and the API server's errors.
     """
 
-    rules: Rules
+    settings: Settings
     secrets: Secrets
     cache: Cache
     mirror: Mirror
@@ -86,9 +86,9 @@ class GeneratedSecrets:
         """Return the names of the Secrets that `delete` would delete."""
         return [secret.name for secret in self._all(user) if not secret.deleting]
 
-    def password(self, task: LoginPass) -> bytes | None:
+    def password(self, ctx: LoginContext) -> bytes | None:
         """Return the password in the account's Secret, under its former name if it has one."""
-        encoded = _password(next(iter(self._all(task.resource)), None), task.secret.key)
+        encoded = _password(next(iter(self._all(ctx.resource)), None), ctx.secret.key)
         return base64.b64decode(encoded) if encoded else None
 
     def forget(self, uid: str) -> None:
@@ -97,13 +97,13 @@ class GeneratedSecrets:
 
     # --- writing ---------------------------------------------------------------------------
 
-    def ensure(self, task: LoginPass, *, create: bool = True, renew: bool = False) -> bool:
+    def ensure(self, ctx: LoginContext, *, create: bool = True, renew: bool = False) -> bool:
         """Write what the Secret lacks. Under a new name it gets the password of the old one.
 
         With `create` off no new password is made, and with `renew` one is made in any case. Return
         whether there is a password.
         """
-        user, name, key = task.resource, task.secret.name, task.secret.key
+        user, name, key = ctx.resource, ctx.secret.name, ctx.secret.key
         found, former = self._read(user, name), self._former(user)
         own = [found] if found is not None and self._is_own(user, found) else []
         is_original = found is not None and self._is_current(user, found) and not _is_copy(found)
@@ -118,18 +118,18 @@ class GeneratedSecrets:
                 "operator then writes a new one",
             )
         if not own:
-            self._refuse_foreign(user, name, found)
-        password = old or encode_value(self._make_password(task))
-        data = _differences(self._entries(task, password), _data(found))
-        metadata = self._metadata(task, found)
+            self._raise_if_unavailable(user, name, found)
+        password = old or encode_value(self._make_password(ctx))
+        data = _differences(self._entries(ctx, password), _data(found))
+        metadata = self._metadata(ctx, found)
         if data or metadata:
             if data.keys() & {PASSWORD, key}:
-                refuse_protected(task.declarations, user.namespace, task.user)
+                raise_if_protected(ctx.cache_view, user.namespace, ctx.user)
             self._write(user, name, found, metadata, data)
             self.events.normal(
                 user,
                 EventReason.SECRET_WRITTEN,
-                f"Secret {user.namespace}/{name} was written; the password of {task.claim} is "
+                f"Secret {user.namespace}/{name} was written; the password of {ctx.lldap_name} is "
                 f"{'unchanged' if old else 'new'}",
             )
         for secret in former:
@@ -141,52 +141,52 @@ class GeneratedSecrets:
         self._checked.add(user.uid)
         return True
 
-    def describe_upkeep(self, task: LoginPass) -> list[str]:
+    def describe_upkeep(self, ctx: LoginContext) -> list[str]:
         """Say what `ensure` would do to a Secret that has a password, or raise what it would."""
-        user, name, secrets = task.resource, task.secret.name, self._all(task.resource)
-        password = _password(next(iter(secrets), None), task.secret.key)
+        user, name, secrets = ctx.resource, ctx.secret.name, self._all(ctx.resource)
+        password = _password(next(iter(secrets), None), ctx.secret.key)
         if password is None:
             return []
         if former := [each.name for each in secrets if each.name != name]:
-            self.refuse_if_foreign(user)
+            self.raise_if_foreign(user)
             return [f"move the password from Secret {', '.join(former)} to Secret {name}"]
-        data = _differences(self._entries(task, password), _data(secrets[0]))
-        return [f"update Secret {name}"] if data or self._metadata(task, secrets[0]) else []
+        data = _differences(self._entries(ctx, password), _data(secrets[0]))
+        return [f"update Secret {name}"] if data or self._metadata(ctx, secrets[0]) else []
 
-    def try_out(self, task: LoginPass) -> None:
+    def try_out(self, ctx: LoginContext) -> None:
         """Raise the ReasonedError that writing a new Secret would end in. Nothing is stored."""
-        user, name = task.resource, task.secret.name
-        self.refuse_if_foreign(user)
+        user, name = ctx.resource, ctx.secret.name
+        self.raise_if_foreign(user)
         if self._read(user, name) is None:
-            self._write(user, name, None, self._metadata(task, None), {}, dry_run=True)
+            self._write(user, name, None, self._metadata(ctx, None), {}, dry_run=True)
 
-    def _entries(self, task: LoginPass, password: str) -> Object:
-        entries = binding_entries(self.rules, task.claim)
-        return {**entries, PASSWORD: password, task.secret.key: password}
+    def _entries(self, ctx: LoginContext, password: str) -> Object:
+        entries = binding_entries(self.settings, ctx.lldap_name)
+        return {**entries, PASSWORD: password, ctx.secret.key: password}
 
-    def _make_password(self, task: LoginPass) -> str:
-        is_for_person = task.spec.password_policy is PasswordPolicy.GENERATE_ONCE
+    def _make_password(self, ctx: LoginContext) -> str:
+        is_for_person = ctx.spec.password_policy is PasswordPolicy.GENERATE_ONCE
         return readable_password(self.new_password()) if is_for_person else self.new_password()
 
-    def _metadata(self, task: LoginPass, found: Resource | None) -> Object:
+    def _metadata(self, ctx: LoginContext, found: Resource | None) -> Object:
         """Return the labels and annotations that differ. None removes what left the template."""
-        wanted: dict[str, Object] = {"labels": {}, "annotations": {}}
+        desired: dict[str, Object] = {"labels": {}, "annotations": {}}
         before = found.annotations.get(TEMPLATE_KEYS_ANNOTATION, "") if found else ""
         for part, _, key in (word.partition(":") for word in before.split()):
-            wanted.get(part, {})[key] = None
+            desired.get(part, {})[key] = None
         keys: list[str] = []
-        for part, values in task.spec.secret_template.items():
-            wanted[part] |= values
+        for part, values in ctx.spec.secret_template.items():
+            desired[part] |= values
             keys += [f"{part}:{key}" for key in values]
-        wanted["labels"] |= GENERATED_LABELS
-        wanted["annotations"] |= {
-            ACCOUNT_ANNOTATION: self._account(task.resource),
-            SECRET_NAME_ANNOTATION: task.secret.name,
+        desired["labels"] |= GENERATED_LABELS
+        desired["annotations"] |= {
+            ACCOUNT_ANNOTATION: self._account(ctx.resource),
+            SECRET_NAME_ANNOTATION: ctx.secret.name,
             PASSWORD_REVOKED_ANNOTATION: None,
             TEMPLATE_KEYS_ANNOTATION: " ".join(sorted(keys)) or None,
         }
         there = found.metadata if found else {}
-        parts = {part: _differences(wanted[part], there.get(part) or {}) for part in wanted}
+        parts = {part: _differences(desired[part], there.get(part) or {}) for part in desired}
         return {part: values for part, values in parts.items() if values}
 
     def _write(
@@ -240,7 +240,7 @@ class GeneratedSecrets:
                 user,
                 EventReason.SECRET_LEFT,
                 f"Secret {secret.key} is no longer used, and the operator may not delete it: "
-                f"delete it yourself. To give the operator that permission, {_ADD_RIGHT}",
+                f"delete it yourself. To give the operator that permission, {_ADD_PERMISSION}",
             )
         else:
             self.events.normal(user, EventReason.SECRET_DELETED, f"Secret {secret.key} was deleted")
@@ -283,7 +283,7 @@ class GeneratedSecrets:
     # --- whose it is -----------------------------------------------------------------------
 
     def _account(self, user: Resource) -> str:
-        return f"{self.rules.instance}/{claim_of(user)}"
+        return f"{self.settings.instance}/{lldap_name_of(user)}"
 
     def _annotated(self, user: Resource) -> list[str]:
         return self.cache.generated_secrets(f"{user.namespace}/{self._account(user)}")
@@ -324,20 +324,24 @@ class GeneratedSecrets:
         if secret.owners:
             return any(owner["uid"] == user.uid for owner in secret.owners)
         return is_generated(secret) and _data(secret).get("username") == encode_value(
-            claim_of(user)
+            lldap_name_of(user)
         )
 
     def _other_users(self, user: Resource, name: str) -> list[Resource]:
         users = self.cache.users_of_secret(f"{user.namespace}/{name}")
-        return [each for each in users if not each.deleting and claim_of(each) != claim_of(user)]
+        return [
+            each
+            for each in users
+            if not each.deleting and lldap_name_of(each) != lldap_name_of(user)
+        ]
 
-    def refuse_if_foreign(self, user: Resource) -> None:
+    def raise_if_foreign(self, user: Resource) -> None:
         """Raise the ReasonedError of `ensure` if the Secret is not the user's to write."""
         found = self._read(user, _secret_name(user))
         if found is None or not self._is_own(user, found):
-            self._refuse_foreign(user, _secret_name(user), found)
+            self._raise_if_unavailable(user, _secret_name(user), found)
 
-    def _refuse_foreign(self, user: Resource, name: str, found: Resource | None) -> None:
+    def _raise_if_unavailable(self, user: Resource, name: str, found: Resource | None) -> None:
         """Raise ReasonedError unless the Secret is missing and no other user comes first."""
         where = f"Secret {user.namespace}/{name}"
         if found and any(each["name"] == user.name for each in user_owners(found.metadata)):
@@ -347,9 +351,9 @@ class GeneratedSecrets:
                 "deleted with it: wait, or delete it. The operator then writes a new one",
             )
         # Who wrote the password themselves comes first.
-        first = rank_claimants([user, *self._other_users(user, name)], lambda r: not _generates(r))[
-            0
-        ]
+        first = rank_candidates(
+            [user, *self._other_users(user, name)], lambda r: not _generates(r)
+        )[0]
         if first is not user:
             raise fail(
                 Reason.SECRET_NOT_OWNED,
@@ -357,7 +361,7 @@ class GeneratedSecrets:
                 f"{user.name} needs another Secret: name it in spec.passwordSecretRef",
             )
         account = found.annotations.get(ACCOUNT_ANNOTATION, "") if found else ""
-        holder = self.mirror.user(account.removeprefix(f"{self.rules.instance}/"))
+        holder = self.mirror.user(account.removeprefix(f"{self.settings.instance}/"))
         if holder is not None and (delay := describe_delay(holder, "that Secret")):
             raise fail(
                 Reason.SECRET_NOT_OWNED,
@@ -399,8 +403,8 @@ def _password(secret: Resource | None, key: str) -> str | None:
     return _data(secret).get(key) or _data(secret).get(PASSWORD)
 
 
-def _differences(wanted: Mapping[str, object], there: Mapping[str, object]) -> Object:
-    return {name: value for name, value in wanted.items() if there.get(name) != value}
+def _differences(desired: Mapping[str, object], there: Mapping[str, object]) -> Object:
+    return {name: value for name, value in desired.items() if there.get(name) != value}
 
 
 def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedError:
@@ -413,7 +417,7 @@ def _refused_error(user: Resource, name: str, error: StatusError) -> ReasonedErr
     return fail(
         Reason.FORBIDDEN,
         f"{SECRET_REFUSED} {where}: passwordPolicy {policy_of(user)} needs permission "
-        f"to write Secrets. To add it, {_ADD_RIGHT}. If the operator has it, look for an admission "
-        f"policy or quota with `kubectl -n {user.namespace} create secret generic probe "
+        f"to write Secrets. To add it, {_ADD_PERMISSION}. If the operator has it, look for an "
+        f"admission policy or quota with `kubectl -n {user.namespace} create secret generic probe "
         "--dry-run=server`",
     )

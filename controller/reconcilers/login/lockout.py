@@ -24,9 +24,9 @@ from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.progress import mark_progressing
 from controller.reconcilers.login.binding import strong_password
+from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
 from controller.reconcilers.login.observer import LoginObserver
-from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.recordwriter import write_record
 from controller.reconcilers.login.secretpassword import SECOND, has_whole_seconds
 from controller.reconcilers.login.sessions import Sessions
@@ -54,7 +54,7 @@ class LockOuts:
 
     directory: LiveDirectory
     observer: LoginObserver
-    refuse_if_changed: Callable[[Resource], None]
+    raise_if_changed: Callable[[Resource], None]
     sessions: Sessions
     generated: GeneratedSecrets
     status: StatusWriter
@@ -62,29 +62,29 @@ class LockOuts:
     clock: Clock
     _unconfirmed: dict[str, _Unconfirmed] = field(default_factory=dict)  # By the account's uuid.
 
-    def disable(self, task: LoginPass, facts: LoginFacts) -> Outcome | None:
+    def disable(self, ctx: LoginContext, facts: LoginFacts) -> Outcome | None:
         """Lock the account of an object out, and return what to wait for, if anything."""
-        resource = task.resource
-        self.refuse_if_changed(resource)  # Nothing brings a person's password back.
+        resource = ctx.resource
+        self.raise_if_changed(resource)  # Nothing brings a person's password back.
         record = revoking_record(facts)
-        self._forget_password(task, facts, record)
+        self._forget_password(ctx, facts, record)
         failures = Failures()
         with failures.deferred():
             self.generated.revoke_password(resource)
         try:
-            is_done = self._lock_out(task.user, record, by=resource.uid)
+            is_done = self._lock_out(ctx.user, record, by=resource.uid)
         finally:
-            task.observe(self.directory.mirror.user(task.claim))
+            ctx.observe(self.directory.mirror.user(ctx.lldap_name))
         failures.raise_first()
         if is_done:
-            PasswordStatus(resource.status).revoked_date = password_date(task.user)
-            words = f"{task.words} was disabled in lldap"
-            self.events.normal(resource, EventReason.DISABLED, words)
+            PasswordStatus(resource.status).revoked_date = password_date(ctx.user)
+            message = f"{ctx.label} was disabled in lldap"
+            self.events.normal(resource, EventReason.DISABLED, message)
             if not facts.is_revoked:  # A lock-out that each resync repeats warns once.
-                self.warn_of_sessions(resource, task.user)
-        if not is_done or self.directory.mirror.groups_of(task.claim):
-            words = f"{task.words} is being disabled; it is checked once more"
-            return progressing(Reason.PROGRESSING, words).after(SECOND)
+                self.warn_of_sessions(resource, ctx.user)
+        if not is_done or self.directory.mirror.groups_of(ctx.lldap_name):
+            message = f"{ctx.label} is being disabled; it is checked once more"
+            return progressing(Reason.PROGRESSING, message).after(SECOND)
         return None
 
     def lock_out(self, user: User) -> bool:
@@ -101,16 +101,16 @@ class LockOuts:
         if record := read_record(user):
             self.sessions.warn(told, f"user {user.id} was locked out", record.sessions)
 
-    def enable(self, task: LoginPass, facts: LoginFacts, action: Enable) -> None:
+    def enable(self, ctx: LoginContext, facts: LoginFacts, action: Enable) -> None:
         """Send the Warning and write the record. The steps that follow restore the rest."""
-        resource, advice = task.resource, "set spec.disabled"
+        resource, advice = ctx.resource, "set spec.disabled"
         if resource.generation > 1:
             cause = "a tool such as Flux may have undone a change made with kubectl"
             advice = f"{cause}: {advice} in Git"
         self.events.warning(
             resource,
             EventReason.ENABLED,
-            f"{task.words} was disabled and is enabled again: it gets its e-mail address and its "
+            f"{ctx.label} was disabled and is enabled again: it gets its e-mail address and its "
             f"declared groups back. If nobody meant that, {advice}",
         )
         if voids_generated_password(facts, action):
@@ -118,12 +118,12 @@ class LockOuts:
         enabled = after_enabling(facts, action)
         assert enabled.record is not None
         resource.status = enabled.status.fields
-        task.observe(write_record(self.directory, task.user, enabled.record))
+        ctx.observe(write_record(self.directory, ctx.user, enabled.record))
 
-    def clear(self, task: LoginPass, facts: LoginFacts) -> None:
+    def clear(self, ctx: LoginContext, facts: LoginFacts) -> None:
         """Record that the account is no longer locked out."""
         record = advance(facts.record, Transition.CLEAR_LOCK_OUT)
-        task.observe(write_record(self.directory, task.user, record))
+        ctx.observe(write_record(self.directory, ctx.user, record))
 
     def _lock_out(self, user: User, record: PasswordRecord, *, by: str) -> bool:
         """Record `by` last, because it tells that object that no former password works."""
@@ -175,18 +175,20 @@ class LockOuts:
         self.observer.note_lock_out(user)
         return True
 
-    def _forget_password(self, task: LoginPass, facts: LoginFacts, record: PasswordRecord) -> None:
+    def _forget_password(
+        self, ctx: LoginContext, facts: LoginFacts, record: PasswordRecord
+    ) -> None:
         """Make sure that after a crash no status vouches for the old password or lock-out."""
-        resource = task.resource
+        resource = ctx.resource
         is_precaution = facts.is_revoked and facts.has_disabled_address
         status, stored = PasswordStatus(resource.status), PasswordStatus(resource.recorded)
-        status.forget_proof()
+        status.forget_verification()
         status.revoked_date = status.date = None
-        if task.spec.password_policy is not PasswordPolicy.IGNORE and not record.was:
-            status.date = password_date(task.user)
+        if ctx.spec.password_policy is not PasswordPolicy.IGNORE and not record.was:
+            status.date = password_date(ctx.user)
         if stored.hash or (stored.revoked_date and not is_precaution):
-            words = f"{task.words} is being disabled"
-            mark_progressing(resource, "False", words, task.declarations.now)
+            message = f"{ctx.label} is being disabled"
+            mark_progressing(resource, "False", message, ctx.cache_view.now)
             self.status.persist(resource)
 
     def _replace_address(self, user: User) -> None:

@@ -15,9 +15,9 @@ from controller.login.record import GENERATING, password_date
 from controller.login.status import PasswordStatus, secret_version
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.reading import full_pass_asked
+from controller.reconcilers.common.reading import is_full_reconcile_requested
+from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.login.passes import LoginPass
 from lldap import User
 
 # The first read of lldap after a start counts as no resync, because all proofs would come at once.
@@ -30,7 +30,7 @@ def is_new_spec(resource: Resource) -> bool:
     return was_dry_run or resource.recorded.get("observedGeneration") != resource.generation
 
 
-def _assumed_proof(resource: Resource) -> int:
+def _assumed_verification(resource: Resource) -> int:
     """Return the resync that a proof of an earlier process counts for.
 
     That process kept the proof fresh only if it had verified the object as it is now.
@@ -48,65 +48,65 @@ class LoginObserver:
     generated: GeneratedSecrets
     clock: Clock
     # By the object's uid, this has the resync in which the password was last proved.
-    _proved_at: dict[str, int] = field(default_factory=dict)
+    _verified_at: dict[str, int] = field(default_factory=dict)
     # For the present resync alone, this has the uuids of the accounts that were locked out in it.
     _locked_in: dict[int, set[str]] = field(default_factory=dict)
     # By the object's uid, this has a password's date in whole seconds, and when it was first seen.
     _dates: dict[str, tuple[str, datetime]] = field(default_factory=dict)
 
-    def facts(self, task: LoginPass) -> LoginFacts:
+    def facts(self, ctx: LoginContext) -> LoginFacts:
         """Return the facts as they are now."""
-        resource, user, policy = task.resource, task.user, task.spec.password_policy
+        resource, user, policy = ctx.resource, ctx.user, ctx.spec.password_policy
         resync, version = self.directory.mirror.generation, None
         if policy is not PasswordPolicy.IGNORE:
-            version = self.cache.secret_version(resource.namespace, task.secret.name)
+            version = self.cache.secret_version(resource.namespace, ctx.secret.name)
         generates, status = policy in GENERATING, PasswordStatus(resource.status)
-        proved_at = self._proved_at.get(resource.uid) or _assumed_proof(resource)
-        is_guarded = not task.declarations.rules.recreate_deleted_accounts
-        inherited = task.declarations.inherited_lock_out(resource, user)
+        verified_at = self._verified_at.get(resource.uid) or _assumed_verification(resource)
+        is_guarded = not ctx.cache_view.settings.recreate_deleted_accounts
+        inherited = ctx.cache_view.inherited_lock_out(resource, user)
         return LoginFacts(
             uid=resource.uid,
             namespace=resource.namespace,
-            instance=task.declarations.rules.instance,
+            instance=ctx.cache_view.settings.instance,
             policy=policy,
-            is_disabled=bool(task.disabled),
+            is_disabled=bool(ctx.disabled),
             disabled_by=disabled_by(resource, user, inherited, is_guarded=is_guarded),
             reset_value=resource.annotations.get(RESET_PASSWORD_ANNOTATION),
             is_new_spec=is_new_spec(resource),
-            now=int(task.declarations.now.timestamp()),
-            is_full_pass=full_pass_asked(resource),
+            now=int(ctx.cache_view.now.timestamp()),
+            is_full_reconcile=is_full_reconcile_requested(resource),
             user=user,
             has_disabled_address=has_disabled_address(user),
-            has_declared_address=user.email == task.spec.email,
+            has_declared_address=user.email == ctx.spec.email,
             server_key=self.directory.server_key.current,
             status=status,
             stored=PasswordStatus(resource.recorded),
             is_stored_for_account=resource.recorded.get("uuid") == user.uuid,
             secret_version=secret_version(*version) if version else None,
             has_generated_secret=generates and self.generated.may_exist(resource),
-            is_secret_renamed=generates and status.generated_secret != task.secret.name,
+            is_secret_renamed=generates and status.generated_secret != ctx.secret.name,
             is_secret_foreign=generates and self.generated.is_foreign(resource),
             is_secret_checked=not generates or self.generated.is_checked(resource),
-            is_proved_since_resync=resync <= proved_at,
+            is_verified_since_resync=resync <= verified_at,
             is_locked_since_resync=self.is_locked_since_resync(user),
         )
 
-    def note_proof(self, uid: str) -> None:
+    def note_verification(self, uid: str) -> None:
         """Remember that the password was proved in this resync."""
-        self._proved_at[uid] = self.directory.mirror.generation
+        self._verified_at[uid] = self.directory.mirror.generation
 
-    def note_date(self, task: LoginPass) -> None:
+    def note_date(self, ctx: LoginContext) -> None:
         """Remember when the password's date was first seen."""
-        uid, date = task.resource.uid, password_date(task.user)
+        uid, date = ctx.resource.uid, password_date(ctx.user)
         if uid not in self._dates or self._dates[uid][0] != date:
             self._dates[uid] = date, self.clock.now()
 
-    def is_date_over(self, task: LoginPass) -> bool:
+    def is_date_over(self, ctx: LoginContext) -> bool:
         """Return whether the password's date was seen a second before this reconcile began."""
-        began = task.declarations.now
-        date, seen_at = self._dates.get(task.resource.uid, ("", began))
+        began = ctx.cache_view.now
+        date, seen_at = self._dates.get(ctx.resource.uid, ("", began))
         # A clock that was put back must not hold the object up.
-        return date == password_date(task.user) and abs((began - seen_at).total_seconds()) >= 1
+        return date == password_date(ctx.user) and abs((began - seen_at).total_seconds()) >= 1
 
     def note_lock_out(self, user: User) -> None:
         """Remember that the password was revoked in this resync."""
@@ -122,5 +122,5 @@ class LoginObserver:
 
     def forget(self, uid: str) -> None:
         """Drop what is kept in memory for an object that is gone."""
-        self._proved_at.pop(uid, None)
+        self._verified_at.pop(uid, None)
         self._dates.pop(uid, None)

@@ -5,23 +5,23 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
-from controller.access.privileges import protecting_groups, refuse_protected
+from controller.access.privileges import protecting_groups, raise_if_protected
 from controller.api import DRY_RUN_ANNOTATION
 from controller.harness import MAX_CONDITION_MESSAGE_BYTES, ReasonedError
 from controller.harness.reporter import describe_plan, dry_run_message
 from controller.login.amendments import Amend
 from controller.login.decision import CheckGenerated, Enforce, ReportUndone, SetFirst
 from controller.login.facts import LoginFacts
-from controller.login.failedproof import decide_failed_proof
+from controller.login.failedverification import decide_failed_verification
 from controller.login.lock import Enable, voids_generated_password
 from controller.login.record import GENERATING, Stage, has_exact_date
 from controller.reconcilers.common.changes import Change, describe_changes, report_of
 from controller.reconcilers.login.changes import ChangeLock, ChangePassword
+from controller.reconcilers.login.context import LoginContext
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.login.passes import LoginPass
 from controller.reconcilers.login.secretpassword import SecretPasswords
 
-GENERATING_WORDS: Final = "make a new password and its Secret"
+GENERATING_DESCRIPTION: Final = "make a new password and its Secret"
 
 
 class Preview(NamedTuple):
@@ -38,71 +38,74 @@ class LoginPreview:
     secret: SecretPasswords
     generated: GeneratedSecrets
 
-    def complete(self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]) -> Preview:
+    def complete(self, ctx: LoginContext, facts: LoginFacts, changes: Sequence[Change]) -> Preview:
         """Add what becomes of a generated Secret, or the failure that the password would end in."""
         passwords = [each for each in changes if isinstance(each, ChangePassword)]
         actions = [each.action for each in passwords]
         planned = [each for each in passwords if isinstance(each.action, Enforce | SetFirst)]
         try:
             if planned:
-                self.check_secret(task)
-            if Enforce() in actions and not task.created:
-                self._refuse_if_protected(task)
-                if self._would_generate(task, facts, changes):
+                self.check_secret(ctx)
+            if Enforce() in actions and not ctx.created:
+                self._raise_if_protected(ctx)
+                if self._would_generate(ctx, facts, changes):
                     return Preview(
-                        [replace(c, words=GENERATING_WORDS) if c in planned else c for c in changes]
+                        [
+                            replace(c, description=GENERATING_DESCRIPTION) if c in planned else c
+                            for c in changes
+                        ]
                     )
             is_replaced = any(isinstance(each, SetFirst) for each in actions)
             if is_replaced or any(isinstance(each, ChangeLock) for each in changes):
                 return Preview(list(changes))
-            upkeep = self._describe_secret(task, facts, is_checked=CheckGenerated() in actions)
+            upkeep = self._describe_secret(ctx, facts, is_checked=CheckGenerated() in actions)
         except ReasonedError as error:
             others = [each for each in changes if each not in planned]
             return Preview([*others, report_of(error)], fails=True)
         return Preview([*changes, *map(Change, upkeep)])
 
-    def check_secret(self, task: LoginPass) -> None:
+    def check_secret(self, ctx: LoginContext) -> None:
         """Raise ReasonedError if no password could be read from the Secret or written into it."""
-        if task.spec.password_policy in GENERATING:
-            self.generated.refuse_if_foreign(task.resource)
+        if ctx.spec.password_policy in GENERATING:
+            self.generated.raise_if_foreign(ctx.resource)
         else:
-            self.secret.read(task)
+            self.secret.read(ctx)
 
     def _would_generate(
-        self, task: LoginPass, facts: LoginFacts, changes: Sequence[Change]
+        self, ctx: LoginContext, facts: LoginFacts, changes: Sequence[Change]
     ) -> bool:
         locks = (each.action for each in changes if isinstance(each, ChangeLock))
         is_void = any(isinstance(a, Enable) and voids_generated_password(facts, a) for a in locks)
-        return facts.policy in GENERATING and (is_void or self.generated.password(task) is None)
+        return facts.policy in GENERATING and (is_void or self.generated.password(ctx) is None)
 
     def _describe_secret(
-        self, task: LoginPass, facts: LoginFacts, *, is_checked: bool
+        self, ctx: LoginContext, facts: LoginFacts, *, is_checked: bool
     ) -> list[str]:
         if facts.is_disabled or not facts.has_generated_secret:
             return []
-        password = self.generated.password(task) if is_checked else None
-        if not is_checked or (password and self._would_keep(task, facts, password)):
-            return self.generated.describe_upkeep(task)
+        password = self.generated.password(ctx) if is_checked else None
+        if not is_checked or (password and self._would_keep(ctx, facts, password)):
+            return self.generated.describe_upkeep(ctx)
         digest = self.secret.signer.password_hash(facts.uid, password) if password else None
         why = "whose password no longer works"
-        if decide_failed_proof(facts, digest).warns:
+        if decide_failed_verification(facts, digest).warns:
             why = "and warn SecretEdited (the password that it held before may still work)"
-        return [f"delete Secret {name}, {why}" for name in self.generated.names(task.resource)]
+        return [f"delete Secret {name}, {why}" for name in self.generated.names(ctx.resource)]
 
-    def _would_keep(self, task: LoginPass, facts: LoginFacts, password: bytes) -> bool:
+    def _would_keep(self, ctx: LoginContext, facts: LoginFacts, password: bytes) -> bool:
         if facts.stage is not Stage.OWN and facts.server_key not in {None, facts.key}:
             return True
-        is_changed = facts.stage is Stage.OWN and has_exact_date(task.user)
-        return not is_changed and self.secret.works(task, password)
+        is_changed = facts.stage is Stage.OWN and has_exact_date(ctx.user)
+        return not is_changed and self.secret.works(ctx, password)
 
-    def _refuse_if_protected(self, task: LoginPass) -> None:
+    def _raise_if_protected(self, ctx: LoginContext) -> None:
         """Raise ProtectedAccount if the password differs from the Secret and may not be set."""
-        namespace = task.resource.namespace
-        if protecting_groups(task.declarations, namespace, task.user):
+        namespace = ctx.resource.namespace
+        if protecting_groups(ctx.cache_view, namespace, ctx.user):
             with suppress(ReasonedError):
-                if self.secret.works(task, self.secret.read(task).value):
+                if self.secret.works(ctx, self.secret.read(ctx).value):
                     return
-            refuse_protected(task.declarations, namespace, task.user)
+            raise_if_protected(ctx.cache_view, namespace, ctx.user)
 
 
 def describe_with_warnings(changes: list[Change]) -> list[str]:

@@ -4,8 +4,8 @@ import base64
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from controller.access.declarations import Account, Declarations
-from controller.access.privileges import gives_rights, may_write
+from controller.access.cacheview import Account, CacheView
+from controller.access.privileges import gives_privileges, may_write
 from controller.api import PasswordPolicy
 from controller.api.passwordsecret import password_secret_ref
 from controller.api.reasons import Reason
@@ -75,29 +75,27 @@ class Sessions:
         if why := SESSIONS_REMAIN.get(remaining):
             self.events.warning(told, EventReason.SESSIONS_REMAIN, f"{what}. {why}")
 
-    def end_before_deletion(self, declared: Declarations, user: User) -> None:
+    def end_before_deletion(self, view: CacheView, user: User) -> None:
         """Lock the account out if it has rights in lldap, or lost them without a logout."""
-        account = declared.account(user)
-        if any(map(gives_rights, declared.groups(account.group_ids | account.record.group_ids))):
+        account = view.account(user)
+        if any(map(gives_privileges, view.groups(account.group_ids | account.record.group_ids))):
             # The deletion may still be withdrawn. The address stays, so the person may then set a
             # password, and the record must not say that the account has none.
             if not may_be_locked_out(user):
                 write_record(
                     self.directory, user, advance(read_record(user), Transition.BEGIN_LOCK_OUT)
                 )
-            told = account.owner or declared.subject
+            told = account.owner or view.subject
             if self.lock_out(user).sessions and told is not None:
                 self.events.warning(told, EventReason.SESSIONS_REMAIN, describe_deleted(user))
 
-    def end_after_leaving(
-        self, declared: Declarations, account: Account, groups: list[Group]
-    ) -> bool:
+    def end_after_leaving(self, view: CacheView, account: Account, groups: list[Group]) -> bool:
         """Return whether no logout is due any more. If sessions remain, a Warning says so."""
         user, owner = account.user, account.active_owner
-        told = account.owner or declared.subject
+        told = account.owner or view.subject
         assert told is not None
         left = f"user {user.id} has left {', '.join(group.display_name for group in groups)}"
-        if owner is not None and account.disabled and may_write(declared, owner.namespace, user):
+        if owner is not None and account.disabled and may_write(view, owner.namespace, user):
             record, failures = revoking_record(LoginFacts.without_object(user)), Failures()
             if record.was and not may_be_locked_out(user):
                 with failures.deferred():  # A new date would hide that it never had a password.
@@ -111,8 +109,8 @@ class Sessions:
             self.warn(told, left, remaining)
             return True
         if remaining is not None:
-            words = f"{left}, and its tokens with those privileges were revoked"
-            self.events.normal(told, EventReason.SESSIONS_ENDED, words)
+            message = f"{left}, and its tokens with those privileges were revoked"
+            self.events.normal(told, EventReason.SESSIONS_ENDED, message)
             return True
         self.events.warning(
             told,

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from controller.harness import Resource
-from controller.reconcilers.common.parts import SharedParts
+from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.login.firstpassword import FirstPasswords
 from controller.reconcilers.login.firstsecret import FirstSecrets
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
@@ -17,38 +17,38 @@ from controller.reconcilers.login.sessions import Sessions
 
 
 def build_logins(
-    parts: SharedParts, sessions: Sessions, refuse_if_changed: Callable[[Resource], None]
+    deps: SharedDependencies, sessions: Sessions, raise_if_changed: Callable[[Resource], None]
 ) -> Logins:
     """Build the owner of passwords and lock-outs."""
-    events, directory = parts.publisher.events, parts.directory
+    events, directory = deps.telemetry.events, deps.directory
     generated = GeneratedSecrets(
-        rules=parts.rules,
-        secrets=parts.secrets,
-        cache=parts.cache,
+        settings=deps.settings,
+        secrets=deps.secrets,
+        cache=deps.cache,
         mirror=directory.mirror,
         events=events,
-        new_password=parts.new_password,
+        new_password=deps.new_password,
     )
     observer = LoginObserver(
-        directory=directory, cache=parts.cache, generated=generated, clock=parts.clock
+        directory=directory, cache=deps.cache, generated=generated, clock=deps.clock
     )
     lock_outs = LockOuts(
         directory=directory,
         observer=observer,
-        refuse_if_changed=refuse_if_changed,
+        raise_if_changed=raise_if_changed,
         sessions=sessions,
         generated=generated,
-        status=parts.status,
-        clock=parts.clock,
+        status=deps.status,
+        clock=deps.clock,
         events=events,
     )
     secret = SecretPasswords(
-        passwords=parts.passwords,
+        passwords=deps.passwords,
         directory=directory,
         observer=observer,
-        secrets=parts.secrets,
-        signer=parts.signer,
-        publisher=parts.publisher,
+        secrets=deps.secrets,
+        signer=deps.signer,
+        telemetry=deps.telemetry,
     )
     return Logins(
         observer=observer,
@@ -59,7 +59,7 @@ def build_logins(
         first_secret=FirstSecrets(secret=secret, generated=generated, events=events),
         preview=LoginPreview(secret=secret, generated=generated),
         managed=ManagedPasswords(
-            secret=secret, generated=generated, cache=parts.cache, queues=parts.queues
+            secret=secret, generated=generated, cache=deps.cache, queues=deps.queues
         ),
         generated=generated,
         events=events,

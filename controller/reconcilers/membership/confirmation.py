@@ -3,7 +3,7 @@
 import threading
 from typing import NamedTuple
 
-from controller.access.declarations import Account, Declarations
+from controller.access.cacheview import Account, CacheView
 from controller.access.specs import group_name_of, user_id_of
 from controller.access.verdict import Cause, Decision
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP, LLDAP_USER
@@ -46,22 +46,22 @@ class Confirmation:
         # For each user and group, this has its generation and the count at which it was first seen.
         self._known: dict[str, tuple[int, int]] = {}
 
-    def confirm(self, declared: Declarations, account: Account, decision: Decision) -> bool:
+    def confirm(self, view: CacheView, account: Account, decision: Decision) -> bool:
         """Tell whether to take the account out, which is not so in an uninstall.
 
         Raises StaleObject if the decision rests on an old version of an object, ReasonedError, and
         what the REST client raises.
         """
         source = decision.source
-        group = None if decision.cause is Cause.DISABLED else declared.owner(decision.group)
-        sources = (source, *(each.source for each in decision.answers), account.owner, group)
+        group = None if decision.cause is Cause.DISABLED else view.owner(decision.group)
+        sources = (source, *(each.source for each in decision.evaluations), account.owner, group)
         objects = list({each.uid: each for each in sources if each}.values())
         for each in objects:
-            self.refuse_if_changed(each)
+            self.raise_if_changed(each)
         if decision.cause not in _WITHOUT_LIST:
             for entry in (account.user, decision.group):
-                self._refuse_if_returning(declared, entry)
-        causes = {each.cause for each in decision.answers}
+                self._raise_if_returning(view, entry)
+        causes = {each.cause for each in decision.evaluations}
         if Cause.MEMBERSHIP_DELETED in causes and decision.cause not in _WITHOUT_LIST:
             if self._guard.uninstalling(LLDAP_MEMBERSHIP):
                 return False
@@ -70,11 +70,11 @@ class Confirmation:
         asker = account.owner or source
         if asker is not None and decision.cause not in _WITHOUT_LIST:
             edited = [each for each in objects if each.kind != LLDAP_MEMBERSHIP.kind]
-            claim = pair(account.user.id, decision.group.display_name)
-            self._refuse_if_unseen(asker.namespace, claim, edited)
+            pair_key = pair(account.user.id, decision.group.display_name)
+            self._raise_if_unseen(asker.namespace, pair_key, edited)
         return True
 
-    def refuse_if_changed(self, cached: Resource) -> None:
+    def raise_if_changed(self, cached: Resource) -> None:
         """Raise StaleObject unless the object still says the same."""
         now = Resource(cached.raw)
         try:
@@ -84,19 +84,19 @@ class Confirmation:
         if (is_paused(now), in_dry_run(now)) != (is_paused(cached), in_dry_run(cached)):
             raise StaleObject
 
-    def _refuse_if_returning(self, declared: Declarations, entry: Entry) -> None:
+    def _raise_if_returning(self, view: CacheView, entry: Entry) -> None:
         """A returning object may ask for the membership. It gets one pass to take its entry."""
-        if declared.owner(entry) is not None:
+        if view.owner(entry) is not None:
             return
-        for each in self._cache.rivals(kind_of(entry), name_of(entry)):
-            if each.deleting or not _takes_back(declared, each, entry):
+        for each in self._cache.by_lldap_name(kind_of(entry), name_of(entry)):
+            if each.deleting or not _takes_back(view, each, entry):
                 continue
-            if not declared.is_active(each):
-                self.refuse_if_changed(each)
-            elif _awaits_first_pass(declared, each):
+            if not view.is_active(each):
+                self.raise_if_changed(each)
+            elif _awaits_first_reconcile(view, each):
                 raise StaleObject
 
-    def _refuse_if_unseen(self, namespace: str, claim: str, edited: list[Resource]) -> None:
+    def _raise_if_unseen(self, namespace: str, pair_key: str, edited: list[Resource]) -> None:
         """A membership that was applied before the edit of a user or group may arrive after it."""
         with self._listing.hold([("namespace", namespace)]):
             with self._lock:
@@ -107,7 +107,7 @@ class Confirmation:
             if listed is None or listed.edits < needed:
                 unseen = self._list_unseen(namespace)
                 listed = _Listed(self._clock.monotonic(), edits, unseen)
-            if claim in listed.unseen:
+            if pair_key in listed.unseen:
                 raise StaleObject
             with self._lock:
                 self._lists[namespace] = listed
@@ -135,16 +135,16 @@ class Confirmation:
         }
 
 
-def _takes_back(declared: Declarations, resource: Resource, entry: Entry) -> bool:
+def _takes_back(view: CacheView, resource: Resource, entry: Entry) -> bool:
     """Tell whether the object was restored, or is for an account that its namespace had last."""
-    return declared.ownership.is_restored(resource, entry) or (
+    return view.ownership.is_restored(resource, entry) or (
         kind_of(entry) is LLDAP_USER
-        and was_of_namespace(declared.rules, resource, former_owner(resource, entry))
+        and was_of_namespace(view.settings, resource, former_owner(resource, entry))
     )
 
 
-def _awaits_first_pass(declared: Declarations, resource: Resource) -> bool:
+def _awaits_first_reconcile(view: CacheView, resource: Resource) -> bool:
     if ready_of(resource.recorded).get("reason") in {Reason.PAUSED, Reason.DRY_RUN}:
         return True
     is_unserved = resource.recorded.get("observedGeneration") != resource.generation
-    return is_unserved and declared.restore_seconds_left(resource) > 0
+    return is_unserved and view.restore_seconds_left(resource) > 0

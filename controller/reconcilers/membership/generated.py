@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import (
     generated_name,
     is_generated,
@@ -20,7 +20,7 @@ from controller.harness import Object, ReasonedError, Resource, StaleObject, fai
 from controller.kubernetes.cache import pair
 from controller.kubernetes.client import Kube
 from controller.kubernetes.resource import has_expired, instance_of
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from controller.reconcilers.common.changes import CreateMembership, DeleteMembership, OwnMembership
 from controller.reconcilers.common.failures import DENIED, Failures
 from informers import StatusError, StatusKind
@@ -29,25 +29,25 @@ from lldap.names import group_key
 _NAME_TAKEN_SECONDS = 10.0  # no event tells when it is free
 
 
-def _survey(declared: Declarations, user: Resource) -> tuple[dict[str, str], list[Resource]]:
+def _survey(view: CacheView, user: Resource) -> tuple[dict[str, str], list[Resource]]:
     """Return the groups that need a generated membership, by its name, and those that exist.
 
     A membership that a person wrote for the same user and group replaces the generated one.
     """
     groups, generated = named_groups(user), []
-    for each in declared.cache.memberships_of_user(claim_of(user)):
+    for each in view.cache.memberships_of_user(lldap_name_of(user)):
         if each.namespace != user.namespace:
             continue
         if is_generated(each):
             generated.append(each)
-        elif declared.is_active(each) and not (each.deleting or has_expired(each, declared.now)):
+        elif view.is_active(each) and not (each.deleting or has_expired(each, view.now)):
             groups.pop(group_key(group_name_of(each)), None)
     return {generated_name(user, group): group for group in groups.values()}, generated
 
 
-def plan_missing_memberships(declared: Declarations, user: Resource) -> list[CreateMembership]:
+def plan_missing_memberships(view: CacheView, user: Resource) -> list[CreateMembership]:
     """Return the generated memberships to create."""
-    needed, generated = _survey(declared, user)
+    needed, generated = _survey(view, user)
     there = {membership.name for membership in generated}
     return [
         CreateMembership(f"create an LldapMembership for {group}", group)
@@ -57,10 +57,10 @@ def plan_missing_memberships(declared: Declarations, user: Resource) -> list[Cre
 
 
 def plan_existing_memberships(
-    declared: Declarations, user: Resource
+    view: CacheView, user: Resource
 ) -> list[OwnMembership | DeleteMembership]:
     """Return the generated memberships to own again or to delete."""
-    needed, generated = _survey(declared, user)
+    needed, generated = _survey(view, user)
     changes: list[OwnMembership | DeleteMembership] = []
     for membership in (each for each in generated if not each.deleting):
         if membership.name not in needed:
@@ -74,12 +74,12 @@ def plan_existing_memberships(
     return changes
 
 
-def assume_admitted(declared: Declarations, user: Resource) -> Declarations:
+def assume_admitted(view: CacheView, user: Resource) -> CacheView:
     """Count all names as admitted, to tell without a request whether anything may change."""
     generated = {
-        pair(claim_of(user), each.group): user for each in plan_missing_memberships(declared, user)
+        pair(lldap_name_of(user), each.group): user for each in plan_missing_memberships(view, user)
     }
-    return replace(declared, admissions=generated)
+    return replace(view, admissions=generated)
 
 
 @dataclass(frozen=True)
@@ -91,37 +91,37 @@ class GeneratedMemberships:
 
     def create(
         self,
-        declared: Declarations,
+        view: CacheView,
         user: Resource,
         changes: Sequence[CreateMembership],
         failures: Failures,
         *,
         dry_run: bool = False,
-    ) -> Declarations:
+    ) -> CacheView:
         """Create the memberships, and return the declarations with admission's answers."""
-        admissions = dict(declared.admissions)
+        admissions = dict(view.admissions)
         for change in changes:
-            claim = pair(claim_of(user), change.group)
+            pair_key = pair(lldap_name_of(user), change.group)
             with failures.deferred():
                 try:
                     membership = self._create(user, change.group, dry_run=dry_run)
                     if membership is not None:
-                        admissions[claim] = membership
+                        admissions[pair_key] = membership
                 except ReasonedError:
-                    admissions[claim] = None
+                    admissions[pair_key] = None
                     raise
-        return replace(declared, admissions=admissions)
+        return replace(view, admissions=admissions)
 
     def ask_admission(
-        self, declared: Declarations, user: Resource
-    ) -> tuple[Declarations, ReasonedError | None]:
+        self, view: CacheView, user: Resource
+    ) -> tuple[CacheView, ReasonedError | None]:
         """Return admission's answers for a dry run, and its first refusal. Nothing is stored."""
-        failures, missing = Failures(), plan_missing_memberships(declared, user)
-        declared = self.create(declared, user, missing, failures, dry_run=True)
+        failures, missing = Failures(), plan_missing_memberships(view, user)
+        view = self.create(view, user, missing, failures, dry_run=True)
         if isinstance(failures.first, ReasonedError):
-            return declared, failures.first
+            return view, failures.first
         failures.raise_first()
-        return declared, None
+        return view, None
 
     def update(self, user: Resource, changes: Sequence[OwnMembership | DeleteMembership]) -> None:
         """Give each membership its owner reference back, or delete it."""
@@ -172,7 +172,7 @@ class GeneratedMemberships:
         there = Resource(
             self.kube.get(LLDAP_MEMBERSHIP.kind, user.namespace, generated_name(user, group))
         )
-        if pair(user_id_of(there), group_name_of(there)) != pair(claim_of(user), group):
+        if pair(user_id_of(there), group_name_of(there)) != pair(lldap_name_of(user), group):
             raise fail(
                 Reason.CONFLICT,
                 f"LldapMembership {there.key} has the name of the one that spec.groups needs "

@@ -1,6 +1,6 @@
 """Tells a change of members that undoes somebody's work in lldap from one that a manifest asks."""
 
-from controller.access.declarations import Account, Declarations
+from controller.access.cacheview import Account, CacheView
 from controller.access.edge import Edge
 from controller.access.generated import is_generated
 from controller.access.lockout import is_locked_out
@@ -14,7 +14,7 @@ from lldap import Group
 
 
 def note_added_again(
-    undone: UndoneChanges, declared: Declarations, account: Account, group: Group, source: Resource
+    undone: UndoneChanges, view: CacheView, account: Account, group: Group, source: Resource
 ) -> None:
     """Note a member that was put back. `account` has the record from before this pass.
 
@@ -23,20 +23,18 @@ def note_added_again(
     is_written = source.kind != LLDAP_MEMBERSHIP.kind or not is_generated(source)
     asking = filter(None, (account.owner, source if is_written else None))
     had_joined = Edge.recorded(source.recorded) == Edge.between(account.user, group)
-    if not (
-        account.record.reasons_for(group) and (had_joined or all(map(was_as_declared, asking)))
-    ):
+    if not (account.record.grants_for(group) and (had_joined or all(map(was_as_declared, asking)))):
         return
     if account.owner is not None:
         undone.add_for_other(account.owner, UndoneType.MEMBER_REMOVED, group.display_name)
-    elif owner := declared.owner(group):
+    elif owner := view.owner(group):
         undone.add_for_other(owner, UndoneType.MEMBER_REMOVED, account.user.id)
 
 
 def note_removed_again(undone: UndoneChanges, account: Account, decision: Decision) -> None:
     """Note a member that somebody added in lldap, and that the operator has removed."""
     source, group = decision.source, decision.group
-    if source is None or account.record.reasons_for(group):
+    if source is None or account.record.grants_for(group):
         return
     if decision.cause is Cause.NOT_EXACT:
         undone.add_for_other(source, UndoneType.MEMBER_ADDED, account.user.id)

@@ -3,73 +3,75 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.recovery import GrantRecords
-from controller.reconcilers.common.parts import SharedParts
+from controller.reconcilers.common.dependencies import SharedDependencies
 from controller.reconcilers.login.sessions import Sessions
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.membership.generated import GeneratedMemberships
 from controller.reconcilers.membership.reconciler import MembershipReconciler
-from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.membership.writer import MembershipWriter
 
 
 @dataclass(frozen=True, kw_only=True)
-class AccessParts:
+class AccessDependencies:
     """Holds the parts that decide and change who is in a group."""
 
-    declarations: Callable[[], Declarations]
+    cache_view: Callable[[], CacheView]
     confirmation: Confirmation
     sessions: Sessions
-    members: Members
+    members: MembershipWriter
     generated: GeneratedMemberships
 
 
-def build_access_parts(parts: SharedParts) -> AccessParts:
+def build_access_dependencies(deps: SharedDependencies) -> AccessDependencies:
     """Build the parts that users, groups and memberships share to change members."""
-    directory = parts.directory
-    grants = GrantRecords(parts.signer, parts.rules.instance)
+    directory = deps.directory
+    grants = GrantRecords(deps.signer, deps.settings.instance)
 
-    def declarations() -> Declarations:
-        return Declarations(
-            rules=parts.rules,
-            cache=parts.cache,
+    def cache_view() -> CacheView:
+        return CacheView(
+            settings=deps.settings,
+            cache=deps.cache,
             mirror=directory.mirror,
-            ownership=parts.ownership,
-            signer=parts.signer,
+            ownership=deps.ownership,
+            signer=deps.signer,
             records=grants,
-            now=parts.clock.now(),
+            now=deps.clock.now(),
         )
 
-    confirmation = Confirmation(parts.kube, parts.cache, parts.guard, parts.clock)
+    confirmation = Confirmation(deps.kube, deps.cache, deps.guard, deps.clock)
     sessions = Sessions(
-        passwords=parts.passwords,
+        passwords=deps.passwords,
         directory=directory,
-        secrets=parts.secrets,
-        events=parts.publisher.events,
+        secrets=deps.secrets,
+        events=deps.telemetry.events,
     )
-    members = Members(
+    members = MembershipWriter(
         directory=directory,
         records=grants,
         confirmation=confirmation,
         sessions=sessions,
-        queues=parts.queues,
-        publisher=parts.publisher,
+        queues=deps.queues,
+        telemetry=deps.telemetry,
     )
-    return AccessParts(
-        declarations=declarations,
+    return AccessDependencies(
+        cache_view=cache_view,
         confirmation=confirmation,
         sessions=sessions,
         members=members,
-        generated=GeneratedMemberships(parts.kube, parts.guard),
+        generated=GeneratedMemberships(deps.kube, deps.guard),
     )
 
 
-def build_membership_reconciler(parts: SharedParts, access: AccessParts) -> MembershipReconciler:
+def build_membership_reconciler(
+    deps: SharedDependencies, access: AccessDependencies
+) -> MembershipReconciler:
     """Build the reconciler of LldapMembership objects."""
     return MembershipReconciler(
-        declarations=access.declarations,
+        cache_view=access.cache_view,
         members=access.members,
         generated=access.generated,
-        queues=parts.queues,
-        publisher=parts.publisher,
+        queues=deps.queues,
+        telemetry=deps.telemetry,
     )

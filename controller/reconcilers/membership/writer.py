@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from controller.access.admins import is_last_admin
-from controller.access.declarations import Account, Declarations
+from controller.access.cacheview import Account, CacheView
 from controller.access.edge import Edge
 from controller.access.exactloss import leaves_after_deletion
 from controller.access.generated import is_generated
@@ -24,7 +24,7 @@ from controller.access.grants import (
     stored_values,
 )
 from controller.access.plan import AccessPlan, lost_groups, plan_access
-from controller.access.privileges import gives_rights
+from controller.access.privileges import gives_privileges
 from controller.access.recovery import GrantRecords, next_revision
 from controller.access.verdict import Cause, Decision, Verdict
 from controller.api import LLDAP_MEMBERSHIP
@@ -37,12 +37,12 @@ from controller.reconcilers.common.changes import Change, Join, Leave, RecordGra
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
-from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.reconcilers.login.sessions import Sessions
 from controller.reconcilers.membership.confirmation import Confirmation
 from controller.reconcilers.membership.undone import note_added_again, note_removed_again
 from controller.telemetry.events import EventReason
-from controller.watching.handlers import queue_recount
+from controller.watching.handlers import enqueue_recount
 from controller.watching.queues import PRIORITY_CHANGED, Queues
 from lldap import Group, LldapError, NotFound, Rejected, User
 from lldap.names import LLDAP_ADMIN
@@ -52,7 +52,7 @@ _BYTES_PER_VALUE = 8  # lldap stores the length before each value of a list.
 _NAMES_IN_AN_EVENT = 15
 
 
-def revocations(plan: AccessPlan) -> list[Leave]:
+def plan_leaves(plan: AccessPlan) -> list[Leave]:
     """Return the changes of a plan that take access away."""
     user, groups = plan.account.user.id, plan.account.group_ids
     return [
@@ -65,7 +65,7 @@ def revocations(plan: AccessPlan) -> list[Leave]:
     ]
 
 
-def changed_reasons(plan: AccessPlan) -> list[Change]:
+def changed_grants(plan: AccessPlan) -> list[Change]:
     """Name the groups in which the account stays, while a reason ends or spec.groups takes over.
 
     A deletion in dry-run must wait for these too. Else an ended reason would outlive its object and
@@ -76,10 +76,10 @@ def changed_reasons(plan: AccessPlan) -> list[Change]:
         group, name = plan.facts.groups[each.group.id], each.group.display_name
         if not group.is_member or each.verdict is Verdict.LEAVE:
             continue
-        is_named = any(r.source is Source.GROUPS for r in each.reasons)
-        if {r.key for r in group.reasons} - {r.key for r in each.reasons}:
+        is_named = any(r.source is Source.GROUPS for r in each.grants)
+        if {r.key for r in group.grants} - {r.key for r in each.grants}:
             changes.append(Change(f"keep {user} in {name} for its other reasons only"))
-        elif is_named and not group.reason_of(Source.GROUPS):
+        elif is_named and not group.grant_of(Source.GROUPS):
             changes.append(Change(f"keep {user} in {name} for its spec.groups too"))
     return changes
 
@@ -99,7 +99,7 @@ def later_leaves(plan: AccessPlan) -> list[Change]:
     ]
 
 
-def grants(plan: AccessPlan) -> list[Change]:
+def plan_joins(plan: AccessPlan) -> list[Change]:
     """Return the changes of a plan that give access, the record first."""
     user = plan.account.user.id
     record = [RecordGrants("", plan.record)] if plan.changes_record else []
@@ -108,7 +108,7 @@ def grants(plan: AccessPlan) -> list[Change]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Members:
+class MembershipWriter:
     """Changes the members of groups in lldap. It is thread-safe.
 
     A method that takes a User wants it read under the account's lock, which the caller holds.
@@ -119,11 +119,11 @@ class Members:
     confirmation: Confirmation
     sessions: Sessions
     queues: Queues
-    publisher: Publisher
+    telemetry: Telemetry
 
     def converge(
         self,
-        declared: Declarations,
+        view: CacheView,
         user_id: str,
         groups: Collection[Group] | None,
         *,
@@ -136,38 +136,38 @@ class Members:
             user = self.directory.mirror.user(user_id)
             if user is None:
                 return False
-            plan = plan_access(declared, user, groups, overdue=overdue)
-            self.set_timer(declared, plan)
+            plan = plan_access(view, user, groups, overdue=overdue)
+            self.set_timer(view, plan)
             return reread or bool(plan)
 
         if not differs():
             return
-        with self.directory.writing(_subject(declared), [user_lock(user_id)]):
+        with self.directory.writing(_subject(view), [user_lock(user_id)]):
             # Whoever had the lock may have done it.
             if differs() and (user := self.directory.read_user(user_id)) is not None:
-                current = groups and declared.groups(each.id for each in groups)
-                self.revoke_and_grant(declared, user, current, overdue=overdue)
+                current = groups and view.groups(each.id for each in groups)
+                self.revoke_and_grant(view, user, current, overdue=overdue)
 
     def revoke_and_grant(
         self,
-        declared: Declarations,
+        view: CacheView,
         user: User,
         groups: Collection[Group] | None = None,
         *,
         overdue: Group | None = None,
     ) -> None:
         """Apply all that is planned. Neither kind of change waits for the other."""
-        failures, plan = Failures(), plan_access(declared, user, groups, overdue=overdue)
-        if changes := [c for c in revocations(plan) if not _is_left_to_user(declared, plan, c)]:
+        failures, plan = Failures(), plan_access(view, user, groups, overdue=overdue)
+        if changes := [c for c in plan_leaves(plan) if not _is_left_to_user(view, plan, c)]:
             with failures.deferred():
-                self.revoke(declared, user, changes)
+                self.revoke(view, user, changes)
             user = self.directory.latest(user)
-            plan = plan_access(declared, user, groups)
+            plan = plan_access(view, user, groups)
         with failures.deferred():
-            self.grant(declared, user, grants(plan))
+            self.grant(view, user, plan_joins(plan))
         failures.raise_first()
 
-    def set_timer(self, declared: Declarations, plan: AccessPlan) -> None:
+    def set_timer(self, view: CacheView, plan: AccessPlan) -> None:
         """Have the object reconciled when a verdict of the plan changes by itself.
 
         A group's object is reconciled too if it has to name the member for removal first, or if
@@ -176,49 +176,49 @@ class Members:
         for decision in plan.decisions:
             owner = plan.facts.groups[decision.group.id].owner
             if decision.leaves_soon or (owner and in_dry_run(owner)):
-                self.recount(declared, [decision.group])
+                self.recount(view, [decision.group])
             if decision.valid_seconds is not None:
-                self.queues.set_timer(_subject(declared), decision.valid_seconds)
+                self.queues.set_timer(_subject(view), decision.valid_seconds)
 
     # --- revoking --------------------------------------------------------------------------
 
-    def revoke(self, declared: Declarations, user: User, changes: Sequence[Leave]) -> None:
+    def revoke(self, view: CacheView, user: User, changes: Sequence[Leave]) -> None:
         """Take the account out, end what its sessions may still do, then erase the grants."""
-        account, failures = declared.account(user), Failures()
-        self._report_lost_groups(declared, account, changes)
+        account, failures = view.account(user), Failures()
+        self._report_lost_groups(view, account, changes)
         left: list[Group] = []
         for decision in (change.decision for change in changes):
             with failures.deferred():
                 if decision.group.id in account.group_ids:
-                    if not self.confirmation.confirm(declared, account, decision):
+                    if not self.confirmation.confirm(view, account, decision):
                         continue
                     with failures.deferred():
-                        self._record_due_logout(declared, account, decision.group)
-                    self._remove(declared, account, decision)
+                        self._record_due_logout(view, account, decision.group)
+                    self._remove(view, account, decision)
                 left.append(decision.group)
         if left:
-            rights = list(filter(gives_rights, left))
-            is_open = rights and not self.sessions.end_after_leaving(declared, account, rights)
+            rights = list(filter(gives_privileges, left))
+            is_open = rights and not self.sessions.end_after_leaving(view, account, rights)
             user = self.directory.latest(user)
             record = self.records.read(user, account.owner).without({each.id for each in left})
-            self._write_record(declared, user, _noted(record, account, rights if is_open else []))
+            self._write_record(view, user, _noted(record, account, rights if is_open else []))
         failures.raise_first()
 
-    def _record_due_logout(self, declared: Declarations, account: Account, group: Group) -> None:
+    def _record_due_logout(self, view: CacheView, account: Account, group: Group) -> None:
         """Rights that were given in lldap leave no grant from which a later pass could tell."""
-        if gives_rights(group) and account.owner and not account.record.reasons_for(group):
+        if gives_privileges(group) and account.owner and not account.record.grants_for(group):
             user = self.directory.latest(account.user)
             record = self.records.read(user, account.owner).without({group.id})
-            self._write_record(declared, user, _noted(record, account, [group], by=LOGOUT_DUE))
+            self._write_record(view, user, _noted(record, account, [group], by=LOGOUT_DUE))
 
-    def _remove(self, declared: Declarations, account: Account, decision: Decision) -> None:
+    def _remove(self, view: CacheView, account: Account, decision: Decision) -> None:
         user, group = account.user.id, decision.group
         if group.display_name == LLDAP_ADMIN and not account.disabled:
-            self._note_last_admin(declared, account.user)
-        self._remove_member(declared, account.user, group.id)
-        self._enqueue_others(declared, account, decision)
-        source, events = decision.source or _subject(declared), self.publisher.events
-        note_removed_again(self.publisher.undone, account, decision)
+            self._note_last_admin(view, account.user)
+        self._remove_member(view, account.user, group.id)
+        self._enqueue_others(view, account, decision)
+        source, events = decision.source or _subject(view), self.telemetry.events
+        note_removed_again(self.telemetry.undone, account, decision)
         if decision.cause is Cause.NOT_EXACT:
             note = (
                 f"{user} was in {group.display_name} although no object declares that, and was "
@@ -229,33 +229,31 @@ class Members:
             note = f"{user} in {group.display_name}: removed by the operator"
             events.normal(source, EventReason.REMOVED, f"{note}, since {decision.cause}")
 
-    def _note_last_admin(self, declared: Declarations, user: User) -> None:
-        rules = declared.rules
-        if rules.mass_deletion_threshold and is_last_admin(
-            declared.mirror, rules.own_user, user.id
+    def _note_last_admin(self, view: CacheView, user: User) -> None:
+        settings = view.settings
+        if settings.mass_deletion_threshold and is_last_admin(
+            view.mirror, settings.own_user, user.id
         ):
             with suppress(LldapError):  # The note holds up no revocation.
                 self.directory.edit_notes(lambda admins: with_last_admin(admins, user))
 
-    def _remove_member(self, declared: Declarations, user: User, group_id: int) -> None:
+    def _remove_member(self, view: CacheView, user: User, group_id: int) -> None:
         with self.directory.locks.hold([group_lock(group_id)]):
             with suppress(NotFound):  # Somebody was faster.
                 self.directory.client.remove_user_from_group(user.id, group_id)
             self.directory.mirror.remove_edge(user.id, group_id)
-        self.recount(declared, declared.groups([group_id]))
+        self.recount(view, view.groups([group_id]))
 
     def _report_lost_groups(
-        self, declared: Declarations, account: Account, changes: Sequence[Leave]
+        self, view: CacheView, account: Account, changes: Sequence[Leave]
     ) -> None:
         """Name the groups before the account leaves them, for afterwards nothing knows them."""
         is_disabled = any(each.decision.cause is Cause.DISABLED for each in changes)
         leaving = {each.decision.group.display_name for each in changes}
-        lost = (
-            [n for n in lost_groups(declared, account.user) if n in leaving] if is_disabled else []
-        )
+        lost = [n for n in lost_groups(view, account.user) if n in leaving] if is_disabled else []
         for first in range(0, len(lost), _NAMES_IN_AN_EVENT):
-            self.publisher.events.warning(
-                account.owner or _subject(declared),
+            self.telemetry.events.warning(
+                account.owner or _subject(view),
                 EventReason.GROUPS_LOST,
                 f"user {account.user.id} is disabled and leaves groups that no manifest will bring "
                 f"back: {', '.join(lost[first : first + _NAMES_IN_AN_EVENT])}",
@@ -263,48 +261,48 @@ class Members:
 
     # --- granting --------------------------------------------------------------------------
 
-    def grant(self, declared: Declarations, user: User, changes: Sequence[Change]) -> None:
+    def grant(self, view: CacheView, user: User, changes: Sequence[Change]) -> None:
         """Write the record, then add the account to the groups."""
-        account, failures = declared.account(user), Failures()
+        account, failures = view.account(user), Failures()
         for change in changes:
             if isinstance(change, RecordGrants):
-                self._write_record(declared, user, change.record)
+                self._write_record(view, user, change.record)
             elif isinstance(change, Join):
                 with failures.deferred():
-                    self._add(declared, account, change.decision)
+                    self._add(view, account, change.decision)
         failures.raise_first()
 
-    def _add(self, declared: Declarations, account: Account, decision: Decision) -> None:
+    def _add(self, view: CacheView, account: Account, decision: Decision) -> None:
         user, group, mirror = account.user, decision.group, self.directory.mirror
         if decision.through is not None and not mirror.member(user.id, decision.through.id):
             return  # joining the included group has just failed
-        source = decision.source or _subject(declared)
-        drift = self.publisher.drift(source)
+        source = decision.source or _subject(view)
+        drift = self.telemetry.drift(source)
         if Edge.recorded(source.recorded) == Edge.between(user, group):
             drift.differs()
         with self.directory.locks.hold([group_lock(group.id)]):
             now = mirror.group(group.id)
             if now is None or (now.uuid, now.display_name) != (group.uuid, group.display_name):
                 raise StaleObject  # renamed or deleted while we waited for its lock
-            self._add_member_locked(declared, user, group)
+            self._add_member_locked(view, user, group)
         drift.repaired()
-        if group.id in account.record.reasons:
-            note_added_again(self.publisher.undone, declared, account, group, source)
-        self._enqueue_others(declared, account, decision)
+        if group.id in account.record.grants:
+            note_added_again(self.telemetry.undone, view, account, group, source)
+        self._enqueue_others(view, account, decision)
         through = f", through {decision.through.display_name}" if decision.through else ""
-        self.publisher.events.normal(
+        self.telemetry.events.normal(
             source,
             EventReason.DRIFT if drift.is_found else EventReason.ADDED,
             f"{user.id} in {group.display_name}: added by the operator{through}",
         )
 
-    def _add_member_locked(self, declared: Declarations, user: User, group: Group) -> None:
+    def _add_member_locked(self, view: CacheView, user: User, group: Group) -> None:
         try:
             self.directory.client.add_user_to_group(user.id, group.id)
         except LldapError as error:
             self._recover_lost_add(user, group, error)
         self.directory.mirror.add_edge(user.id, group.id)
-        self.recount(declared, [group])
+        self.recount(view, [group])
 
     def _recover_lost_add(self, user: User, group: Group, error: LldapError) -> None:
         """Return if the account is in the group all the same; else say which one is missing."""
@@ -325,26 +323,26 @@ class Members:
 
     # --- accounts in the recycle bin -------------------------------------------------------
 
-    def erase_reasons(self, declared: Declarations, user: User, group_ids: set[int]) -> None:
+    def erase_grants(self, view: CacheView, user: User, group_ids: set[int]) -> None:
         """Write the record without these groups."""
-        self._write_record(declared, user, declared.account(user).record.without(group_ids))
+        self._write_record(view, user, view.account(user).record.without(group_ids))
 
-    def add_by_hand_locked(self, declared: Declarations, user: User, group: Group) -> None:
+    def add_by_hand_locked(self, view: CacheView, user: User, group: Group) -> None:
         """Add the account to a group and record no reason. The caller holds the group's lock."""
         if not self.directory.mirror.member(user.id, group.id):
-            self._add_member_locked(declared, user, group)
+            self._add_member_locked(view, user, group)
 
     # --- the record ------------------------------------------------------------------------
 
-    def _write_record(self, declared: Declarations, user: User, record: GrantRecord) -> None:
+    def _write_record(self, view: CacheView, user: User, record: GrantRecord) -> None:
         stored = parse_record(stored_values(user))
-        record = record.without({key for key in record.group_ids if not declared.mirror.group(key)})
-        revision, owner = next_revision(stored, record), declared.owner(user)
+        record = record.without({key for key in record.group_ids if not view.mirror.group(key)})
+        revision, owner = next_revision(stored, record), view.owner(user)
         if owner and is_suspended(owner) and owner.recorded.get("grants") and not record.group_ids:
             # Without the attribute, the copy in a status that is not updated would count again.
             revision = max(revision, 1)
         record = replace(record, revision=revision)
-        if not record.says_the_same(stored):
+        if not record.is_equivalent(stored):
             user = self._send_record(user, format_record(record, stored_values(user)))
         self.records.remember(user)
 
@@ -367,36 +365,36 @@ class Members:
                 "Take the user out of some groups, or give the groups shorter names",
             ) from error
 
-    def _enqueue_others(self, declared: Declarations, account: Account, decision: Decision) -> None:
+    def _enqueue_others(self, view: CacheView, account: Account, decision: Decision) -> None:
         """Queue the other objects whose status tells of the membership."""
         group = decision.group
-        memberships = declared.memberships(account.user.id, group.display_name)
+        memberships = view.memberships(account.user.id, group.display_name)
         if decision.cause is Cause.NOT_NAMED:  # The generated one is about to be deleted.
             memberships = [each for each in memberships if not is_generated(each)]
         for each in (account.owner, *memberships):
-            if each is not None and not declared.is_subject(each):
+            if each is not None and not view.is_subject(each):
                 self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
-    def recount(self, declared: Declarations, groups: Iterable[Group]) -> None:
+    def recount(self, view: CacheView, groups: Iterable[Group]) -> None:
         """Have the objects of these groups count their members again, a little later."""
-        for owner in filter(None, map(declared.owner, groups)):
-            if not declared.is_subject(owner):
-                queue_recount(self.queues, owner)
+        for owner in filter(None, map(view.owner, groups)):
+            if not view.is_subject(owner):
+                enqueue_recount(self.queues, owner)
 
 
-def _subject(declared: Declarations) -> Resource:
-    assert declared.subject is not None
-    return declared.subject
+def _subject(view: CacheView) -> Resource:
+    assert view.subject is not None
+    return view.subject
 
 
-def _is_left_to_user(declared: Declarations, plan: AccessPlan, change: Leave) -> bool:
+def _is_left_to_user(view: CacheView, plan: AccessPlan, change: Leave) -> bool:
     """Tell whether a generated membership lets its LldapUser try to set the password first."""
-    subject, owner = _subject(declared), plan.account.active_owner
+    subject, owner = _subject(view), plan.account.active_owner
     return (
         subject.kind == LLDAP_MEMBERSHIP.kind
         and is_generated(subject)
         and owner is not None
-        and declared.ownership.marked_ours(owner, plan.account.user)
+        and view.ownership.is_named_as_owner(owner, plan.account.user)
         and plan.stays_once_unblocked(change.decision)
     )
 

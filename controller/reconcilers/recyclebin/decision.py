@@ -8,7 +8,7 @@ class Action(enum.Enum):
     """The next step for an entry."""
 
     WAIT = enum.auto()  # Nothing is due.
-    WAIT_FOR_CLAIMANT = enum.auto()  # An object has come that may restore the entry.
+    WAIT_FOR_CANDIDATE = enum.auto()  # An object has come that may restore the entry.
     RECORD = enum.auto()  # Write the state into lldap again.
     HOLD = enum.auto()  # Lengthen the delay until somebody confirms the deletion.
     CONFIRM = enum.auto()  # End the hold, because the account has expired.
@@ -35,7 +35,7 @@ class BinFacts:
     """It is part of a mass deletion, or the last admin."""
     gives_access: bool = True
     has_leftovers: bool = False
-    has_claimant: bool = False
+    has_candidate: bool = False
     why_postponed: str = ""
     """Why the entry is not deleted at the end of its period, if there is a reason."""
 
@@ -43,7 +43,7 @@ class BinFacts:
 def decide_bin(facts: BinFacts) -> Action:
     """Return the action of the first rule that applies."""
     end_access = Action.EMPTY if facts.is_group else Action.LOCK_OUT
-    rules = (
+    settings = (
         (not facts.is_recorded, Action.RECORD),
         # A lock-out that has begun waits for no object.
         (facts.is_past_delay and facts.gives_access, end_access),
@@ -51,8 +51,8 @@ def decide_bin(facts: BinFacts) -> Action:
         (facts.needs_confirmation and not facts.is_held, Action.HOLD),
         (facts.is_held and (facts.seconds_left <= 0 or facts.is_past_delay), Action.CONFIRM),
         (facts.seconds_left > 0, Action.WAIT),
-        (facts.has_claimant, Action.WAIT_FOR_CLAIMANT),
+        (facts.has_candidate, Action.WAIT_FOR_CANDIDATE),
         (not facts.is_past_delay, end_access),
         (bool(facts.why_postponed), Action.POSTPONE),
     )
-    return next((action for applies, action in rules if applies), Action.DELETE)
+    return next((action for applies, action in settings if applies), Action.DELETE)

@@ -5,27 +5,27 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.lockout import is_locked_out
 from controller.access.specs import user_id_of
 from controller.api import LLDAP_GROUP, LLDAP_USER, webui
-from controller.ownership.binned import (
+from controller.ownership.entries import Entry, page_of
+from controller.ownership.recyclestate import (
     RENAMED_PREFIX,
-    Binned,
-    binned,
+    RecycleState,
     deleted_object,
-    describe_binned,
+    describe_recycled,
     describe_stay,
     format_time,
+    recycle_state,
 )
-from controller.ownership.entries import Entry, page_of
 from controller.ownership.returning import real_addresses
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.locks import group_lock, user_lock
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.login.lockout import LockOuts
-from controller.reconcilers.membership.writer import Members
+from controller.reconcilers.membership.writer import MembershipWriter
 from controller.reconcilers.recyclebin.memberships import groups_to_remember, members_to_remember
 from controller.reconcilers.recyclebin.recyclebin import RecycleBin
 from controller.telemetry.events import EventReason, EventRecorder
@@ -40,13 +40,13 @@ class BinLockOut:
 
     bin: RecycleBin
     directory: LiveDirectory
-    declarations: Callable[[], Declarations]
-    members: Members
+    cache_view: Callable[[], CacheView]
+    members: MembershipWriter
     logins: LockOuts
     queues: Queues
     events: EventRecorder
 
-    def is_complete(self, entry: Entry, state: Binned) -> bool:
+    def is_complete(self, entry: Entry, state: RecycleState) -> bool:
         """Tell from the cache whether the entry gives no access."""
         mirror = self.directory.mirror
         if isinstance(entry, Group):
@@ -58,7 +58,7 @@ class BinLockOut:
 
     # --- accounts --------------------------------------------------------------------------
 
-    def disable(self, user: User, state: Binned) -> bool:
+    def disable(self, user: User, state: RecycleState) -> bool:
         """Disable the account as spec.disabled does, and tell whether lldap has confirmed it.
 
         The caller holds the account's lock.
@@ -69,7 +69,7 @@ class BinLockOut:
                 state,
                 is_locked_out=True,
                 emails=state.emails | real_addresses(user.email),
-                memberships=frozenset(groups_to_remember(self.declarations(), user)),
+                memberships=frozenset(groups_to_remember(self.cache_view(), user)),
             )
             self._write_remembered(user, state)
         failures = Failures()
@@ -87,20 +87,20 @@ class BinLockOut:
     def _is_disabled(self, user: User) -> bool:
         return is_locked_out(user) and not self.directory.mirror.groups_of(user.id)
 
-    def _leave_all_groups(self, user: User, state: Binned) -> None:
-        declared, failures = self.declarations(), Failures()
-        for group_id in sorted(declared.mirror.groups_of(user.id)):
+    def _leave_all_groups(self, user: User, state: RecycleState) -> None:
+        view, failures = self.cache_view(), Failures()
+        for group_id in sorted(view.mirror.groups_of(user.id)):
             with failures.deferred(), self.directory.locks.hold([group_lock(group_id)]):
                 self._remove_member_locked(user.id, group_id)
-                self.members.recount(declared, declared.groups([group_id]))
+                self.members.recount(view, view.groups([group_id]))
         failures.raise_first()
         retained = {each.group_id for each in state.memberships if each.is_retained}
-        recorded = declared.account(user).record.group_ids
-        self.members.erase_reasons(declared, user, recorded - retained)
+        recorded = view.account(user).record.group_ids
+        self.members.erase_grants(view, user, recorded - retained)
 
     # --- groups ----------------------------------------------------------------------------
 
-    def rename(self, group: Group, state: Binned) -> None:
+    def rename(self, group: Group, state: RecycleState) -> None:
         """Remember the group's members and free its name. The caller holds the group's lock."""
         if state.is_emptied and _is_renamed(group):
             return
@@ -108,7 +108,7 @@ class BinLockOut:
         if not state.is_emptied:
             if not all(map(mirror.user, mirror.members(group.id))):
                 self.directory.refresh()  # A member is an account that is new.
-            members = frozenset(members_to_remember(self.declarations(), group))
+            members = frozenset(members_to_remember(self.cache_view(), group))
             state = replace(state, is_locked_out=True, is_emptied=True, memberships=members)
         if was_locked_out and _is_renamed(group):
             self._write_remembered(group, state)
@@ -124,51 +124,51 @@ class BinLockOut:
                 deleted_object(group, state),
                 EventReason.RENAMED_AGAIN,
                 f"{describe_stay(group, state)}. Somebody renamed it in lldap; that was undone. To "
-                f"keep the group, apply LldapGroup {state.mark.key} again",
+                f"keep the group, apply LldapGroup {state.owner_attr.key} again",
             )
         else:
             what = f"was renamed to {name} and loses its members"
             self._report(group, state, EventReason.UPDATED, what)
 
-    def empty(self, group: Group, state: Binned) -> None:
+    def empty(self, group: Group, state: RecycleState) -> None:
         """Remove the members of a renamed group.
 
         The caller holds no lock, because an account's lock is taken before that of its group.
         """
-        declared, failures = self.declarations(), Failures()
+        view, failures = self.cache_view(), Failures()
         retained = {each.uuid for each in state.memberships if each.is_retained}
-        holders = declared.records.holders(declared.mirror, group.id)
-        for user_id in sorted(declared.mirror.members(group.id) | holders):
+        holders = view.records.holders(view.mirror, group.id)
+        for user_id in sorted(view.mirror.members(group.id) | holders):
             with failures.deferred(), self.directory.locks.hold([user_lock(user_id)]):
                 with self.directory.locks.hold([group_lock(group.id)]):
                     if not self.bin.holds(group):
                         return
-                    if declared.mirror.member(user_id, group.id):
+                    if view.mirror.member(user_id, group.id):
                         self._remove_member_locked(user_id, group.id)
-                self._erase_reasons(declared, user_id, group, retained)
-        self._enqueue_dependents(declared, group_key(state.name))
+                self._erase_grants(view, user_id, group, retained)
+        self._enqueue_dependents(view, group_key(state.name))
         failures.raise_first()
 
-    def _erase_reasons(
-        self, declared: Declarations, user_id: str, group: Group, retained: set[str]
+    def _erase_grants(
+        self, view: CacheView, user_id: str, group: Group, retained: set[str]
     ) -> None:
         """A retained member's reason stays, and is written again if somebody has erased it."""
-        user = declared.mirror.user(user_id)
+        user = view.mirror.user(user_id)
         if user is None:
             return
-        if declared.account(user).record.reasons_for(group) and (
+        if view.account(user).record.grants_for(group) and (
             user := self.directory.read_user(user_id)
         ):
             ended = set() if user.uuid in retained else {group.id}
-            self.members.erase_reasons(declared, user, ended)
+            self.members.erase_grants(view, user, ended)
 
-    def _enqueue_dependents(self, declared: Declarations, name: str) -> None:
+    def _enqueue_dependents(self, view: CacheView, name: str) -> None:
         """Queue the objects that name the group, and the users whose status counts on it."""
-        cache = declared.cache
+        cache = view.cache
         memberships = cache.memberships_of_group(name)
         user_ids = dict.fromkeys(map(user_id_of, memberships))
-        users = (user for each in user_ids for user in cache.rivals(LLDAP_USER, each))
-        waiting = cache.rivals(LLDAP_GROUP, name)
+        users = (user for each in user_ids for user in cache.by_lldap_name(LLDAP_USER, each))
+        waiting = cache.by_lldap_name(LLDAP_GROUP, name)
         for each in (*cache.groups_above([name]), *users, *memberships, *waiting):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
@@ -179,9 +179,9 @@ class BinLockOut:
             self.directory.client.remove_user_from_group(user_id, group_id)
         self.directory.mirror.remove_edge(user_id, group_id)
 
-    def _write_remembered(self, entry: Entry, state: Binned, name: str = "") -> None:
+    def _write_remembered(self, entry: Entry, state: RecycleState, name: str = "") -> None:
         """Record the state, and name the memberships that did not fit before they end."""
-        stored = binned(self.bin.write(entry, state, name))
+        stored = recycle_state(self.bin.write(entry, state, name))
         lost = {each.uuid for each in state.memberships - (stored or state).memberships}
         if not lost:
             return
@@ -193,14 +193,15 @@ class BinLockOut:
         self.events.warning(
             deleted_object(entry, state),
             EventReason.NOT_REMEMBERED,
-            f"{describe_binned(entry, state)} has more {what} without a manifest than the recycle "
-            f"bin can remember. After a restore, {webui.open_entry(page_of(entry), 'it')}, and "
+            f"{describe_recycled(entry, state)} has more {what} without a manifest than the "
+            f"recycle bin can remember. After a restore, {webui.open_entry(page_of(entry), 'it')}, "
+            "and "
             f'add these {len(lost)} again with "Add to group": {list_names(names, 20)}',
         )
 
-    def _report(self, entry: Entry, state: Binned, reason: EventReason, what: str) -> None:
+    def _report(self, entry: Entry, state: RecycleState, reason: EventReason, what: str) -> None:
         until = format_time(state.delete_at)
-        note = f"{describe_binned(entry, state)} {what}; it is in the recycle bin until {until}"
+        note = f"{describe_recycled(entry, state)} {what}; it is in the recycle bin until {until}"
         self.events.normal(deleted_object(entry, state), reason, note)
 
 

@@ -7,37 +7,37 @@ import logging
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
-from controller.access.privileges import refuse_protected
+from controller.access.cacheview import CacheView
+from controller.access.privileges import raise_if_protected
 from controller.api import LLDAP_USER, MARK_ATTRIBUTE, Kind
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.configuration.config import CredentialsError
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.errors import closes_gate, explain_probe
 from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import DONE, NotLeader, ReasonedError, Resource, Result, fail
 from controller.harness.outcome import AT_ONCE
 from controller.kubernetes.cache import Cache
 from controller.kubernetes.resource import reserves_name
-from controller.ownership.binned import (
-    Binned,
-    binned,
-    claim_in_bin,
+from controller.ownership.entries import Entry, kind_of
+from controller.ownership.ownerattribute import Origin
+from controller.ownership.ratelimiter import DeletionRateLimiter
+from controller.ownership.recyclestate import (
+    RecycleState,
     deleted_object,
-    describe_binned,
+    describe_recycled,
     describe_time,
     format_time,
     leftover_attributes,
+    lldap_name_in_bin,
+    recycle_state,
 )
-from controller.ownership.entries import Entry, kind_of
-from controller.ownership.mark import Origin
-from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.successors import LIST_SECONDS
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.locks import lock_of
 from controller.reconcilers.login.generatedsecrets import GeneratedSecrets
-from controller.reconcilers.recyclebin.claimants import Claimants
+from controller.reconcilers.recyclebin.candidates import RestoreCandidates
 from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
 from controller.reconcilers.recyclebin.lockout import BinLockOut
 from controller.reconcilers.recyclebin.massdeletion import is_kept_by_hold
@@ -50,7 +50,7 @@ from lldap.names import LLDAP_ADMIN
 
 CONFIRM_SECONDS = 1.1  # A lock-out is confirmed in the next second.
 _HARMLESS = frozenset(
-    {Action.WAIT, Action.WAIT_FOR_CLAIMANT, Action.RECORD, Action.HOLD, Action.CONFIRM}
+    {Action.WAIT, Action.WAIT_FOR_CANDIDATE, Action.RECORD, Action.HOLD, Action.CONFIRM}
 )
 
 _LOG = logging.getLogger("controller.reconcilers.recyclebin.sweeper")
@@ -61,11 +61,11 @@ class BinSweeper:
     """Does what is due for an entry in the recycle bin. One thread at a time works on an entry."""
 
     bin: RecycleBin
-    rules: Rules
+    settings: Settings
     cache: Cache
     directory: LiveDirectory
-    declarations: Callable[[], Declarations]
-    claimants: Claimants
+    cache_view: Callable[[], CacheView]
+    candidates: RestoreCandidates
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
     lock_out: BinLockOut
@@ -109,7 +109,7 @@ class BinSweeper:
             self._remove_members(int(entry_id))
         return result
 
-    def _gather(self, entry: Entry, state: Binned) -> BinFacts:
+    def _gather(self, entry: Entry, state: RecycleState) -> BinFacts:
         """Read the facts from the caches."""
         due = state.delete_at if state.is_locked_out else state.lock_out_at
         seconds = (due - self.bin.clock.now()).total_seconds()
@@ -117,24 +117,25 @@ class BinSweeper:
         has_secret = bool(state.secret) and self.generated.may_exist(deleted_object(entry, state))
         return BinFacts(
             is_group=isinstance(entry, Group),
-            is_recorded=binned(entry) is not None and state.mark.cluster == self.rules.cluster,
+            is_recorded=recycle_state(entry) is not None
+            and state.owner_attr.cluster == self.settings.cluster,
             is_past_delay=state.is_locked_out,
             seconds_left=seconds,
             is_held=state.held is not None,
             needs_confirmation=not state.held and self.bin.needs_confirmation(entry, state),
             gives_access=not self.lock_out.is_complete(entry, state),
             has_leftovers=has_secret or bool(state.attributes_to_delete),
-            has_claimant=seconds <= 0
-            and self.claimants.has_cached(entry, state, for_deletion=state.is_locked_out),
+            has_candidate=seconds <= 0
+            and self.candidates.has_cached(entry, state, for_deletion=state.is_locked_out),
             why_postponed=self._why_postponed(entry, state) if is_over else "",
         )
 
-    def _why_postponed(self, entry: Entry, state: Binned) -> str:
+    def _why_postponed(self, entry: Entry, state: RecycleState) -> str:
         """A group has given up its name by now, so other namespaces wait only for accounts."""
-        waiting = self.cache.rivals(LLDAP_USER, entry.id) if isinstance(entry, User) else ()
+        waiting = self.cache.by_lldap_name(LLDAP_USER, entry.id) if isinstance(entry, User) else ()
         if first := next(filter(reserves_name, waiting), None):
             return f"{first.kind} {first.key} waits for it"
-        if is_kept_by_hold(self.rules, state, self.bin.states()):
+        if is_kept_by_hold(self.settings, state, self.bin.states()):
             return "It is part of a deletion that is held"
         if not self.bin.was_overdue(entry):
             return ""
@@ -143,33 +144,33 @@ class BinSweeper:
             "was restored, or the operator was not running"
         )
 
-    def _wait_for_turn(self, entry: Entry, state: Binned, facts: BinFacts) -> Result | None:
+    def _wait_for_turn(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result | None:
         """Ask the rate limiter and the API server before harm is done, and say how long to wait.
 
         Raises ProtectedAccount if the entry's namespace may not change it.
         """
-        action, namespace = decide_bin(facts), state.mark.namespace
+        action, namespace = decide_bin(facts), state.owner_attr.namespace
         if action in _HARMLESS:
             return None
-        refuse_protected(self.declarations(), namespace, entry)
+        raise_if_protected(self.cache_view(), namespace, entry)
         if not facts.is_past_delay or action in {Action.POSTPONE, Action.DELETE}:
-            _spare_adopted_admin(self.declarations(), entry, state)
+            _exempt_adopted_admin(self.cache_view(), entry, state)
             # The turn goes by the uuid, because the end of the object cancels the turn of its uid.
             waiter = Resource({"metadata": {"namespace": namespace, "uid": entry.uuid}})
             place, seconds = self.rate_limiter.take(waiter)
             if place:
                 return _after(seconds)
-            if self.claimants.has_live(entry, state, -facts.seconds_left):
+            if self.candidates.has_live(entry, state, -facts.seconds_left):
                 return _after(LIST_SECONDS)
         return _after(LIST_SECONDS) if self.guard.uninstalling(kind_of(entry)) else None
 
-    def _act(self, entry: Entry, state: Binned, facts: BinFacts) -> Result:
+    def _act(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result:
         """Carry out the decision for an entry that was just read."""
         match decide_bin(facts):
             case Action.WAIT:
                 return _after(facts.seconds_left)
-            case Action.WAIT_FOR_CLAIMANT:
-                self.rate_limiter.forget(state.mark.namespace, entry.uuid)
+            case Action.WAIT_FOR_CANDIDATE:
+                self.rate_limiter.forget(state.owner_attr.namespace, entry.uuid)
                 return _after(LIST_SECONDS)
             case Action.RECORD:
                 self._record(entry, state)
@@ -192,23 +193,26 @@ class BinSweeper:
         self.bin.forget(kind, entry_id)
         return DONE
 
-    def _record(self, entry: Entry, state: Binned) -> None:
+    def _record(self, entry: Entry, state: RecycleState) -> None:
         """Write the state under this cluster's id, also if it came from a dead cluster."""
-        self.bin.write(entry, replace(state, mark=replace(state.mark, cluster=self.rules.cluster)))
-        if binned(entry):
+        self.bin.write(
+            entry,
+            replace(state, owner_attr=replace(state.owner_attr, cluster=self.settings.cluster)),
+        )
+        if recycle_state(entry):
             return
         self.events.warning(
             deleted_object(entry, state),
             EventReason.MARK_RESTORED,
             f"somebody removed the attribute {RECYCLE_BIN_ATTRIBUTE} or {MARK_ATTRIBUTE} from "
-            f"{describe_binned(entry, state)} in lldap, or restored an older database; it is back "
-            f"in the recycle bin until {describe_time(state, state.delete_at)}. To keep it, apply "
-            f"{kind_of(entry).kind} {state.mark.key} again",
+            f"{describe_recycled(entry, state)} in lldap, or restored an older database; it is "
+            f"back in the recycle bin until {describe_time(state, state.delete_at)}. To keep it, "
+            f"apply {kind_of(entry).kind} {state.owner_attr.key} again",
         )
 
     # --- the lock-out ----------------------------------------------------------------------
 
-    def _end_access(self, entry: Entry, state: Binned) -> Result:
+    def _end_access(self, entry: Entry, state: RecycleState) -> Result:
         if isinstance(entry, Group):
             self.lock_out.rename(entry, state)
         elif self.lock_out.disable(entry, state):
@@ -219,10 +223,10 @@ class BinSweeper:
 
     def _remove_members(self, group_id: int) -> None:
         group = self.directory.mirror.group(group_id)
-        if group is not None and (state := binned(group)) and state.is_emptied:
+        if group is not None and (state := recycle_state(group)) and state.is_emptied:
             self.lock_out.empty(group, state)
 
-    def _clean_up(self, entry: Entry, state: Binned, facts: BinFacts) -> Result:
+    def _clean_up(self, entry: Entry, state: RecycleState, facts: BinFacts) -> Result:
         if state.attributes_to_delete:
             for name in leftover_attributes(entry, state):
                 self.delete_attribute(entry, name)
@@ -233,23 +237,23 @@ class BinSweeper:
         facts = replace(facts, has_leftovers=False)
         return self._wait_for_turn(entry, state, facts) or self._act(entry, state, facts)
 
-    def _delete_secret(self, entry: Entry, state: Binned) -> None:
+    def _delete_secret(self, entry: Entry, state: RecycleState) -> None:
         """Delete the generated Secret, unless an object has come that will write to it."""
-        is_ours = state.secret and self.rules.watches(state.mark.namespace)
-        if is_ours and not self.claimants.has_cached(entry, state, for_deletion=False):
+        is_ours = state.secret and self.settings.watches(state.owner_attr.namespace)
+        if is_ours and not self.candidates.has_cached(entry, state, for_deletion=False):
             self.generated.delete(deleted_object(entry, state))
 
     # --- the end ---------------------------------------------------------------------------
 
-    def _delete(self, entry: Entry, state: Binned) -> None:
+    def _delete(self, entry: Entry, state: RecycleState) -> None:
         """Delete a Secret that is left first, because afterwards nothing would know of it."""
         if isinstance(entry, User):
             self._delete_secret(entry, state)
-            self.declarations().records.forget(entry)
+            self.cache_view().records.forget(entry)
         self.directory.delete(entry)
-        note = f"{describe_binned(entry, state)} was deleted from the recycle bin"
+        note = f"{describe_recycled(entry, state)} was deleted from the recycle bin"
         self.events.normal(deleted_object(entry, state), EventReason.DELETED, note)
-        for each in self.cache.rivals(kind_of(entry), claim_in_bin(entry, state)):
+        for each in self.cache.by_lldap_name(kind_of(entry), lldap_name_in_bin(entry, state)):
             self.queues.add(each.kind, each.key, PRIORITY_CHANGED, overtake=False)
 
 
@@ -257,21 +261,23 @@ def _after(seconds: float) -> Result:
     return Result(min(seconds, LONGEST_TIMER_SECONDS))
 
 
-def _spare_adopted_admin(declared: Declarations, entry: Entry, state: Binned) -> None:
+def _exempt_adopted_admin(view: CacheView, entry: Entry, state: RecycleState) -> None:
     """Raise while the namespace of the built-in groups is gone: somebody has to repair that.
 
     The object of lldap_admin shows it, because the operator creates that again whenever it can.
     """
-    mark, admins = state.mark, declared.mirror.group_by_name(LLDAP_ADMIN)
-    is_admin = isinstance(entry, User) and admins and declared.mirror.member(entry.id, admins.id)
-    is_adopted = mark.origin is Origin.ADOPTED and declared.rules.hands_out_rights(mark.namespace)
+    owner_attr, admins = state.owner_attr, view.mirror.group_by_name(LLDAP_ADMIN)
+    is_admin = isinstance(entry, User) and admins and view.mirror.member(entry.id, admins.id)
+    is_adopted = owner_attr.origin is Origin.ADOPTED and view.settings.grants_privileges(
+        owner_attr.namespace
+    )
     if admins is None or not (is_admin and is_adopted):
         return
-    owner = declared.owner(admins)
+    owner = view.owner(admins)
     is_back = owner is not None and owner.created >= format_time(state.deleted_at)
-    if owner is None or (is_back and declared.restore_seconds_left(owner)):
+    if owner is None or (is_back and view.restore_seconds_left(owner)):
         raise fail(
             Reason.PROTECTED_ACCOUNT,
             f"user {entry.id} is an adopted admin, and is not disabled while the namespace "
-            f"{mark.namespace} is deleted. Create the namespace again",
+            f"{owner_attr.namespace} is deleted. Create the namespace again",
         )

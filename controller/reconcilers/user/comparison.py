@@ -6,14 +6,14 @@ from controller.access.plan import AccessPlan
 from controller.access.specs import has_disabled_address
 from controller.access.verdict import Cause
 from controller.login.facts import LoginFacts
-from controller.login.verdict import PasswordStanding, describe_obstacles, judge_password
-from controller.reconcilers.common.publisher import list_names
+from controller.login.verdict import PasswordSyncState, describe_obstacles, judge_password
+from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.comparison import compare_fields
-from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.entry.context import UserContext
 
 _PASSWORD_DIFFERENCES = {
-    PasswordStanding.DUE: "its password is not set and tested",
-    PasswordStanding.NOT_REVOKED: "its password may still work",
+    PasswordSyncState.DUE: "its password is not set and tested",
+    PasswordSyncState.NOT_REVOKED: "its password may still work",
 }
 
 
@@ -41,14 +41,14 @@ class UserDifferences:
         return self.account + (surplus if self.surplus_groups else [])
 
 
-def compare_user(task: UserPass, access: AccessPlan, login: LoginFacts) -> UserDifferences:
+def compare_user(ctx: UserContext, access: AccessPlan, login: LoginFacts) -> UserDifferences:
     """Return how the account, as it was read last, differs from the spec."""
-    account, groups = compare_fields(task), task.declarations.groups(access.account.group_ids)
+    account, groups = compare_fields(ctx), ctx.cache_view.groups(access.account.group_ids)
     password = judge_password(login)
-    if difference := _PASSWORD_DIFFERENCES.get(password.standing):
+    if difference := _PASSWORD_DIFFERENCES.get(password.sync_state):
         account.append(difference)
-    if task.disabled:
-        if not has_disabled_address(task.user):
+    if ctx.disabled:
+        if not has_disabled_address(ctx.user):
             account.append('"Forgot password" still reaches its e-mail address')
         surplus, missing = [each.display_name for each in groups], {}
     else:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.generated import is_generated, new_generated
 from controller.access.grants import Source, parse_grants
 from controller.access.plan import plan_access
@@ -25,29 +25,29 @@ from controller.login.record import (
     read_record,
 )
 from controller.login.status import PasswordStatus
-from controller.ownership.entries import claim_of
-from controller.ownership.mark import Origin
+from controller.ownership.entries import lldap_name_of
+from controller.ownership.ownerattribute import Origin
 from controller.reconcilers.common.changes import Change, Update
 from controller.reconcilers.common.failures import Failures
 from controller.reconcilers.common.handler import Effect
-from controller.reconcilers.common.publisher import list_names
+from controller.reconcilers.common.telemetry import list_names
+from controller.reconcilers.entry.context import UserContext
 from controller.reconcilers.entry.decision import Action
 from controller.reconcilers.entry.deletion import EntryDeletion
-from controller.reconcilers.entry.passes import UserPass
 from controller.reconcilers.login.logins import Logins
-from controller.reconcilers.login.preview import GENERATING_WORDS
+from controller.reconcilers.login.preview import GENERATING_DESCRIPTION
 from controller.reconcilers.membership.generated import (
     GeneratedMemberships,
     assume_admitted,
     plan_missing_memberships,
 )
 from controller.reconcilers.membership.writer import (
-    Members,
-    changed_reasons,
-    grants,
+    MembershipWriter,
+    changed_grants,
     later_joins,
     later_leaves,
-    revocations,
+    plan_joins,
+    plan_leaves,
 )
 from controller.telemetry.events import EventReason, EventRecorder
 from controller.watching.queues import Queues
@@ -65,11 +65,11 @@ class UserDeletion:
     One thread at a time works on an object. `begin` starts a pass, or raises for an invalid spec.
     """
 
-    declarations: Callable[[], Declarations]
-    begin: Callable[[Resource], UserPass]
+    cache_view: Callable[[], CacheView]
+    begin: Callable[[Resource], UserContext]
     entries: EntryDeletion
     queues: Queues
-    members: Members
+    members: MembershipWriter
     memberships: GeneratedMemberships
     logins: Logins
     events: EventRecorder
@@ -131,14 +131,14 @@ class UserDeletion:
         deletion = self.entries.preview(resource)
         if deletion is None:
             return []
-        user, changes = deletion.entry, [Change(deletion.words)]
+        user, changes = deletion.entry, [Change(deletion.description)]
         if isinstance(user, User) and deletion.action in {Action.RETAIN, Action.PROTECT}:
-            declared = self._declared(resource, user, retaining=True)
-            declared, _ = self.memberships.ask_admission(declared, resource)
-            plan = plan_access(declared, user)
-            later = [*changed_reasons(plan), *later_joins(plan), *later_leaves(plan)]
-            repair = self._plan_repair(declared, resource, user)
-            return [*self._plan_last_spec(declared, resource, user), *repair, *later, *changes]
+            view = self._view_for(resource, user, retaining=True)
+            view, _ = self.memberships.ask_admission(view, resource)
+            plan = plan_access(view, user)
+            later = [*changed_grants(plan), *later_joins(plan), *later_leaves(plan)]
+            repair = self._plan_repair(view, resource, user)
+            return [*self._plan_last_spec(view, resource, user), *repair, *later, *changes]
         return changes
 
     def finalize(self, resource: Resource) -> None:
@@ -160,7 +160,7 @@ class UserDeletion:
                 if deletion.action is not Action.IGNORE:
                     self._release_unused_secrets(resource)
                 self.entries.apply(resource, deletion)
-        if not retain and self.declarations().mirror.user(claim_of(resource)) is None:
+        if not retain and self.cache_view().mirror.user(lldap_name_of(resource)) is None:
             self.logins.generated.delete(resource)
 
     def release(self, resource: Resource) -> None:
@@ -171,24 +171,22 @@ class UserDeletion:
 
     def changes(self, resource: Resource, user: User, *, retaining: bool = True) -> list[Change]:
         """List what still changes for an account that stays or, without `retaining`, that waits."""
-        declared = assume_admitted(self._declared(resource, user, retaining), resource)
-        return self._plan_last_spec(declared, resource, user)
+        view = assume_admitted(self._view_for(resource, user, retaining), resource)
+        return self._plan_last_spec(view, resource, user)
 
-    def _plan_last_spec(
-        self, declared: Declarations, resource: Resource, user: User
-    ) -> list[Change]:
-        plan = plan_access(declared, user)
-        task = self._disabling_task(declared, resource, user)
+    def _plan_last_spec(self, view: CacheView, resource: Resource, user: User) -> list[Change]:
+        plan = plan_access(view, user)
+        ctx = self._disabling_context(view, resource, user)
         return [
-            *revocations(plan),
-            *([Change(f"enable user {user.id}")] if self._enabling_task(declared, user) else ()),
-            *grants(plan),
-            *(self.logins.plan_lock_out(task) if task else ()),
+            *plan_leaves(plan),
+            *([Change(f"enable user {user.id}")] if self._enabling_context(view, user) else ()),
+            *plan_joins(plan),
+            *(self.logins.plan_lock_out(ctx) if ctx else ()),
         ]
 
-    def _plan_repair(self, declared: Declarations, resource: Resource, user: User) -> list[Change]:
+    def _plan_repair(self, view: CacheView, resource: Resource, user: User) -> list[Change]:
         """Say whether an account gets a password if it stays and its lock-out ends."""
-        is_enabled = self._enabling_task(declared, user) is not None
+        is_enabled = self._enabling_context(view, user) is not None
         if not (is_enabled or _was_locked_out_for_deletion(user)):
             return []
         warning = f"warn that user {user.id} gets no new password"
@@ -199,7 +197,7 @@ class UserDeletion:
         except ReasonedError as error:
             return [Change(f"{warning} ({error.message})")]
         if is_enabled and policy_of(resource) in GENERATING:
-            return [Change(GENERATING_WORDS)]
+            return [Change(GENERATING_DESCRIPTION)]
         return [Change("set the password from the Secret")]
 
     def _release_unused_secrets(self, resource: Resource) -> None:
@@ -213,31 +211,31 @@ class UserDeletion:
         except ReasonedError:
             self._apply_last_spec(resource, user, retaining=False)
             raise
-        declared = self.declarations()
-        self.logins.sessions.end_before_deletion(declared, user)
-        declared.records.forget(user)
-        self.members.recount(declared, declared.groups(declared.mirror.groups_of(user.id)))
+        view = self.cache_view()
+        self.logins.sessions.end_before_deletion(view, user)
+        view.records.forget(user)
+        self.members.recount(view, view.groups(view.mirror.groups_of(user.id)))
 
     def _undo_lock_out(self, resource: Resource, user: User) -> None:
         """Repair a password that was replaced for a deletion which was then withdrawn."""
         if _was_locked_out_for_deletion(user):
             self._repair_password(resource, user, "its deletion had begun and")
 
-    def _enable(self, task: UserPass) -> None:
+    def _enable(self, ctx: UserContext) -> None:
         """Give the address back, since no object will know it any more."""
         directory = self.entries.directory
-        if changes := self.logins.plan_enabling(task):
-            self.logins.apply_lock(task, changes)
+        if changes := self.logins.plan_enabling(ctx):
+            self.logins.apply_lock(ctx, changes)
         with suppress(ConstraintViolation):  # An address that is taken holds up no deletion.
-            directory.update(task.user, Update(fields={"email": task.spec.email}))
-        task.observe(directory.read_user(task.claim, report=False))
-        self._repair_password(task.resource, task.user, "disabling it")
+            directory.update(ctx.user, Update(fields={"email": ctx.spec.email}))
+        ctx.observe(directory.read_user(ctx.lldap_name, report=False))
+        self._repair_password(ctx.resource, ctx.user, "disabling it")
 
     def _repair_password(self, resource: Resource, user: User, cause: str) -> None:
         if policy_of(resource) in ENFORCING:
             with suppress(ReasonedError):  # A missing Secret holds up no deletion.
-                task = replace(self.begin(resource), live=user)
-                self.logins.apply_password(task, self.logins.plan_password(task))
+                ctx = replace(self.begin(resource), live=user)
+                self.logins.apply_password(ctx, self.logins.plan_password(ctx))
                 return
         self.events.warning(
             resource,
@@ -251,72 +249,72 @@ class UserDeletion:
             return
         if not self.entries.refetch_and_check_finalizer(resource):
             return
-        declared, failures = self._declared(resource, user, retaining), Failures()
+        view, failures = self._view_for(resource, user, retaining), Failures()
         with failures.deferred():
-            self.members.revoke(declared, user, revocations(plan_access(declared, user)))
-        task = self._disabling_task(declared, resource, self.entries.directory.latest(user))
+            self.members.revoke(view, user, plan_leaves(plan_access(view, user)))
+        ctx = self._disabling_context(view, resource, self.entries.directory.latest(user))
         if (
-            task
-            and (changes := self.logins.plan_lock_out(task))
-            and self.logins.apply_lock(task, changes)
+            ctx
+            and (changes := self.logins.plan_lock_out(ctx))
+            and self.logins.apply_lock(ctx, changes)
         ):
             raise StaleObject  # The lock-out is not confirmed yet.
         failures.raise_first()
-        if task := self._enabling_task(declared, self.entries.directory.latest(user)):
-            self._enable(task)
-        declared = self.memberships.create(
-            declared, resource, plan_missing_memberships(declared, resource), failures
+        if ctx := self._enabling_context(view, self.entries.directory.latest(user)):
+            self._enable(ctx)
+        view = self.memberships.create(
+            view, resource, plan_missing_memberships(view, resource), failures
         )
-        self.members.revoke_and_grant(declared, self.entries.directory.latest(user))
+        self.members.revoke_and_grant(view, self.entries.directory.latest(user))
         if not isinstance(failures.first, ReasonedError):  # A refused group holds up nothing.
             failures.raise_first()
 
-    def _declared(self, resource: Resource, user: User, retaining: bool) -> Declarations:
-        return replace(self.declarations().of(resource, user), retaining=retaining)
+    def _view_for(self, resource: Resource, user: User, retaining: bool) -> CacheView:
+        return replace(self.cache_view().of(resource, user), retaining=retaining)
 
-    def _disabling_task(
-        self, declared: Declarations, resource: Resource, user: User
-    ) -> UserPass | None:
-        is_due = declared.disabled_reason(resource, user)
-        return self._begin_if_permitted(declared, resource, user) if is_due else None
+    def _disabling_context(
+        self, view: CacheView, resource: Resource, user: User
+    ) -> UserContext | None:
+        is_due = view.disabled_reason(resource, user)
+        return self._begin_if_permitted(view, resource, user) if is_due else None
 
-    def _enabling_task(self, declared: Declarations, user: User) -> UserPass | None:
+    def _enabling_context(self, view: CacheView, user: User) -> UserContext | None:
         """Return a pass if the account stays, and was enabled together with the deletion."""
-        resource = declared.subject
-        if not (resource and declared.retaining and has_disabled_address(user)):
+        resource = view.subject
+        if not (resource and view.retaining and has_disabled_address(user)):
             return None
-        is_free = declared.mirror.email_owner(str(resource.spec.get("email"))) is None
-        is_due = is_free and not declared.disabled_reason(resource, user)
-        return self._begin_if_permitted(declared, resource, user) if is_due else None
+        is_free = view.mirror.email_owner(str(resource.spec.get("email"))) is None
+        is_due = is_free and not view.disabled_reason(resource, user)
+        return self._begin_if_permitted(view, resource, user) if is_due else None
 
     def _begin_if_permitted(
-        self, declared: Declarations, resource: Resource, user: User
-    ) -> UserPass | None:
-        if may_write(declared, resource.namespace, user):
+        self, view: CacheView, resource: Resource, user: User
+    ) -> UserContext | None:
+        if may_write(view, resource.namespace, user):
             with suppress(ReasonedError):  # An invalid spec holds up no deletion.
                 return replace(self.begin(resource), live=user)
         return None
 
     def _may_change_access(self, resource: Resource) -> bool:
         """Tell whether access may still have to change, as far as is known without lldap."""
-        declared = self.declarations()
-        if declared.mirror.loaded:
+        view = self.cache_view()
+        if view.mirror.loaded:
             user = self.entries.entry_of(resource)
             # A disabled account must leave even a group that the cache does not show yet.
             return isinstance(user, User) and (
                 _was_locked_out_for_deletion(user)
-                or self._disabling_task(declared, resource, user) is not None
+                or self._disabling_context(view, resource, user) is not None
                 or bool(self.changes(resource, user))
             )
         status, named = resource.recorded, named_groups(resource).keys()
         was_disabled = PasswordStatus(status).state == PasswordState.REVOKED
-        if "uuid" not in status or was_disabled or disabled_reason(resource, declared.now):
+        if "uuid" not in status or was_disabled or disabled_reason(resource, view.now):
             return True
         recorded = parse_grants(status.get("grants") or ()).values()
         granted = {group_key(each.name) for each in recorded if each.source is Source.GROUPS}
         shown = {
             group_key(group_name_of(each))
-            for each in declared.cache.memberships_of_user(claim_of(resource))
+            for each in view.cache.memberships_of_user(lldap_name_of(resource))
             if each.namespace == resource.namespace and is_generated(each)
         }
         keeps_groups = resource.spec.get("deletionPolicy") == DeletionPolicy.RETAIN
@@ -324,13 +322,13 @@ class UserDeletion:
 
     def warn_of_remaining_access(self, resource: Resource) -> None:
         """Warn if the login stays without a written Retain, outlasts spec.expiresAt, or is lost."""
-        declared, user = self.declarations(), self.entries.entry_of(resource)
-        if not isinstance(user, User) or declared.disabled_reason(resource, user):
+        view, user = self.cache_view(), self.entries.entry_of(resource)
+        if not isinstance(user, User) or view.disabled_reason(resource, user):
             return
         if has_disabled_address(user):
-            self._warn_of_lock_out(declared, resource)
+            self._warn_of_lock_out(view, resource)
             return
-        adopted = declared.ownership.origin(resource, user) is Origin.ADOPTED
+        adopted = view.ownership.origin(resource, user) is Origin.ADOPTED
         expiry, policy = resource.spec.get("expiresAt"), resource.spec.get("deletionPolicy")
         if adopted and not policy:
             why = "was adopted, so it stays in lldap"
@@ -338,23 +336,23 @@ class UserDeletion:
             why = f"stays in lldap, no longer expires at {expiry},"
         else:
             return
-        groups = declared.groups(declared.mirror.groups_of(str(user.id)))
+        groups = view.groups(view.mirror.groups_of(str(user.id)))
         names = list_names([each.display_name for each in groups], 20) or "no group"
         self.events.warning(
             resource,
             EventReason.RETAINED,
             f"user {user.id} {why} and can still log in; it is in {names}. To end that, run "
-            + folder_command("disable", user.id, instance=declared.rules.instance),
+            + folder_command("disable", user.id, instance=view.settings.instance),
         )
 
-    def _warn_of_lock_out(self, declared: Declarations, resource: Resource) -> None:
-        holder = declared.mirror.email_owner(str(resource.spec.get("email")))
+    def _warn_of_lock_out(self, view: CacheView, resource: Resource) -> None:
+        holder = view.mirror.email_owner(str(resource.spec.get("email")))
         why = f", because user {holder} has its e-mail address" if holder else ""
         self.events.warning(
             resource,
             EventReason.RETAINED,
-            f"user {claim_of(resource)} stays in lldap and is still disabled{why}. To enable it, "
-            f"apply the object again{' with a free address' if holder else ''}",
+            f"user {lldap_name_of(resource)} stays in lldap and is still disabled{why}. To enable "
+            f"it, apply the object again{' with a free address' if holder else ''}",
         )
 
 

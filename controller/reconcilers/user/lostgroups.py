@@ -9,9 +9,9 @@ from controller.harness import StatusWriter
 from controller.login.status import LOST_GROUPS
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.progress import mark_progressing
-from controller.reconcilers.common.publisher import list_names
-from controller.reconcilers.common.reading import full_pass_asked
-from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.common.reading import is_full_reconcile_requested
+from controller.reconcilers.common.telemetry import list_names
+from controller.reconcilers.entry.context import UserContext
 
 MAX_LOST_GROUPS = 1000
 
@@ -25,23 +25,23 @@ class LostGroups:
     # these names. So they are kept, by uid, until the informer's cache shows them.
     _unseen: dict[str, list[str]] = field(default_factory=dict)
 
-    def plan(self, task: UserPass) -> list[Change]:
+    def plan(self, ctx: UserContext) -> list[Change]:
         """Return a change without words if the list has to change."""
-        uid, listed = task.resource.uid, task.resource.status.get(LOST_GROUPS, [])
+        uid, listed = ctx.resource.uid, ctx.resource.status.get(LOST_GROUPS, [])
         if self._unseen.get(uid) == listed:
             self.forget(uid)
-        return [Change("")] if _names(task, self._unseen.get(uid, ())) != listed else []
+        return [Change("")] if _names(ctx, self._unseen.get(uid, ())) != listed else []
 
-    def apply(self, task: UserPass, _changes: Sequence[Change]) -> None:
+    def apply(self, ctx: UserContext, _changes: Sequence[Change]) -> None:
         """Update the list. New names are stored at once, because lldap is about to forget them."""
-        resource = task.resource
-        if names := _names(task, self._unseen.pop(resource.uid, ())):
+        resource = ctx.resource
+        if names := _names(ctx, self._unseen.pop(resource.uid, ())):
             resource.status[LOST_GROUPS] = self._unseen[resource.uid] = names
         else:
             resource.status.pop(LOST_GROUPS, None)
-        if task.disabled:
-            words = f"{task.words} is being disabled"
-            mark_progressing(resource, "False", words, task.declarations.now)
+        if ctx.disabled:
+            message = f"{ctx.label} is being disabled"
+            mark_progressing(resource, "False", message, ctx.cache_view.now)
             self.status.persist(resource)
 
     def forget(self, uid: str) -> None:
@@ -49,10 +49,10 @@ class LostGroups:
         self._unseen.pop(uid, None)
 
 
-def describe_lost_groups(task: UserPass) -> str:
+def describe_lost_groups(ctx: UserContext) -> str:
     """Return a sentence for the Ready message of an account that is enabled again."""
-    names = task.resource.status.get(LOST_GROUPS)
-    if task.disabled or not names:
+    names = ctx.resource.status.get(LOST_GROUPS)
+    if ctx.disabled or not names:
         return ""
     return (
         f"When it was disabled it left {list_names(names)}, which no manifest brings back: see "
@@ -60,14 +60,14 @@ def describe_lost_groups(task: UserPass) -> str:
     )
 
 
-def _names(task: UserPass, unseen: Sequence[str]) -> list[str]:
-    declared, resource = task.declarations, task.resource
-    names, mirror = {*resource.status.get(LOST_GROUPS, ()), *unseen}, declared.mirror
-    if task.disabled:
-        if mirror.groups_of(task.claim) and may_write(declared, resource.namespace, task.user):
-            names.update(lost_groups(declared, task.user))
-    elif full_pass_asked(resource):
+def _names(ctx: UserContext, unseen: Sequence[str]) -> list[str]:
+    view, resource = ctx.cache_view, ctx.resource
+    names, mirror = {*resource.status.get(LOST_GROUPS, ()), *unseen}, view.mirror
+    if ctx.disabled:
+        if mirror.groups_of(ctx.lldap_name) and may_write(view, resource.namespace, ctx.user):
+            names.update(lost_groups(view, ctx.user))
+    elif is_full_reconcile_requested(resource):
         names.clear()
     elif names:
-        names -= {each.display_name for each in declared.groups(mirror.groups_of(task.claim))}
+        names -= {each.display_name for each in view.groups(mirror.groups_of(ctx.lldap_name))}
     return sorted(names)[:MAX_LOST_GROUPS]

@@ -4,9 +4,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.plan import AccessPlan, open_sessions
-from controller.access.privileges import refuse_own_account, refuse_protected
+from controller.access.privileges import raise_if_own_account, raise_if_protected
 from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
 from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
@@ -15,10 +15,10 @@ from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fa
 from controller.kubernetes.cache import pair
 from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
 from controller.login.status import PasswordStatus
-from controller.ownership.binned import describe_delay
-from controller.ownership.entries import claim_of
+from controller.ownership.entries import lldap_name_of
 from controller.ownership.leavers import former_uuid
 from controller.ownership.ownership import Ownership
+from controller.ownership.recyclestate import describe_delay
 from controller.reconcilers.common.changes import (
     Change,
     CreateMembership,
@@ -31,12 +31,12 @@ from controller.reconcilers.common.changes import (
 )
 from controller.reconcilers.common.directory import LiveDirectory
 from controller.reconcilers.common.failures import Failures
-from controller.reconcilers.common.publisher import Publisher
 from controller.reconcilers.common.reading import is_repeated_dry_run, read_spec
-from controller.reconcilers.entry.attributes import AttributeDependencies
-from controller.reconcilers.entry.converge import Entries, Step
-from controller.reconcilers.entry.fields import Fields
-from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.common.telemetry import Telemetry
+from controller.reconcilers.entry.attributes import AttributeResolver
+from controller.reconcilers.entry.context import UserContext
+from controller.reconcilers.entry.converge import EntryReconciler, Step
+from controller.reconcilers.entry.fields import FieldWriter
 from controller.reconcilers.login.logins import Logins
 from controller.reconcilers.login.observer import is_new_spec
 from controller.reconcilers.login.preview import describe_with_warnings
@@ -45,13 +45,13 @@ from controller.reconcilers.membership.generated import (
     plan_existing_memberships,
     plan_missing_memberships,
 )
-from controller.reconcilers.membership.writer import Members, grants, revocations
+from controller.reconcilers.membership.writer import MembershipWriter, plan_joins, plan_leaves
 from controller.reconcilers.user.comparison import UserDifferences, compare_user
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.lostgroups import LostGroups, describe_lost_groups
 from controller.reconcilers.user.status import (
+    raise_if_differences_protected,
     ready_outcome,
-    refuse_protected_differences,
     set_groups_ready,
     warn_of_blocked_expiry,
     warn_of_ignored_fields,
@@ -71,24 +71,24 @@ from lldap import Target as LldapTarget
 MIGRATION_RETRY_SECONDS = 10.0
 
 
-def begin_user_pass(
-    declarations: Callable[[], Declarations],
-    dependencies: AttributeDependencies,
-    publisher: Publisher,
+def new_user_context(
+    cache_view: Callable[[], CacheView],
+    attribute_resolver: AttributeResolver,
+    telemetry: Telemetry,
     resource: Resource,
-) -> UserPass:
+) -> UserContext:
     """Raises ReasonedError if the spec is invalid, or names the operator's own account."""
-    spec, claim, declared = read_spec(UserSpec, resource), claim_of(resource), declarations()
-    refuse_own_account(declared, claim)
+    spec, lldap_name, view = read_spec(UserSpec, resource), lldap_name_of(resource), cache_view()
+    raise_if_own_account(view, lldap_name)
     PasswordStatus(resource.status).keep_by_policy(spec.password_policy)
-    return UserPass(
+    return UserContext(
         resource=resource,
         spec=spec,
-        claim=claim,
-        words=f"user {claim}",
-        wanted=dependencies.wanted(Target.USER, spec.attributes, resource),
-        drift=publisher.drift(resource),
-        declarations=declared,
+        lldap_name=lldap_name,
+        label=f"user {lldap_name}",
+        desired=attribute_resolver.desired(Target.USER, spec.attributes, resource),
+        drift=telemetry.drift(resource),
+        cache_view=view,
         is_edited=is_new_spec(resource),
     )
 
@@ -99,30 +99,30 @@ class UserReconciler:
 
     kind = LLDAP_USER
 
-    declarations: Callable[[], Declarations]
-    begin: Callable[[Resource], UserPass]
+    cache_view: Callable[[], CacheView]
+    begin: Callable[[Resource], UserContext]
     directory: LiveDirectory
     ownership: Ownership
-    entries: Entries
-    members: Members
+    entries: EntryReconciler
+    members: MembershipWriter
     memberships: GeneratedMemberships
     logins: Logins
     lost_groups: LostGroups
     notes: DeletionNotes
-    fields: Fields
+    fields: FieldWriter
     deletion: UserDeletion
     queues: Queues
     events: EventRecorder
 
     @cached_property
-    def steps(self) -> list[Step[UserPass]]:
+    def steps(self) -> list[Step[UserContext]]:
         """Return the steps of a reconcile. Those that take access away come first."""
         return [
             Step(self.lost_groups.plan, self.lost_groups.apply, independent=True),
             Step(self._plan_revocations_before_password, self._revoke, independent=True),
             Step(self.logins.plan_lock_out, self.logins.apply_lock, independent=True),
             Step(self.logins.plan_enabling, self.logins.apply_lock),
-            self.fields.step(_refuse_protected, self.explain_refusal),
+            self.fields.step(_raise_if_protected, self.explain_refusal),
             Step(self.logins.plan_password, self.logins.apply_password, runs_after_failure=True),
             Step(self._plan_revocations_after_password, self._revoke, independent=True),
             Step(self._plan_logout, self._revoke),
@@ -136,23 +136,23 @@ class UserReconciler:
         """Change the account to match the spec, then compare the two for the conditions."""
         self.queues.set_expiry_timer(resource)
         try:
-            task = self.begin(resource)
+            ctx = self.begin(resource)
         except ReasonedError:
             if self.owns(resource):  # an invalid spec holds up no revocation
-                self.members.converge(self.declarations().of(resource), claim_of(resource), None)
+                self.members.converge(self.cache_view().of(resource), lldap_name_of(resource), None)
             raise
-        if task.is_edited:
+        if ctx.is_edited:
             PasswordStatus(resource.status).secret = None  # The spec may name another key.
         warn_of_ignored_fields(resource, self.events)
         try:
-            waiting = self.entries.converge(task, self)
+            waiting = self.entries.converge(ctx, self)
         except ReasonedError:
-            self.notes.write_if_deleted(task)
+            self.notes.write_if_deleted(ctx)
             raise
         finally:
-            differences = self._compare(task)
-            set_groups_ready(task, differences)
-        if task.spec.password_policy not in GENERATING:
+            differences = self._compare(ctx)
+            set_groups_ready(ctx, differences)
+        if ctx.spec.password_policy not in GENERATING:
             self.logins.generated.release(resource)
         if waiting is not None:
             return waiting
@@ -160,12 +160,12 @@ class UserReconciler:
             raise StaleObject  # The account has lost its owner attribute in the meantime.
         notes = (
             differences.password_note,
-            describe_lost_groups(task),
-            warn_of_kept_profile(task, self.events),
-            self.entries.successor_note(task),
-            warn_of_blocked_expiry(task, self.events),
+            describe_lost_groups(ctx),
+            warn_of_kept_profile(ctx, self.events),
+            self.entries.successor_note(ctx),
+            warn_of_blocked_expiry(ctx, self.events),
         )
-        return ready_outcome(task, differences, notes)
+        return ready_outcome(ctx, differences, notes)
 
     def plan(self, resource: Resource, _client: object) -> list[str]:
         """Describe what a reconcile would change, for a dry run."""
@@ -174,24 +174,24 @@ class UserReconciler:
 
     def changes(self, resource: Resource) -> list[Change]:
         """Return what a reconcile would change."""
-        task = self.begin(resource)
-        task.declarations, refusal = self.memberships.ask_admission(task.declarations, resource)
-        changes = self.entries.changes(task, self)
+        ctx = self.begin(resource)
+        ctx.cache_view, refusal = self.memberships.ask_admission(ctx.cache_view, resource)
+        changes = self.entries.changes(ctx, self)
         if refusal is not None:
-            changes = [each for each in changes if not _is_denied(task, each)]
+            changes = [each for each in changes if not _is_denied(ctx, each)]
             changes.append(report_of(refusal))
-        changes, password_fails = self.logins.foresee(task, changes)
-        if password_fails and not task.created and awaits_new_password(resource, task.user):
+        changes, password_fails = self.logins.complete_preview(ctx, changes)
+        if password_fails and not ctx.created and awaits_new_password(resource, ctx.user):
             # The account joins nothing, so it may lose an including group.
-            task.declarations = replace(task.declarations, password_fails=True)
+            ctx.cache_view = replace(ctx.cache_view, password_fails=True)
             said = describe_changes(changes)
-            lost = [each for each in self._plan_revocations(task) if each.words not in said]
+            lost = [each for each in self._plan_revocations(ctx) if each.description not in said]
             changes = [*lost, *(each for each in changes if not isinstance(each, Join))]
         try:
-            if not task.created:
-                login = self.logins.observer.facts(task)
-                refuse_protected_differences(
-                    task, compare_user(task, self._plan_access(task), login)
+            if not ctx.created:
+                login = self.logins.observer.facts(ctx)
+                raise_if_differences_protected(
+                    ctx, compare_user(ctx, self._plan_access(ctx), login)
                 )
         except ReasonedError as error:
             changes.append(report_of(error))
@@ -211,149 +211,147 @@ class UserReconciler:
 
     # --- groups ----------------------------------------------------------------------------
 
-    def _plan_access(self, task: UserPass) -> AccessPlan:
-        return task.plans.current(task.declarations, self.directory.latest(task.user))
+    def _plan_access(self, ctx: UserContext) -> AccessPlan:
+        return ctx.plans.current(ctx.cache_view, self.directory.latest(ctx.user))
 
-    def _plan_revocations(self, task: UserPass) -> list[Leave]:
+    def _plan_revocations(self, ctx: UserContext) -> list[Leave]:
         """Return the revocations for all groups. Nothing is decided for a new account."""
-        account = task.declarations.account(self.directory.latest(task.user))
+        account = ctx.cache_view.account(self.directory.latest(ctx.user))
         has_any = account.group_ids or account.record.group_ids
-        return revocations(self._plan_access(task)) if has_any else []
+        return plan_leaves(self._plan_access(ctx)) if has_any else []
 
-    def _plan_revocations_before_password(self, task: UserPass) -> list[Leave]:
+    def _plan_revocations_before_password(self, ctx: UserContext) -> list[Leave]:
         """Leave out the groups that the account keeps if this pass can set its password."""
-        changes = self._plan_revocations(task)
-        later = self._plan_revocations_after_password(task) if changes else []
+        changes = self._plan_revocations(ctx)
+        later = self._plan_revocations_after_password(ctx) if changes else []
         return [each for each in changes if each not in later]
 
-    def _plan_revocations_after_password(self, task: UserPass) -> list[Leave]:
+    def _plan_revocations_after_password(self, ctx: UserContext) -> list[Leave]:
         """Return the groups that the account leaves only because its password is still not set."""
-        if task.created or not awaits_new_password(task.resource, self.directory.latest(task.user)):
+        if ctx.created or not awaits_new_password(ctx.resource, self.directory.latest(ctx.user)):
             return []
-        plan = self._plan_access(task)
-        return [each for each in revocations(plan) if plan.stays_once_unblocked(each.decision)]
+        plan = self._plan_access(ctx)
+        return [each for each in plan_leaves(plan) if plan.stays_once_unblocked(each.decision)]
 
-    def _plan_logout(self, task: UserPass) -> list[Leave]:
+    def _plan_logout(self, ctx: UserContext) -> list[Leave]:
         """Sessions that outlived their rights end as soon as lldap has the Secret's password."""
         policies = {PasswordPolicy.MANAGE, PasswordPolicy.GENERATE}
-        if task.disabled or task.spec.password_policy not in policies:
+        if ctx.disabled or ctx.spec.password_policy not in policies:
             return []
-        account = task.declarations.account(self.directory.latest(task.user))
-        return [Leave("", task.claim, each) for each in open_sessions(task.declarations, account)]
+        account = ctx.cache_view.account(self.directory.latest(ctx.user))
+        return [Leave("", ctx.lldap_name, each) for each in open_sessions(ctx.cache_view, account)]
 
-    def _plan_grants(self, task: UserPass) -> list[Change]:
-        return grants(self._plan_access(task))
+    def _plan_grants(self, ctx: UserContext) -> list[Change]:
+        return plan_joins(self._plan_access(ctx))
 
-    def _revoke(self, task: UserPass, changes: Sequence[Leave]) -> None:
-        self.members.revoke(task.declarations, self.directory.latest(task.user), changes)
-        if task.disabled:  # Ending its sessions may have replaced the password.
-            task.observe(self.directory.latest(task.user))
+    def _revoke(self, ctx: UserContext, changes: Sequence[Leave]) -> None:
+        self.members.revoke(ctx.cache_view, self.directory.latest(ctx.user), changes)
+        if ctx.disabled:  # Ending its sessions may have replaced the password.
+            ctx.observe(self.directory.latest(ctx.user))
 
-    def _grant(self, task: UserPass, changes: Sequence[Change]) -> None:
-        self.members.grant(task.declarations, self.directory.latest(task.user), changes)
+    def _grant(self, ctx: UserContext, changes: Sequence[Change]) -> None:
+        self.members.grant(ctx.cache_view, self.directory.latest(ctx.user), changes)
 
-    def _create_memberships(self, task: UserPass, changes: Sequence[CreateMembership]) -> None:
+    def _create_memberships(self, ctx: UserContext, changes: Sequence[CreateMembership]) -> None:
         failures = Failures()
-        task.declarations = self.memberships.create(
-            task.declarations, task.resource, changes, failures
-        )
-        if due := self._plan_revocations(task):  # They have waited for admission's answer.
-            self._revoke(task, due)
+        ctx.cache_view = self.memberships.create(ctx.cache_view, ctx.resource, changes, failures)
+        if due := self._plan_revocations(ctx):  # They have waited for admission's answer.
+            self._revoke(ctx, due)
         failures.raise_first()
 
     def _update_memberships(
-        self, task: UserPass, changes: Sequence[OwnMembership | DeleteMembership]
+        self, ctx: UserContext, changes: Sequence[OwnMembership | DeleteMembership]
     ) -> None:
-        self.memberships.update(task.resource, changes)
+        self.memberships.update(ctx.resource, changes)
 
-    def _compare(self, task: UserPass) -> UserDifferences | None:
+    def _compare(self, ctx: UserContext) -> UserDifferences | None:
         """Compare the account with the spec. Return None if the object has no account."""
-        declared = task.declarations
-        if declared.subject is None or not self.owns(task.resource):
+        view = ctx.cache_view
+        if view.subject is None or not self.owns(ctx.resource):
             return None
-        plan_for = task.plans.after_creation if task.created else task.plans.current
-        plan = plan_for(declared, self.directory.latest(task.user))
-        task.live = plan.account.user
-        declared.copy_lock_out_to_status(task.resource, task.user)
-        report_return(task)
-        self.members.set_timer(declared, plan)
-        declared.records.follow(declared.mirror, plan.account.user.id)
-        declared.records.copy_to_status(plan.account.user, task.resource)
-        return compare_user(task, plan, self.logins.observer.facts(task))
+        plan_for = ctx.plans.after_creation if ctx.created else ctx.plans.current
+        plan = plan_for(view, self.directory.latest(ctx.user))
+        ctx.live = plan.account.user
+        view.copy_lock_out_to_status(ctx.resource, ctx.user)
+        report_return(ctx)
+        self.members.set_timer(view, plan)
+        view.records.follow(view.mirror, plan.account.user.id)
+        view.records.copy_to_status(plan.account.user, ctx.resource)
+        return compare_user(ctx, plan, self.logins.observer.facts(ctx))
 
     # --- the account -----------------------------------------------------------------------
 
-    def as_created(self, task: UserPass) -> User:
+    def as_created(self, ctx: UserContext) -> User:
         """Return the account that `create` would make. Raises DeletedInLldap if it may not."""
-        if error := deleted_in_lldap_error(task):
+        if error := deleted_in_lldap_error(ctx):
             raise error
-        spec = task.spec
-        email = disabled_address(task.claim) if task.disabled else spec.email
+        spec = ctx.spec
+        email = disabled_address(ctx.lldap_name) if ctx.disabled else spec.email
         names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
-        return User(task.claim, email, *names, "", "", task.wanted.values)
+        return User(ctx.lldap_name, email, *names, "", "", ctx.desired.values)
 
-    def create(self, task: UserPass, attributes: Mapping[str, tuple[str, ...]]) -> User:
+    def create(self, ctx: UserContext, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
-        if deleted_in_lldap_error(task) and self.directory.read_named_by(task.resource):
+        if deleted_in_lldap_error(ctx) and self.directory.read_named_by(ctx.resource):
             raise StaleObject  # The account is back, as after a restore of lldap's database.
-        wanted = self.as_created(task)
-        if former_uuid(task.declarations.rules, self.directory.mirror, task.resource):
-            self.logins.generated.revoke_password(task.resource)  # The leaver may know it.
-        record = self.logins.initial_record(task)
+        desired = self.as_created(ctx)
+        if former_uuid(ctx.cache_view.settings, self.directory.mirror, ctx.resource):
+            self.logins.generated.revoke_password(ctx.resource)  # The leaver may know it.
+        record = self.logins.initial_record(ctx)
         self.directory.ensure_own(LldapTarget.USER, PASSWORD_SHAPE)
         user = self.directory.client.create_user(
-            wanted.id,
-            email=wanted.email,
-            display_name=wanted.display_name or None,
-            first_name=wanted.first_name or None,
-            last_name=wanted.last_name or None,
+            desired.id,
+            email=desired.email,
+            display_name=desired.display_name or None,
+            first_name=desired.first_name or None,
+            last_name=desired.last_name or None,
             attributes={**attributes, PASSWORD_ATTRIBUTE: (str(record),)},
         )
         self.directory.mirror.put_user(user)
         return user
 
-    def explain_refusal(self, task: UserPass, error: LldapError) -> None:
+    def explain_refusal(self, ctx: UserContext, error: LldapError) -> None:
         """Raise the conflict behind a refusal. Ask lldap, since each database words it anew."""
         if not isinstance(error, (ConstraintViolation, Unclassified)):
             return
-        if conflict := self._find_email_conflict(task):
+        if conflict := self._find_email_conflict(ctx):
             raise conflict from error
         if isinstance(error, UniqueViolation):
             raise fail(
                 Reason.CONFLICT,
-                f"lldap's database takes {task.claim} or its e-mail address for one that it "
+                f"lldap's database takes {ctx.lldap_name} or its e-mail address for one that it "
                 "already has: choose another username or e-mail address",
             ) from error
 
-    def foresee_refusal(self, task: UserPass) -> None:
+    def check_before_write(self, ctx: UserContext) -> None:
         """Raise EmailConflict if the spec sets an e-mail address that another account has."""
-        is_free = self.directory.mirror.email_owner(task.spec.email) in {None, task.claim}
-        if is_free and is_repeated_dry_run(task.resource):
+        is_free = self.directory.mirror.email_owner(ctx.spec.email) in {None, ctx.lldap_name}
+        if is_free and is_repeated_dry_run(ctx.resource):
             return
-        sets_email = task.created or task.user.email != task.spec.email
-        if sets_email and not task.disabled and (conflict := self._find_email_conflict(task)):
+        sets_email = ctx.created or ctx.user.email != ctx.spec.email
+        if sets_email and not ctx.disabled and (conflict := self._find_email_conflict(ctx)):
             raise conflict
 
-    def _find_email_conflict(self, task: UserPass) -> ReasonedError | None:
-        other = self.directory.client.find_user_by_email(task.spec.email)
-        if other in (None, task.claim):
+    def _find_email_conflict(self, ctx: UserContext) -> ReasonedError | None:
+        other = self.directory.client.find_user_by_email(ctx.spec.email)
+        if other in (None, ctx.lldap_name):
             return None
         holder = self.directory.mirror.user(other or "")
         if holder is not None and (delay := describe_delay(holder, "its e-mail address")):
             return fail(
                 Reason.EMAIL_CONFLICT,
-                f"the e-mail of {task.claim} is still in use: {delay}. Wait, or choose another "
+                f"the e-mail of {ctx.lldap_name} is still in use: {delay}. Wait, or choose another "
                 "address",
             )
-        if not task.spec.email:
+        if not ctx.spec.email:
             return fail(
                 Reason.EMAIL_CONFLICT,
                 f"only one user in lldap can have an empty e-mail address, and {other} has it: "
-                f"set spec.email of {task.claim}",
+                f"set spec.email of {ctx.lldap_name}",
             )
         return fail(
             Reason.EMAIL_CONFLICT,
-            f"the e-mail of {task.claim} belongs to user {other} in lldap: change one of "
+            f"the e-mail of {ctx.lldap_name} belongs to user {other} in lldap: change one of "
             "the two; to swap two addresses, give one of the users a temporary one first",
         )
 
@@ -362,20 +360,20 @@ class UserReconciler:
         return bool(self.ownership.entries(resource))
 
 
-def _refuse_protected(task: UserPass) -> None:
-    refuse_protected(task.declarations, task.resource.namespace, task.user)
+def _raise_if_protected(ctx: UserContext) -> None:
+    raise_if_protected(ctx.cache_view, ctx.resource.namespace, ctx.user)
 
 
-def _is_denied(task: UserPass, change: Change) -> bool:
-    admissions = task.declarations.admissions
+def _is_denied(ctx: UserContext, change: Change) -> bool:
+    admissions = ctx.cache_view.admissions
     return isinstance(change, CreateMembership) and not admissions.get(
-        pair(task.claim, change.group)
+        pair(ctx.lldap_name, change.group)
     )
 
 
-def _plan_missing_memberships(task: UserPass) -> list[CreateMembership]:
-    return plan_missing_memberships(task.declarations, task.resource)
+def _plan_missing_memberships(ctx: UserContext) -> list[CreateMembership]:
+    return plan_missing_memberships(ctx.cache_view, ctx.resource)
 
 
-def _plan_existing_memberships(task: UserPass) -> list[OwnMembership | DeleteMembership]:
-    return plan_existing_memberships(task.declarations, task.resource)
+def _plan_existing_memberships(ctx: UserContext) -> list[OwnMembership | DeleteMembership]:
+    return plan_existing_memberships(ctx.cache_view, ctx.resource)

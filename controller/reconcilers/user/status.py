@@ -3,7 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from controller.access.grants import Source
-from controller.access.privileges import protecting_groups, refuse_protected
+from controller.access.privileges import protecting_groups, raise_if_protected
 from controller.access.specs import named_groups
 from controller.access.verdict import Cause
 from controller.api import webui
@@ -22,11 +22,11 @@ from controller.harness import (
     set_condition,
 )
 from controller.ownership.adoption import with_invitation
-from controller.ownership.binned import binned
 from controller.ownership.entries import name_of
-from controller.reconcilers.common.publisher import list_names
+from controller.ownership.recyclestate import recycle_state
+from controller.reconcilers.common.telemetry import list_names
 from controller.reconcilers.entry.comparison import conclude
-from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.entry.context import UserContext
 from controller.reconcilers.membership.resolver import resolve
 from controller.reconcilers.user.comparison import UserDifferences
 from controller.telemetry.events import EventReason, EventRecorder
@@ -35,59 +35,59 @@ from lldap.names import group_key
 MISSING = "GroupsMissing"
 
 
-def refuse_protected_differences(task: UserPass, differences: UserDifferences) -> None:
+def raise_if_differences_protected(ctx: UserContext, differences: UserDifferences) -> None:
     """Raise ProtectedAccount for a difference that this namespace may not remove."""
     if differences.protected_groups:
         raise fail(
             Reason.PROTECTED_ACCOUNT,
-            f"{task.words} is still in {list_names(differences.protected_groups)}, which this "
+            f"{ctx.label} is still in {list_names(differences.protected_groups)}, which this "
             "namespace may no longer change. Either "
             f"{webui.remove_from_group('the user')}, or add "
-            f"{task.resource.namespace} to spec.allowedNamespaces of the built-in group's object",
+            f"{ctx.resource.namespace} to spec.allowedNamespaces of the built-in group's object",
         )
-    if task.disabled and differences.not_ready:
-        refuse_protected(task.declarations, task.resource.namespace, task.user)
+    if ctx.disabled and differences.not_ready:
+        raise_if_protected(ctx.cache_view, ctx.resource.namespace, ctx.user)
 
 
-def ready_outcome(task: UserPass, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
+def ready_outcome(ctx: UserContext, differences: UserDifferences, notes: Sequence[str]) -> Outcome:
     """Return the Ready condition of a user whose reconcile met no error."""
-    refuse_protected_differences(task, differences)
-    if task.disabled:
-        first = _describe_lock_out(task)
+    raise_if_differences_protected(ctx, differences)
+    if ctx.disabled:
+        first = _describe_lock_out(ctx)
     elif differences.missing_groups:
-        missing = _describe_missing(task, differences.missing_groups)
-        first = f"{task.words} is in lldap, but {missing}: the condition GroupsReady says why"
+        missing = _describe_missing(ctx, differences.missing_groups)
+        first = f"{ctx.label} is in lldap, but {missing}: the condition GroupsReady says why"
     else:
-        first = f"{task.words} is in lldap as declared"
-    ignored = find_ignored_user_fields(task.resource.spec).values()
+        first = f"{ctx.label} is in lldap as declared"
+    ignored = find_ignored_user_fields(ctx.resource.spec).values()
     message = ". ".join(filter(None, (first, *notes, *ignored)))
     # People copy the command, so it comes last, and whole or not at all.
     longer = f"{message}. {differences.password_command}"
     if differences.password_command and len(longer.encode()) <= MAX_CONDITION_MESSAGE_BYTES:
         message = longer
-    return conclude(task, differences.not_ready, task.disabled or Reason.VERIFIED, message)
+    return conclude(ctx, differences.not_ready, ctx.disabled or Reason.VERIFIED, message)
 
 
-def _describe_lock_out(task: UserPass) -> str:
-    enable = folder_command("enable", task.claim, instance=task.declarations.rules.instance)
+def _describe_lock_out(ctx: UserContext) -> str:
+    enable = folder_command("enable", ctx.lldap_name, instance=ctx.cache_view.settings.instance)
     state, undo = "is disabled", f"run {enable}"
-    if task.disabled is Reason.EXPIRED:
-        state, undo = f"expired at {task.resource.spec['expiresAt']}", "set a later spec.expiresAt"
-    elif task.declarations.inherited_lock_out(task.resource, task.user):
+    if ctx.disabled is Reason.EXPIRED:
+        state, undo = f"expired at {ctx.resource.spec['expiresAt']}", "set a later spec.expiresAt"
+    elif ctx.cache_view.inherited_lock_out(ctx.resource, ctx.user):
         state = "stays disabled, because an earlier object disabled it"
         undo += ", or set spec.disabled to false"
     return (
-        f"{task.words} {state}: it is in no group, and its password no longer works. SSH keys, "
+        f"{ctx.label} {state}: it is in no group, and its password no longer works. SSH keys, "
         f"passkeys and open LDAP connections are not affected. To enable the account, {undo}"
     )
 
 
-def _describe_missing(task: UserPass, missing: Collection[str]) -> str:
-    mirror = task.declarations.mirror
-    groups = task.declarations.groups(mirror.groups_of(task.user.id))
+def _describe_missing(ctx: UserContext, missing: Collection[str]) -> str:
+    mirror = ctx.cache_view.mirror
+    groups = ctx.cache_view.groups(mirror.groups_of(ctx.user.id))
     member_of = {group_key(each.display_name) for each in groups}
     there = [name for name in missing if group_key(name) in member_of]
-    renamed = _renamed_groups(task).keys() & missing
+    renamed = _renamed_groups(ctx).keys() & missing
     absent = [name for name in missing if name not in there and name not in renamed]
     parts = [f"was not added to {list_names(absent)}"] if absent else []
     if renamed:
@@ -97,12 +97,12 @@ def _describe_missing(task: UserPass, missing: Collection[str]) -> str:
     return ", and ".join(parts)
 
 
-def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> None:
+def set_groups_ready(ctx: UserContext, differences: UserDifferences | None) -> None:
     """Set the condition GroupsReady, which only a user with spec.groups has.
 
     `differences` is None while the object has no account.
     """
-    resource = task.resource
+    resource = ctx.resource
     named = named_groups(resource)
     if not named:
         remove_condition(resource, GROUPS_READY)
@@ -111,48 +111,46 @@ def set_groups_ready(task: UserPass, differences: UserDifferences | None) -> Non
     if differences is None:
         status, reason = "False", MISSING
         message = f"not granted: {list_names(named.values())}. See the condition Ready"
-    elif task.disabled and differences.surplus_groups:
+    elif ctx.disabled and differences.surplus_groups:
         status, reason = "False", Reason.PROGRESSING
         message = f"still in {list_names(differences.surplus_groups)}. See the condition Ready"
-    elif task.disabled:
-        reason, message = task.disabled, "a disabled or expired user is in none of spec.groups"
+    elif ctx.disabled:
+        reason, message = ctx.disabled, "a disabled or expired user is in none of spec.groups"
     elif missing := differences.missing_groups:
         status, reason = "False", MISSING
-        message = _describe_groups(task, missing)
-    set_condition(
-        resource, GROUPS_READY, status, reason, message, now=lambda: task.declarations.now
-    )
+        message = _describe_groups(ctx, missing)
+    set_condition(resource, GROUPS_READY, status, reason, message, now=lambda: ctx.cache_view.now)
 
 
-def _renamed_groups(task: UserPass) -> dict[str, str]:
+def _renamed_groups(ctx: UserContext) -> dict[str, str]:
     """Return the present names of the groups that the account has by a former name."""
-    account = task.declarations.account(task.user)
+    account = ctx.cache_view.account(ctx.user)
     return {
         reason.name: group.display_name
-        for group in task.declarations.groups(account.group_ids)
-        for reason in account.record.reasons_for(group)
+        for group in ctx.cache_view.groups(account.group_ids)
+        for reason in account.record.grants_for(group)
         if reason.source is Source.GROUPS
         and group_key(reason.name) != name_of(group)
-        and not binned(group)
+        and not recycle_state(group)
     }
 
 
-def _describe_groups(task: UserPass, missing: dict[str, Cause]) -> str:
-    renamed = _renamed_groups(task)
+def _describe_groups(ctx: UserContext, missing: dict[str, Cause]) -> str:
+    renamed = _renamed_groups(ctx)
     if absent := {name: cause for name, cause in missing.items() if name not in renamed}:
-        return _why_missing(task, f"not granted: {list_names(absent)}. ", *min(absent.items()))
+        return _why_missing(ctx, f"not granted: {list_names(absent)}. ", *min(absent.items()))
     names = list_names([f"{each} to {renamed[each]}" for each in missing])
     return f"renamed: {names}. The account is still a member: write the new name into spec.groups"
 
 
-def _why_missing(task: UserPass, beginning: str, group: str, cause: Cause) -> str:
+def _why_missing(ctx: UserContext, beginning: str, group: str, cause: Cause) -> str:
     if cause is Cause.OTHER_NAMESPACE:
         waits = f"{beginning}{group} waits, since {cause}. To allow built-in groups, "
-        return with_invitation(waits, task.declarations.rules, task.resource)
+        return with_invitation(waits, ctx.cache_view.settings, ctx.resource)
     if cause not in {Cause.NONE, Cause.UNADMITTED}:
         return f"{beginning}{group} waits, since {cause}"
     try:
-        resolve(task.declarations, task.resource, task.resource.spec["username"], group)
+        resolve(ctx.cache_view, ctx.resource, ctx.resource.spec["username"], group)
     except ReasonedError as error:
         return beginning + error.message
     return f"{beginning}See the condition Ready"
@@ -165,9 +163,9 @@ def warn_of_ignored_fields(resource: Resource, events: EventRecorder) -> None:
             events.warning(resource, EventReason.FIELD_IGNORED, f"{resource.key}: {message}")
 
 
-def warn_of_kept_profile(task: UserPass, events: EventRecorder) -> str:
+def warn_of_kept_profile(ctx: UserContext, events: EventRecorder) -> str:
     """Return a sentence on declared values that the person's own outweigh, and warn of an edit."""
-    names = task.without_effect()
+    names = ctx.ignored_fields()
     if not names:
         return ""
     text = (
@@ -175,24 +173,24 @@ def warn_of_kept_profile(task: UserPass, events: EventRecorder) -> str:
         "lldap has another value. Remove the field from the spec. To change the value, "
         f'{webui.open_entry("Users", "the user")}, edit it, and click "Save changes"'
     )
-    if task.is_edited:
-        events.warning(task.resource, EventReason.FIELD_IGNORED, f"{task.resource.key}: {text}")
+    if ctx.is_edited:
+        events.warning(ctx.resource, EventReason.FIELD_IGNORED, f"{ctx.resource.key}: {text}")
     return text
 
 
-def warn_of_blocked_expiry(task: UserPass, events: EventRecorder) -> str:
+def warn_of_blocked_expiry(ctx: UserContext, events: EventRecorder) -> str:
     """Send a Warning if the account is protected from its future expiry, and return the text.
 
     The text goes into the Ready message, which also keeps the Warning from being sent again.
     """
-    resource = task.resource
-    if task.disabled or not resource.spec.get("expiresAt"):
+    resource = ctx.resource
+    if ctx.disabled or not resource.spec.get("expiresAt"):
         return ""
-    groups = protecting_groups(task.declarations, resource.namespace, task.user)
+    groups = protecting_groups(ctx.cache_view, resource.namespace, ctx.user)
     if not groups:
         return ""
     text = (
-        f"spec.expiresAt will not disable {task.words}, which is in {', '.join(groups)}: remove "
+        f"spec.expiresAt will not disable {ctx.label}, which is in {', '.join(groups)}: remove "
         f"the user from that group in lldap, or add {resource.namespace} to "
         "spec.allowedNamespaces of the built-in group's object"
     )

@@ -14,34 +14,34 @@ from controller.ownership.leavers import former_uuid, noted_uuid, stays_deleted
 from controller.ownership.notes import with_deleted, without_account
 from controller.reconcilers.common.changes import Change
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.entry.passes import UserPass
+from controller.reconcilers.entry.context import UserContext
 
 
-def deleted_in_lldap_error(task: UserPass) -> ReasonedError | None:
+def deleted_in_lldap_error(ctx: UserContext) -> ReasonedError | None:
     """Return why an object without an account does not get a new one, if it does not."""
-    rules, resource = task.declarations.rules, task.resource
-    if not stays_deleted(rules, task.declarations.mirror, resource):
+    settings, resource = ctx.cache_view.settings, ctx.resource
+    if not stays_deleted(settings, ctx.cache_view.mirror, resource):
         return None
-    recreate = account_command("recreate", task.claim, instance=rules.instance)
+    recreate = account_command("recreate", ctx.lldap_name, instance=settings.instance)
     return fail(
         Reason.DELETED_IN_LLDAP,
-        f"{task.words} was deleted in lldap, and is not created again. If the person has left, "
+        f"{ctx.label} was deleted in lldap, and is not created again. If the person has left, "
         f"delete LldapUser {resource.key} and its file. To create the account with its declared "
         f"groups, run {recreate}; after a restore of an older database, give --all instead of the "
         "name",
     )
 
 
-def report_return(task: UserPass) -> None:
+def report_return(ctx: UserContext) -> None:
     """Leave a trace for `doctor` if an older database has brought the deleted account back."""
-    status = task.resource.recorded
+    status = ctx.resource.recorded
     ready = ready_of(status)
-    if ready.get("reason") != Reason.DELETED_IN_LLDAP or status.get("uuid") != task.user.uuid:
+    if ready.get("reason") != Reason.DELETED_IN_LLDAP or status.get("uuid") != ctx.user.uuid:
         return
     # The status gets the uuid of a recreated account before Ready changes.
-    created, missed = map(parse_expiry, (task.user.creation_date, ready.get("lastTransitionTime")))
-    if not task.created and created and missed and created < missed:
-        task.drift.undone.add(task.resource, UndoneType.DELETED, "restored")
+    created, missed = map(parse_expiry, (ctx.user.creation_date, ready.get("lastTransitionTime")))
+    if not ctx.created and created and missed and created < missed:
+        ctx.drift.undone.add(ctx.resource, UndoneType.DELETED, "restored")
 
 
 @dataclass(frozen=True)
@@ -50,26 +50,29 @@ class DeletionNotes:
 
     directory: LiveDirectory
 
-    def write_if_deleted(self, task: UserPass) -> None:
+    def write_if_deleted(self, ctx: UserContext) -> None:
         """Note a person whose account is gone. Each reconcile does so, in case the note is lost."""
-        declared, resource, mirror = task.declarations, task.resource, self.directory.mirror
-        uuid, user = as_word(former_uuid(declared.rules, mirror, resource)), mirror.user(task.claim)
-        if not uuid or (user and not declared.ownership.is_namesake(resource, user)):
+        view, resource, mirror = ctx.cache_view, ctx.resource, self.directory.mirror
+        uuid, user = (
+            as_word(former_uuid(view.settings, mirror, resource)),
+            mirror.user(ctx.lldap_name),
+        )
+        if not uuid or (user and not view.ownership.is_namesake(resource, user)):
             return
         # `recreate` reads the uuid there, and 0.5.0 needs both to keep the person out.
         resource.status.update(uuid=uuid, server=mirror.server_uuid)
-        if noted_uuid(declared.rules, mirror, resource) != uuid:
-            person = declared.rules.instance, task.claim, task.spec.email
+        if noted_uuid(view.settings, mirror, resource) != uuid:
+            person = view.settings.instance, ctx.lldap_name, ctx.spec.email
             with self.directory.writing(resource, ()):
                 self.directory.edit_notes(lambda admins: with_deleted(admins, *person, uuid))
 
-    def plan_removal(self, task: UserPass) -> list[Change]:
+    def plan_removal(self, ctx: UserContext) -> list[Change]:
         """Return a change without words if a person who has an account still has a note."""
-        return [Change("")] if self._noted(task) else []
+        return [Change("")] if self._noted(ctx) else []
 
-    def remove(self, task: UserPass, _changes: Sequence[Change]) -> None:
+    def remove(self, ctx: UserContext, _changes: Sequence[Change]) -> None:
         """Remove the person's note."""
-        self.directory.edit_notes(lambda admins: without_account(admins, self._noted(task)))
+        self.directory.edit_notes(lambda admins: without_account(admins, self._noted(ctx)))
 
-    def _noted(self, task: UserPass) -> str:
-        return noted_uuid(task.declarations.rules, self.directory.mirror, task.resource)
+    def _noted(self, ctx: UserContext) -> str:
+        return noted_uuid(ctx.cache_view.settings, self.directory.mirror, ctx.resource)

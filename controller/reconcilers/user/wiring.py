@@ -2,45 +2,45 @@
 
 from functools import partial
 
-from controller.reconcilers.common.parts import SharedParts
-from controller.reconcilers.entry.wiring import EntryParts
+from controller.reconcilers.common.dependencies import SharedDependencies
+from controller.reconcilers.entry.wiring import EntryDependencies
 from controller.reconcilers.login.logins import Logins
-from controller.reconcilers.membership.wiring import AccessParts
+from controller.reconcilers.membership.wiring import AccessDependencies
 from controller.reconcilers.user.deletion import UserDeletion
 from controller.reconcilers.user.lostgroups import LostGroups
-from controller.reconcilers.user.reconciler import UserReconciler, begin_user_pass
+from controller.reconcilers.user.reconciler import UserReconciler, new_user_context
 from controller.reconcilers.user.vanished import DeletionNotes
 
 
 def build_user_reconciler(
-    parts: SharedParts, entry: EntryParts, access: AccessParts, logins: Logins
+    deps: SharedDependencies, entry: EntryDependencies, access: AccessDependencies, logins: Logins
 ) -> UserReconciler:
     """Build the reconciler of LldapUser objects."""
-    events = parts.publisher.events
-    begin = partial(begin_user_pass, access.declarations, entry.dependencies, parts.publisher)
+    events = deps.telemetry.events
+    begin = partial(new_user_context, access.cache_view, entry.attribute_resolver, deps.telemetry)
     deletion = UserDeletion(
-        declarations=access.declarations,
+        cache_view=access.cache_view,
         begin=begin,
         entries=entry.deletion,
-        queues=parts.queues,
+        queues=deps.queues,
         members=access.members,
         memberships=access.generated,
         logins=logins,
         events=events,
     )
     return UserReconciler(
-        declarations=access.declarations,
+        cache_view=access.cache_view,
         begin=begin,
-        directory=parts.directory,
-        ownership=parts.ownership,
+        directory=deps.directory,
+        ownership=deps.ownership,
         entries=entry.entries,
         members=access.members,
         memberships=access.generated,
         logins=logins,
-        lost_groups=LostGroups(parts.status),
-        notes=DeletionNotes(parts.directory),
+        lost_groups=LostGroups(deps.status),
+        notes=DeletionNotes(deps.directory),
         fields=entry.fields,
         deletion=deletion,
-        queues=parts.queues,
+        queues=deps.queues,
         events=events,
     )

@@ -14,10 +14,10 @@ from controller.access.exactloss import leaves_after_deletion
 from controller.access.facts import (
     AccountFacts,
     Admission,
+    ExplicitMembership,
     GroupFacts,
     Inclusion,
     SpecName,
-    Written,
 )
 from controller.access.generated import digest
 from controller.access.grants import ENDED, GrantRecord, Source
@@ -43,24 +43,24 @@ def in_lldap(name):
     return Group(IDS[name], name, f"{name}-uuid", "", {})
 
 
-def group(*reasons, name="devs", **facts):
+def group(*grants, name="devs", **facts):
     """A group with an active object. The account is a member if a reason is recorded."""
-    defaults = {"owner": obj(name), "is_active": True, "is_member": bool(reasons)}
+    defaults = {"owner": obj(name), "is_active": True, "is_member": bool(grants)}
     return GroupFacts(
         group=in_lldap(name),
         is_built_in=name.startswith("lldap_"),
-        reasons=tuple(each for each in reasons if each.author != THEM),
-        foreign_reasons=tuple(each for each in reasons if each.author == THEM),
+        grants=tuple(each for each in grants if each.author != THEM),
+        foreign_grants=tuple(each for each in grants if each.author == THEM),
         **{"names": (name,), "joinable_name": name, **defaults, **facts},
     )
 
 
-def admins(*reasons, **facts):
-    return group(*reasons, name="lldap_admin", **{"owner": obj("admins", "system"), **facts})
+def admins(*grants, **facts):
+    return group(*grants, name="lldap_admin", **{"owner": obj("admins", "system"), **facts})
 
 
 def written(name="m", *, is_active=True, has_expired=False, **more):
-    return Written(obj(name, **{"groupName": "devs", **more}), is_active, has_expired)
+    return ExplicitMembership(obj(name, **{"groupName": "devs", **more}), is_active, has_expired)
 
 
 def named(admission=Admission.ADMITTED, name="devs"):
@@ -78,7 +78,7 @@ PAUSED = {"is_active": False}
 
 
 def row(title, facts, outcome, *, team=IN_TEAM, **account):
-    known = {"owner": obj("alice"), "is_active": True, "rights_namespace": "system"}
+    known = {"owner": obj("alice"), "is_active": True, "privileged_namespace": "system"}
     groups = {facts.group.id: facts, team.group.id: team}
     alice = AccountFacts(author=US, groups=groups, **known | account)
     return pytest.param(alice, facts, outcome, id=title)
@@ -88,10 +88,10 @@ def outcome_of(account, facts):
     """Say the decision in a few words, such as "JOIN GROUPS: groups"."""
     decision = decide(account, facts)
     soon = " soon out" if decision.leaves_soon else ""
-    outdated = " outdated" if any(each.is_outdated for each in decision.answers) else ""
-    reasons = [] if decision.verdict.name == "LEAVE" else sorted(map(_word, decision.reasons))
+    outdated = " outdated" if any(each.is_outdated for each in decision.evaluations) else ""
+    grants = [] if decision.verdict.name == "LEAVE" else sorted(map(_word, decision.grants))
     words = f"{decision.verdict.name} {decision.cause.name}{soon}{outdated}"
-    return f"{words}: {', '.join(reasons)}" if reasons else words
+    return f"{words}: {', '.join(grants)}" if grants else words
 
 
 def _word(grant):
@@ -426,7 +426,7 @@ def test_several_reasons(account, facts, outcome):
         "and waits for an account that follows it",
         group(BY_NAME, spec_name=named(), owner=AWAY),
         "KEEP GROUPS: groups",
-        claimed_from={"away"},
+        waiting_namespaces={"away"},
     ),
     row(
         "it moved before an upgrade",
@@ -621,7 +621,7 @@ def test_a_name_takes_a_retained_member_over_as_one_that_was_added_in_lldap():
     retained = written(deleting=True, deletionPolicy="Retain")
     devs = group(BY_M, spec_name=named(), memberships=[retained])
     alice = AccountFacts(author=US, groups={7: devs}, owner=obj("alice"), is_active=True)
-    assert decide(alice, devs).reasons == (replace(BY_NAME, given=False),)
+    assert decide(alice, devs).grants == (replace(BY_NAME, given=False),)
 
 
 def test_a_group_passes_up_the_member_whom_its_inclusion_only_keeps():

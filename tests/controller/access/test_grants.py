@@ -21,7 +21,7 @@ def test_a_record_reads_as_it_was_written_and_keeps_values_that_it_does_not_know
     odd = replace(BY_M, name='a "b"\nrevision 9', author=Author("there", "other"))
     written = record(BY_NAME, THEIRS, odd, replace(BY_TEAM, author=None), revision=3)
     values = format_record(written, ["from a later release", "revision 2"])
-    assert parse_record(values).says_the_same(written)
+    assert parse_record(values).is_equivalent(written)
     assert values[-2:] == ("revision 3", "from a later release")
 
 

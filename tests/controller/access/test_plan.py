@@ -13,11 +13,11 @@ from controller.api.names import GRANTS_ATTRIBUTE
 def plan_with(bed, name, **recorded):
     """Plan for alice, as if this was all that her record says."""
     bed.settle()
-    declared = bed.operator.reconcilers.declarations()
-    user, group = declared.mirror.user("alice"), declared.mirror.group_by_name(name)
+    view = bed.operator.reconcilers.cache_view()
+    user, group = view.mirror.user("alice"), view.mirror.group_by_name(name)
     grant = Grant(group_id=group.id, group_uuid=group.uuid, name=name, **recorded)
     values = {GRANTS_ATTRIBUTE: format_record(GrantRecord({group.id: (grant,)}))}
-    return plan_access(declared, replace(user, attributes={**user.attributes, **values}))
+    return plan_access(view, replace(user, attributes={**user.attributes, **values}))
 
 
 NAMED = {"source": Source.GROUPS, "namespace": "team-a"}
@@ -68,5 +68,5 @@ def test_what_a_namespace_gains_by_adopting(bed, directory, named, added_in_llda
         directory.add("alice", added_in_lldap)
         bed.start()
         bed.settle()
-    declared = bed.operator.reconcilers.declarations()
-    assert privilege_gained(declared, "team-a", declared.mirror.user("alice")) == gained
+    view = bed.operator.reconcilers.cache_view()
+    assert privilege_gained(view, "team-a", view.mirror.user("alice")) == gained

@@ -15,9 +15,9 @@ def test_only_the_included_groups_of_the_account_are_looked_at(bed, monkeypatch)
     apply(bed, groups)
     seen, group_facts = set(), gather._group_facts
 
-    def note(declared, account, found, *others, **options):
+    def note(view, account, found, *others, **options):
         seen.add(found.display_name)
-        return group_facts(declared, account, found, *others, **options)
+        return group_facts(view, account, found, *others, **options)
 
     monkeypatch.setattr(gather, "_group_facts", note)
     alice = [user("alice", groups=["team1"]), membership("alice", "team7")]

@@ -44,12 +44,12 @@ def test_what_the_status_brings_back_of_a_removed_record(reason, key, recovered)
     owner = obj("alice")
     new_process().copy_to_status(alice(reason), owner)
     stored = Resource({"metadata": {"uid": owner.uid}, "status": owner.status})
-    assert list(new_process(key).read(alice(), stored).all_reasons()) == recovered
+    assert list(new_process(key).read(alice(), stored).all_grants()) == recovered
 
 
 def test_a_new_process_finds_who_has_a_reason_for_a_group(bed):
     bed.group("devs")
     bed.user("alice", groups=["devs"])
     bed.settle()
-    mirror = bed.operator.reconcilers.declarations().mirror
+    mirror = bed.operator.reconcilers.cache_view().mirror
     assert new_process().holders(mirror, mirror.group_by_name("devs").id) == {"alice"}

@@ -15,7 +15,7 @@ from tests.support.access import groups_of
 from tests.support.accounts import attributes
 from tests.support.commandline import BedServers
 from tests.support.directory import Directory
-from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, user
 from tests.support.oneadmin import (
@@ -42,7 +42,7 @@ def doctor(bed):
 
 
 def test_a_mass_deletion_is_loud_from_the_plan_until_it_is_confirmed(bed):
-    bed.start(rules=rules_of(ONE_ADMIN), poll_seconds=0)
+    bed.start(settings=reconciler_settings(ONE_ADMIN), poll_seconds=0)
     assert doctor(bed) == ""
     said = planning.lines(bed, [BOSS], "--prune")
     assert "- ann move to the recycle bin; held until you confirm; " in "".join(said)
@@ -242,7 +242,7 @@ def test_a_lock_out_that_a_pause_holds_up_is_reported(bed):
     bed.annotate(USER, "ann", PAUSED_ANNOTATION)
     planning.apply(bed, [person("ann", disabled=True)])
     assert "but can still log in: ann" in doctor(bed)
-    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 1
+    assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 1
 
 
 def test_an_undone_address_needs_attention_until_the_file_has_it(bed):

@@ -280,7 +280,7 @@ def test_unused_invitations_of_the_namespace_are_withdrawn(bed, release, words, 
     invited = {"here": "default team-a", "other": "default nowhere", "foreign": "second team-a"}
     for name, place in invited.items():
         directory.make_user(name)
-        directory.set_mark(name, f"invite {place}/{name}")
+        directory.set_owner_attr(name, f"invite {place}/{name}")
     assert release(*words.split(), marks=True)[0] == 0
     assert marked(bed) == left
     is_held = "finalizers" in bed.get("LldapGroup", "staff")["metadata"]
@@ -327,7 +327,7 @@ def test_only_what_moved_is_released_and_its_mark_goes_also_afterwards(moved, re
 
 def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved, release):
     release(*MOVED)
-    moved.start(rules={"instance": "other"})
+    moved.start(settings={"instance": "other"})
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "Conflict")
     message = moved.message("LldapUser", "alice")
@@ -343,7 +343,7 @@ def test_a_mark_that_was_left_is_named_as_the_objects_own_with_the_command(moved
 
 
 def test_an_object_that_is_held_says_the_very_command(moved):
-    moved.start(rules={"instance": "other"})
+    moved.start(settings={"instance": "other"})
     moved.run(15)
     assert moved.ready("LldapUser", "alice") == ("False", "HeldByOtherInstance")
     assert moved.message("LldapUser", "alice").endswith(f"`{COMMAND} --object lldapuser/alice`")

@@ -161,6 +161,6 @@ def test_the_surroundings_are_detected(tmp_path):
 
 def test_a_watched_namespace_that_may_be_misspelt_is_named(bed):
     bed.user("alice")
-    operator = bed.start(rules={"namespaces": frozenset({"lldap-system", "team-a", "taem-b"})})
+    operator = bed.start(settings={"namespaces": frozenset({"lldap-system", "team-a", "taem-b"})})
     bed.settle()
     assert operator.empty_namespaces() == ["taem-b"]

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.configuration.config import ConfigError, load
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.configuration.values import Adoption
 
 
@@ -15,7 +15,7 @@ def rules(cluster="cluster-1", **environ):
         "POD_NAMESPACE": "lldap-system",
         "LEADER_ELECT": "false",
     }
-    return Rules.of(load({**given, **environ}, {}, {}), cluster)
+    return Settings.of(load({**given, **environ}, {}, {}), cluster)
 
 
 @pytest.mark.parametrize(

@@ -53,7 +53,7 @@ def test_the_deletion_of_the_crds_empties_nothing(bed, caplog):
     assert "user attribute costcenter" in directory.dump()
     assert "default--lldap-admin is tried again" not in caplog.text
     bed.install_definitions()  # installed again, and told to take everything over
-    bed.start(rules={"adoption": Adoption.ALWAYS})
+    bed.start(settings={"adoption": Adoption.ALWAYS})
     alice_in_devs(bed)
     assert bed.login("alice", "first-password") == 200
     assert Directory(bed).members("devs") == {"alice", "bob"}

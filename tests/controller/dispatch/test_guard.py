@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import LLDAP_USER
-from controller.dispatch.uninstall import ANSWER_SECONDS, UninstallGuard
+from controller.dispatch.uninstall import RESULT_SECONDS, UninstallGuard
 from controller.harness import Resource
 from controller.harness.handler import ReasonedError
 from informers import ConnectionFailed
@@ -58,7 +58,7 @@ def test_one_answer_serves_the_deletions_that_were_waiting(bed):
 
 @pytest.mark.parametrize(
     ("uid", "seconds"),
-    [("later", 0), ("first", 0), ("waiting", ANSWER_SECONDS)],
+    [("later", 0), ("first", 0), ("waiting", RESULT_SECONDS)],
     ids=["deleted since", "a second attempt", "a second later"],
 )
 def test_an_earlier_answer_hides_no_uninstall(bed, uid, seconds):

@@ -7,7 +7,7 @@ from controller.configuration.values import Adoption
 from sandbox.lldap.faults import refuse
 from tests.support.bed import Bed
 from tests.support.beds import BesideBed, another_lldap, run, settle
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 
 def labelled(instance):
@@ -172,7 +172,7 @@ def test_the_records_of_another_server_delete_nothing():
     directory.make_user("alice")
     directory.make_group("devs", "alice")
     before = directory.dump()
-    bed.start(rules={"adoption": Adoption.NEVER})
+    bed.start(settings={"adoption": Adoption.NEVER})
     for kind, name in (
         ("LldapMembership", "alice-devs"),
         ("LldapUser", "alice"),
@@ -211,8 +211,8 @@ def test_a_label_change_leaves_lldap_as_it_is_but_for_the_mark(running):
     run(60, bed, other)
     directory = Directory(bed)
     assert directory.uuid("alice") == uuid
-    assert directory.mark("alice") is None
-    assert directory.group_mark("devs") is None
+    assert directory.owner_attr("alice") is None
+    assert directory.group_owner_attr("devs") is None
     assert directory.members("devs") == {"alice"}
     for kind, name in OBJECTS:
         assert bed.ready(kind, name) == ("True", "Verified")
@@ -255,7 +255,7 @@ def test_a_label_change_does_not_wait_for_an_lldap_that_is_down():
     relabel(bed)
     bed.settle()
     assert bed.get("LldapUser", "alice")["status"] == UNTOUCHED
-    assert Directory(bed).mark("alice") is not None
+    assert Directory(bed).owner_attr("alice") is not None
     bed.lldap.hooks.clear()
     relabel(bed, "default")  # and back: the mark is still its own
     bed.run(60)
@@ -277,7 +277,7 @@ def test_the_mark_of_another_instance_is_not_its_own():
     bed = Bed()
     bed.user("alice", **labelled("other"))
     alice = uid(bed, "LldapUser", "alice")
-    Directory(bed).make_user("alice", mark=mark(alice, "alice", instance="other"))
+    Directory(bed).make_user("alice", owner_attr=owner_attr(alice, "alice", instance="other"))
     bed.forge("LldapUser", "alice", {"instance": "other"})
     bed.user("alice")
     bed.settle()

@@ -200,10 +200,10 @@ def test_an_object_that_is_to_be_released_waits_while_nothing_may_be_called(
     relabel(bed, "alice", "other")
     assert bed.mutations() == []
     assert bed.api_writes() == []
-    assert directory.mark("alice") is not None
+    assert directory.owner_attr("alice") is not None
     bed.annotate("LldapUser", "alice", annotation, None)
     bed.settle()
-    assert directory.mark("alice") is None
+    assert directory.owner_attr("alice") is None
     obj = bed.get("LldapUser", "alice")
     assert obj["metadata"].get("finalizers", []) == []
     assert obj["status"] == UNTOUCHED

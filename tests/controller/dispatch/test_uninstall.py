@@ -84,7 +84,7 @@ def test_an_uninstall_of_many_waits_for_no_brake():
 @pytest.mark.parametrize("waits_for", ["lldap", "the delay", "the end of a dry run"])
 @pytest.mark.parametrize("goes", ["the CRDs", "the namespace"])
 def test_an_uninstall_ends_the_wait_of_an_earlier_deletion(bed, waits_for, goes):
-    bed.start(rules={"deletion_delay_seconds": 3600 * (waits_for == "the delay")})
+    bed.start(settings={"deletion_delay_seconds": 3600 * (waits_for == "the delay")})
     bed.settle()
     before = Directory(bed).kept()
     bed.lldap.hooks[:] = [refuse] * (waits_for == "lldap")

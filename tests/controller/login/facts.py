@@ -13,10 +13,10 @@ VERSION = {"uid": "secret", "resourceVersion": "1"}
 PROVED = {"hash": "digest", "secret": VERSION, "date": SET}
 
 
-def facts(policy, record, date, *, status=None, mark=None, created=CREATED, **others):
+def facts(policy, record, date, *, status=None, owner_attr=None, created=CREATED, **others):
     """`record` is the text in lldap. `date` is that of the password, or None before lldap 0.6.3."""
     attributes = {PASSWORD_ATTRIBUTE: (record,)} if record else {}
-    attributes |= {MARK_ATTRIBUTE: (mark,)} if mark else {}
+    attributes |= {MARK_ATTRIBUTE: (owner_attr,)} if owner_attr else {}
     attributes |= {"password_modified_date": (date,)} if date else {}
     user = User("alice", "", "", "", "", "uuid", created, attributes)
     drafted = PasswordStatus({})

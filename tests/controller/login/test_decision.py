@@ -48,7 +48,7 @@ PASSWORDS = {
         (facts("Manage", "managed", SET, status=PROVED, server_key="B"), Enforce()),
     "without dates each resync proves again":
         (facts("Manage", "managed dates=no", None, status=PROVED | {"date": CREATED},
-               is_proved_since_resync=False), Enforce()),
+               is_verified_since_resync=False), Enforce()),
     "a disabled account gets no password":
         (facts("Manage", REVOKED, SET, is_disabled=True), None),
 
@@ -105,7 +105,7 @@ PASSWORDS = {
         (facts(INITIAL, f"{FIRST} invalid={SET}", SET, server_key="B"), None),
     "without dates the annotation reconcile-at says that the password works again":
         (facts(INITIAL, f"own key=A invalid={CREATED} dates=no", None, server_key="B",
-               is_full_pass=True), FollowKey()),
+               is_full_reconcile=True), FollowKey()),
     "a newer password belongs to the new key":
         (facts(INITIAL, f"{FIRST} invalid={SET}", LATER, server_key="B"), FollowKey()),
 }

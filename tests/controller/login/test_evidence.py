@@ -2,7 +2,7 @@
 
 import pytest
 
-from controller.login.failedproof import decide_failed_proof
+from controller.login.failedverification import decide_failed_verification
 from controller.login.lock import revoking_record, what_was_set
 from controller.login.record import PasswordRecord, Stage
 from controller.login.transitions import Transition, advance
@@ -23,13 +23,13 @@ def table(rows):
 # fmt: off
 STAGES = {
     "a created account with its first date has no password":
-        (facts(ONCE, None, CREATED, mark=OURS), Stage.NONE),
+        (facts(ONCE, None, CREATED, owner_attr=OURS), Stage.NONE),
     "even if Manage meant to set one":
-        (facts(ONCE, "managed", CREATED, mark=OURS), Stage.NONE),
+        (facts(ONCE, "managed", CREATED, owner_attr=OURS), Stage.NONE),
     "an adopted account may have one":
-        (facts(ONCE, None, CREATED, mark=ADOPTED), None),
+        (facts(ONCE, None, CREATED, owner_attr=ADOPTED), None),
     "and so may any account without dates":
-        (facts(ONCE, None, None, mark=OURS), None),
+        (facts(ONCE, None, None, owner_attr=OURS), None),
     "the password of a lock-out is lost":
         (facts(ONCE, None, SET, **CONFIRMED), Stage.LOST),
     "a newer password is the person's":
@@ -54,14 +54,14 @@ IMPLIED = {
     "a confirmed lock-out":
         (facts(ONCE, None, SET, has_disabled_address=True, **CONFIRMED), REVOKED),
     "one from before the first password":
-        (facts(INITIAL, None, None, mark=OURS, has_disabled_address=True,
+        (facts(INITIAL, None, None, owner_attr=OURS, has_disabled_address=True,
                status={"revoked_date": CREATED}), f"revoked date={CREATED} was=due"),
     "one whose address is back":
         (facts(ONCE, None, SET, **CONFIRMED), f"lost date={SET}"),
     "one with a newer password":
         (facts(ONCE, None, LATER, has_disabled_address=True, **CONFIRMED), "unknown"),
     "a created account with a password":
-        (facts(ONCE, None, SET, mark=OURS), "unknown was=first"),
+        (facts(ONCE, None, SET, owner_attr=OURS), "unknown was=first"),
 }
 
 SET_SINCE_THE_LOCK_OUT = {
@@ -77,9 +77,9 @@ BEFORE_THE_LOCK_OUT = {
     "a password": (facts(INITIAL, FIRST, SET), ""),
     "none yet": (facts(INITIAL, "due", CREATED), "due"),
     "none before an earlier lock-out": (facts(INITIAL, f"{REVOKED} was=none", SET), "none"),
-    "none under an earlier release": (facts(INITIAL, None, None, mark=OURS), "due"),
-    "one under an earlier release": (facts(INITIAL, None, None, mark=OURS, status=PROVED), ""),
-    "an adopted one": (facts(INITIAL, None, None, mark=ADOPTED), ""),
+    "none under an earlier release": (facts(INITIAL, None, None, owner_attr=OURS), "due"),
+    "one under an earlier release": (facts(INITIAL, None, None, owner_attr=OURS, status=PROVED), ""),
+    "an adopted one": (facts(INITIAL, None, None, owner_attr=ADOPTED), ""),
 }
 
 # The Secret's password does not work: the new stage, and whether to warn.
@@ -115,7 +115,7 @@ LAST_RESETS = {
 
 NOTES = {
     "the person's own password": (facts(INITIAL, FIRST, LATER), ""),
-    "an adopted account": (facts(INITIAL, None, SET, mark=ADOPTED), "It keeps its old password"),
+    "an adopted account": (facts(INITIAL, None, SET, owner_attr=ADOPTED), "It keeps its old password"),
 }
 # fmt: on
 
@@ -157,7 +157,7 @@ def test_the_first_sentence_of_the_note_in_ready(given, expected):
 
 @table(FAILED_PROOFS)
 def test_what_a_failed_proof_shows(given, expected):
-    found = decide_failed_proof(given, "digest")
+    found = decide_failed_verification(given, "digest")
     assert (found.record and found.record.stage, found.warns) == expected
 
 

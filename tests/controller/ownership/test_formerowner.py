@@ -5,7 +5,7 @@ import pytest
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 KINDS = ("LldapUser", "LldapGroup")
 
@@ -38,7 +38,7 @@ def test_the_undo_of_a_deletion_by_retain_leaves_all_as_it_was(adoption):
     for kind in KINDS:
         bed.merge(kind, "x", {"spec": {"deletionPolicy": "Retain"}})
     bed.settle()
-    assert Directory(bed).mark("dana") is None  # So an older release can adopt it.
+    assert Directory(bed).owner_attr("dana") is None  # So an older release can adopt it.
     apply_both(bed)
     for kind in KINDS:
         assert bed.ready(kind, "x") == ("True", "Verified")
@@ -80,7 +80,7 @@ def test_an_account_remembers_that_it_was_taken_from_another_namespace(bed, dire
     bed.settle()
     assert taken_from(bed) == "team-a"
 
-    directory.set_mark("dana", "invite default team-b/dana")
+    directory.set_owner_attr("dana", "invite default team-b/dana")
     bed.start()
     bed.settle()
     assert taken_from(bed) is None
@@ -104,13 +104,13 @@ def test_an_older_owner_attribute_costs_no_object_its_own_entry():
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     apply_both(bed)
-    marks = directory.mark("dana"), directory.group_mark("staff")
-    older = mark("uid-0", "before", "team-b", origin="adopted")
-    directory.set_mark("dana", older)
+    marks = directory.owner_attr("dana"), directory.group_owner_attr("staff")
+    older = owner_attr("uid-0", "before", "team-b", origin="adopted")
+    directory.set_owner_attr("dana", older)
     directory.set_group_mark("staff", older)
     bed.run(700, step=350)
     assert [bed.ready(kind, "x") for kind in KINDS] == [("True", "Verified")] * 2
-    assert (directory.mark("dana"), directory.group_mark("staff")) == marks
+    assert (directory.owner_attr("dana"), directory.group_owner_attr("staff")) == marks
     assert directory.members("staff") == {"dana"}
     assert "takenFrom" not in bed.get("LldapUser", "x")["status"]
 
@@ -122,7 +122,7 @@ def test_a_conflict_with_an_owner_that_is_being_deleted_is_not_stalled(unmarked)
     bed.settle()
     bed.annotate("LldapUser", "dana", "paused")
     if unmarked:
-        Directory(bed).set_mark("dana", None)
+        Directory(bed).set_owner_attr("dana", None)
     bed.user("dana", object="new")
     bed.settle()
     assert bed.condition("LldapUser", "new", "Stalled")

@@ -3,7 +3,7 @@
 import pytest
 
 from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
-from controller.ownership.binned import format_time
+from controller.ownership.recyclestate import format_time
 from tests.support.access import warnings
 from tests.support.oneadmin import GROUP, USER, in_bin, one_admin_bed, restart, wait
 

@@ -8,14 +8,14 @@ from hypothesis import strategies as st
 
 from controller.api import INSTANCE_MAX_LENGTH, MARK_ATTRIBUTE
 from controller.configuration.values import MAX_CLUSTER
-from controller.ownership.mark import (
+from controller.ownership.ownerattribute import (
     Invitation,
-    Mark,
     Origin,
-    UnknownMark,
-    mark_of,
+    OwnerAttribute,
+    UnknownOwner,
     owner_uid,
     parse,
+    parse_owner,
 )
 
 LONGEST = 450  # what the mark may take, on all three databases
@@ -24,7 +24,7 @@ UID = st.uuids().map(str)
 
 
 MARKS = st.builds(
-    Mark,
+    OwnerAttribute,
     origin=st.sampled_from(Origin),
     cluster=NAME,
     instance=NAME,
@@ -35,8 +35,8 @@ MARKS = st.builds(
 
 
 @given(MARKS)
-def test_a_mark_reads_back_as_it_was_written(mark):
-    assert parse(str(mark)) == mark
+def test_a_mark_reads_back_as_it_was_written(owner_attr):
+    assert parse(str(owner_attr)) == owner_attr
 
 
 @given(NAME, NAME, NAME)
@@ -47,7 +47,7 @@ def test_an_invitation_reads_back_as_it_was_written(instance, namespace, name):
 @given(st.text())
 def test_whatever_stands_there_is_read_without_an_error(text):
     found = parse(text)
-    assert found is None or isinstance(found, (Mark, Invitation, UnknownMark))
+    assert found is None or isinstance(found, (OwnerAttribute, Invitation, UnknownOwner))
     assert (found is None) == (not text.strip())
 
 
@@ -65,7 +65,7 @@ def test_whatever_stands_there_is_read_without_an_error(text):
     ],
 )
 def test_what_is_nearly_a_mark_is_an_unknown_owner(text):
-    assert parse(text) == UnknownMark(text)
+    assert parse(text) == UnknownOwner(text)
 
 
 def test_people_may_type_spaces_too_many():
@@ -73,7 +73,7 @@ def test_people_may_type_spaces_too_many():
 
 
 def test_the_longest_mark_fits():
-    longest = Mark(
+    longest = OwnerAttribute(
         Origin.ADOPTED,
         "c" * MAX_CLUSTER,
         "i" * INSTANCE_MAX_LENGTH,
@@ -90,4 +90,4 @@ def test_the_uid_is_found_only_in_a_mark():
     assert owner_uid({MARK_ATTRIBUTE: ("something",)}) is None
     assert owner_uid({MARK_ATTRIBUTE: ()}) is None
     assert owner_uid({"department": ("created c i n/o uid-1",)}) is None
-    assert mark_of({MARK_ATTRIBUTE: ("",)}) is None
+    assert parse_owner({MARK_ATTRIBUTE: ("",)}) is None

@@ -6,7 +6,7 @@ from controller.api import LLDAP_USER, PAUSED_ANNOTATION
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import lose_answer, lose_request, on, refuse
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 
 def left(bed, kind, reason):
@@ -44,8 +44,8 @@ def test_what_was_created_goes_and_what_was_adopted_stays_unless_the_spec_says_o
     bed.settle()
     assert directory.has_user("alice") is not gone
     assert directory.has_group("devs") is not gone
-    assert directory.mark("alice") is None
-    assert directory.group_mark("devs") is None
+    assert directory.owner_attr("alice") is None
+    assert directory.group_owner_attr("devs") is None
     assert [each[1:3] for each in bed.events.seen].count(
         ("Normal", "Deleted" if gone else "Retained")
     ) == 2
@@ -74,7 +74,7 @@ def test_a_forged_origin_of_an_unmarked_account_breaks_its_seal(bed, directory, 
     annotations = {PAUSED_ANNOTATION: "true"}
     bed.user("alice", annotations=annotations)
     bed.settle()
-    directory.set_mark("alice", None)
+    directory.set_owner_attr("alice", None)
     bed.forge("LldapUser", "alice", {"origin": origin})
     bed.delete("LldapUser", "alice")
     bed.user("alice", annotations={PAUSED_ANNOTATION: "false"})
@@ -103,7 +103,7 @@ def test_what_was_never_ours_stays_with_a_warning():
     bed = Bed(adoption=Adoption.NEVER)
     directory = Directory(bed)
     directory.make_user("ceo")
-    directory.make_user("far", mark=mark("uid-9", "far", cluster="cluster-2"))
+    directory.make_user("far", owner_attr=owner_attr("uid-9", "far", cluster="cluster-2"))
     for name in ("ceo", "far"):
         bed.user(name, deletionPolicy="Delete")
     bed.settle()
@@ -168,7 +168,7 @@ def test_retain_does_not_wait_for_lldap(bed, directory):
     assert not any(bed.exists("LldapUser", name) for name in names)
     asked = [entry for entry in bed.lldap.log if b'"userId":"user' in entry.call.data]
     assert len(asked) == 1  # the first failure closes the gate for the others
-    assert all(directory.mark(name) is not None for name in names)
+    assert all(directory.owner_attr(name) is not None for name in names)
 
 
 def test_retain_does_not_wait_for_an_operator_that_never_saw_lldap(bed, directory):

@@ -6,7 +6,7 @@ from controller.configuration.values import Adoption
 from tests.support import backups
 from tests.support.accounts import resync
 from tests.support.bed import Bed
-from tests.support.directory import BUILT_IN, Directory, mark
+from tests.support.directory import BUILT_IN, Directory, owner_attr
 
 VIRTUAL = "lldap-system"
 
@@ -79,7 +79,7 @@ def test_an_account_that_became_privileged_is_not_written_from_a_tenants_namespa
 
 
 def test_a_privileged_account_is_not_taken_back_from_a_tenants_namespace(bed, directory):
-    directory.make_user("alice", "lldap_admin", mark=mark("old-uid", "alice"))
+    directory.make_user("alice", "lldap_admin", owner_attr=owner_attr("old-uid", "alice"))
     before = directory.user("alice")
     bed.user("alice")
     bed.settle()

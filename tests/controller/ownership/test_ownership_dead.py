@@ -5,12 +5,12 @@ from urllib3 import HTTPHeaderDict
 
 from controller.api import INSTANCE_LABEL, LLDAP_USER, UNTOUCHED
 from controller.configuration.values import Adoption
-from controller.ownership.mark import Mark, parse
+from controller.ownership.ownerattribute import OwnerAttribute, parse
 from informers import DeadlineExceeded
 from informers.transport import RawResponse
 from sandbox.lldap.faults import refuse
 from tests.support.bed import CLUSTER, Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 ALICE = "/namespaces/team-a/lldapusers/"
 
@@ -24,14 +24,14 @@ def uid(bed, kind, name, namespace="team-a"):
 def test_an_account_is_taken_back_with_its_origin_under_any_setting(adoption, origin):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
-    directory.make_user("alice", mark=mark("old-uid", "alice", origin=origin))
-    directory.make_group("devs", "alice", mark=mark("old-uid-2", "devs", origin=origin))
+    directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", origin=origin))
+    directory.make_group("devs", "alice", owner_attr=owner_attr("old-uid-2", "devs", origin=origin))
     bed.user("alice")
     bed.group("devs")
     bed.settle()
     alice, devs = uid(bed, "LldapUser", "alice"), uid(bed, "LldapGroup", "devs")
-    assert directory.mark("alice") == mark(alice, "alice", origin=origin)
-    assert directory.group_mark("devs") == mark(devs, "devs", origin=origin)
+    assert directory.owner_attr("alice") == owner_attr(alice, "alice", origin=origin)
+    assert directory.group_owner_attr("devs") == owner_attr(devs, "devs", origin=origin)
     assert bed.events.reasons().count("TakenBack") == 2
     assert directory.members("devs") == {"alice"}
 
@@ -39,8 +39,8 @@ def test_an_account_is_taken_back_with_its_origin_under_any_setting(adoption, or
 def test_who_lives_by_the_api_servers_word_is_not_dead_though_no_informer_has_it(bed):
     bed.settle()
     bed.user("alice")  # and the watch does not tell of it yet
-    found = parse(mark(uid(bed, "LldapUser", "alice"), "alice"))
-    assert isinstance(found, Mark)
+    found = parse(owner_attr(uid(bed, "LldapUser", "alice"), "alice"))
+    assert isinstance(found, OwnerAttribute)
     ownership = bed.operator.ownership
     assert ownership.seems_dead(LLDAP_USER, found)
     assert not ownership.dead(LLDAP_USER, found)
@@ -75,7 +75,7 @@ UNCLEAR = {
 
 @pytest.mark.parametrize("what", UNCLEAR)
 def test_an_unclear_answer_does_not_make_a_mark_dead(bed, directory, what):
-    directory.make_user("alice", mark=mark("old-uid", "alice"))
+    directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice"))
     before = directory.dump()
     broken(UNCLEAR[what], bed)
     bed.user("alice")
@@ -92,11 +92,11 @@ def test_an_unclear_answer_does_not_make_a_mark_dead(bed, directory, what):
 def test_a_namespace_that_is_not_watched_is_never_dead():
     bed = Bed(namespaces=frozenset({"team-a", "lldap-system"}))
     directory = Directory(bed)
-    directory.make_user("alice", mark=mark("old-uid", "alice", "team-b"))
+    directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", "team-b"))
     bed.user("alice", "team-a")
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "Conflict")
-    assert directory.mark("alice") == mark("old-uid", "alice", "team-b")
+    assert directory.owner_attr("alice") == owner_attr("old-uid", "alice", "team-b")
 
 
 def test_a_mark_that_was_left_by_a_change_of_instance_is_dead(bed, directory):
@@ -107,11 +107,11 @@ def test_a_mark_that_was_left_by_a_change_of_instance_is_dead(bed, directory):
     bed.settle()
     bed.lldap.hooks.clear()
     assert bed.get("LldapUser", "alice")["status"] == UNTOUCHED
-    assert directory.mark("alice") is not None
+    assert directory.owner_attr("alice") is not None
     bed.user("alice", "team-b")
     bed.run(30)
     assert bed.ready("LldapUser", "alice", "team-b") == ("True", "Verified")
-    assert directory.mark("alice") == mark(
+    assert directory.owner_attr("alice") == owner_attr(
         uid(bed, "LldapUser", "alice", "team-b"), "alice", "team-b", origin="adopted"
     )
 
@@ -120,15 +120,15 @@ def test_a_mark_that_was_left_by_a_change_of_instance_is_dead(bed, directory):
 def test_marks_of_a_cluster_count_as_dead_when_it_is_named_as_dead(named):
     bed = Bed(dead_clusters=frozenset({"old-cluster"} if named else ()))
     directory = Directory(bed)
-    directory.make_user("alice", mark=mark("old-uid", "alice", cluster="old-cluster"))
+    directory.make_user("alice", owner_attr=owner_attr("old-uid", "alice", cluster="old-cluster"))
     bed.user("alice")
     bed.settle()
     assert bed.ready("LldapUser", "alice")[0] == str(named)
-    text = directory.mark("alice")
+    text = directory.owner_attr("alice")
     assert text == (
-        mark(uid(bed, "LldapUser", "alice"), "alice")
+        owner_attr(uid(bed, "LldapUser", "alice"), "alice")
         if named
-        else mark("old-uid", "alice", cluster="old-cluster")
+        else owner_attr("old-uid", "alice", cluster="old-cluster")
     )
 
 

@@ -68,10 +68,10 @@ def test_a_lost_record_puts_no_mark_back(change):
     bed.user("alice")
     bed.settle()
     bed.start()  # and not the process that wrote it
-    directory.set_mark("alice", None)
+    directory.set_owner_attr("alice", None)
     bed.forge("LldapUser", "alice", change)
     bed.run(700)
-    assert directory.mark("alice") is None
+    assert directory.owner_attr("alice") is None
     assert bed.ready("LldapUser", "alice") == ("False", "NotAdopted")
     bed.delete("LldapUser", "alice")
     bed.settle()

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from controller.api import MARK_ATTRIBUTE
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.ownership.ownerstate import owner_state
 
-RULES = Rules(
+RULES = Settings(
     instance="default",
     cluster="home",
     own_user="admin",
@@ -19,13 +19,13 @@ RULES = Rules(
 )
 
 
-def state(mark, rules=RULES, **known):
-    entry = SimpleNamespace(attributes={MARK_ATTRIBUTE: [mark]})
+def state(owner_attr, rules=RULES, **known):
+    entry = SimpleNamespace(attributes={MARK_ATTRIBUTE: [owner_attr]})
     return owner_state(entry, rules, **{"is_owned": False, **known}).name
 
 
 @pytest.mark.parametrize(
-    ("mark", "alone", "named", "owned"),
+    ("owner_attr", "alone", "named", "owned"),
     [
         ("", "FREE", "NAMED", "OWNED"),
         ("invite default people/ann", "FREE", "NAMED", "OWNED"),
@@ -38,8 +38,12 @@ def state(mark, rules=RULES, **known):
         ("created home default far/ann 1", *["UNWATCHED"] * 3),
     ],
 )
-def test_the_state_follows_from_the_attribute_and_the_objects(mark, alone, named, owned):
-    found = state(mark), state(mark, is_named=True), state(mark, is_named=True, is_owned=True)
+def test_the_state_follows_from_the_attribute_and_the_objects(owner_attr, alone, named, owned):
+    found = (
+        state(owner_attr),
+        state(owner_attr, is_named=True),
+        state(owner_attr, is_named=True, is_owned=True),
+    )
     assert found == (alone, named, owned)
 
 

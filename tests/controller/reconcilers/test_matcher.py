@@ -96,4 +96,4 @@ def test_the_seal_covers_what_tells_the_edge_from_every_other():
         Edge("alice", "u-1", 1, "g-7"),
         Edge("alice", "u-1", 7, "g-1"),
     ):
-        assert other.sealed_values != EDGE.sealed_values
+        assert other.signed_values != EDGE.signed_values

@@ -16,16 +16,16 @@ def test_the_marks_of_lost_objects_are_counted_and_nothing_is_deleted():
     bed.user("alice")
     bed.group("team")
     bed.run(5)
-    assert bed.operator.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_owners() == 0
     lose(bed, "LldapUser", "alice")
     lose(bed, "LldapGroup", "team")
     bed.start()
     bed.run(700, step=50)
-    assert bed.operator.ownership.count_dead_marks() == 2
+    assert bed.operator.ownership.count_dead_owners() == 2
     assert "alice" in bed.lldap.snapshot().users.rows
     bed.user("alice")
     bed.run(5)
-    assert bed.operator.ownership.count_dead_marks() == 1
+    assert bed.operator.ownership.count_dead_owners() == 1
 
 
 def test_what_was_retained_leaves_no_dead_mark():
@@ -37,11 +37,11 @@ def test_what_was_retained_leaves_no_dead_mark():
     bed.delete("LldapGroup", "team")
     bed.settle()
     assert bed.events.reasons().count("Retained") == 2
-    assert bed.operator.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_owners() == 0
 
 
 @pytest.mark.parametrize(
-    ("mark", "expected"),
+    ("owner_attr", "expected"),
     [
         ("created cluster-1 default team-a/gone uid-1", 1),
         ("created cluster-1 another team-a/gone uid-1", 0),
@@ -52,18 +52,18 @@ def test_what_was_retained_leaves_no_dead_mark():
         ("something else", 0),
     ],
 )
-def test_only_marks_of_this_operator_or_of_clusters_that_are_gone_can_be_dead(mark, expected):
+def test_only_marks_of_this_operator_or_of_clusters_that_are_gone_can_be_dead(owner_attr, expected):
     bed = Bed(
         namespaces=frozenset({"team-a", "lldap-system"}), dead_clusters=frozenset({"cluster-9"})
     )
     bed.run(1)
-    assert bed.operator.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_owners() == 0
     bed.group("any")  # so that the attribute of the mark is there
     bed.run(1)
     with bed.lldap.database() as store:
-        store.create_user("bob", "bob@example.org", "Bob", {"kubernetes-owner": [mark]})
+        store.create_user("bob", "bob@example.org", "Bob", {"kubernetes-owner": [owner_attr]})
     bed.run(700, step=50)
-    assert bed.operator.ownership.count_dead_marks() == expected
+    assert bed.operator.ownership.count_dead_owners() == expected
 
 
 def test_objects_are_counted_by_kind_status_and_reason():

@@ -76,11 +76,11 @@ def test_only_an_account_with_a_photo_waits_for_its_attributes():
     bed.settle()
     bed.operator.directory.refresh()
     for name in names:
-        bed.directory.set_mark(name, None)
+        bed.directory.set_owner_attr(name, None)
     bed.run(POLL)
-    assert [name for name in names if bed.directory.mark(name)] == ["finn"]
+    assert [name for name in names if bed.directory.owner_attr(name)] == ["finn"]
     bed.run(120, step=5)
-    assert bed.directory.mark("bob")
+    assert bed.directory.owner_attr("bob")
 
 
 def test_a_replaced_first_password_is_noticed_by_the_next_poll():

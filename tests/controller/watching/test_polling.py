@@ -53,7 +53,7 @@ def test_an_invitation_is_taken_up(bed):
     bed.run(100, step=5)
     assert bed.ready("LldapUser", "carol")[0] == "False"
     bed.directory.remove("carol", "lldap_strict_readonly")
-    bed.directory.set_mark("carol", "invite default team-a/carol")
+    bed.directory.set_owner_attr("carol", "invite default team-a/carol")
     bed.run(POLL)
     assert bed.ready("LldapUser", "carol") == ("True", "Verified")
 

@@ -87,7 +87,7 @@ def user_not_adopted_then_invited(bed):
     yield
     bed.user("alice", firstName="Al")
     yield
-    bed.directory.set_mark("alice", "invite default team-a/alice")
+    bed.directory.set_owner_attr("alice", "invite default team-a/alice")
     bed.annotate(USER, "alice", "reconcile-at", "now")
 
 
@@ -128,7 +128,7 @@ def the_operators_own_account(bed):
 @workload()
 def account_of_another_cluster(bed):
     foreign(bed)
-    bed.directory.make_user("far", mark="created cluster-2 default team-a/far 1-2-3")
+    bed.directory.make_user("far", owner_attr="created cluster-2 default team-a/far 1-2-3")
     bed.safety.guard("far")
     yield
     bed.user("far", firstName="Mallory", deletionPolicy="Delete")

@@ -76,7 +76,7 @@ def mark_removed_by_its_user(bed):
     foreign(bed)
     bed.user("alice")
     yield
-    bed.directory.set_mark("alice", None)
+    bed.directory.set_owner_attr("alice", None)
 
 
 @workload()
@@ -110,7 +110,7 @@ def paused_and_resumed(bed):
 
 
 @workload()
-def full_pass_asked(bed):
+def is_full_reconcile_requested(bed):
     foreign(bed)
     bed.secret("pw", b"first-password")
     bed.user(

@@ -235,7 +235,7 @@ class MembershipRules(State):
         is_local = self.home(group) == self.home(other)
         return self.allows(group, other) if self.acting(group) else is_local
 
-    def _is_stranger(self, user, group):
+    def _is_undeclared_member(self, user, group):
         why, written = self.reasons[user, group], self._written(user, group)
         listed = written and written.resting != "dry-run" and not self.expired(written)
         asked = WRITTEN in why or (SPEC in why and user in self.objects)
@@ -255,7 +255,9 @@ class MembershipRules(State):
         return not asked
 
     def keep_exact_members(self, user):
-        pairs = [(user, group) for group in GROUPS + BUILT_IN if self._is_stranger(user, group)]
+        pairs = [
+            (user, group) for group in GROUPS + BUILT_IN if self._is_undeclared_member(user, group)
+        ]
         before = {pair: self.reasons[pair] for pair in pairs}
         self.reasons |= {pair: set() for pair in pairs}
         self._members -= set(pairs)

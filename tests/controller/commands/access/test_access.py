@@ -7,7 +7,7 @@ import pytest
 
 from controller.access.privileges import count_undeclared_privileged
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.kubebed import status_answer
 from tests.support.planning import run_reading
 
@@ -37,7 +37,9 @@ def bed():
     directory.make_group("book-club", "alice")
     directory.make_user("007")
     directory.make_user("root", "lldap_admin")
-    directory.make_user("far", "lldap_admin", mark=mark("uid-9", "far", cluster="cluster-2"))
+    directory.make_user(
+        "far", "lldap_admin", owner_attr=owner_attr("uid-9", "far", cluster="cluster-2")
+    )
     directory.make_group(HOSTILE, "007")
     return bed
 
@@ -95,7 +97,7 @@ def test_undeclared_accounts_and_groups_come_with_the_privileged_first(bed):
     assert found.pop(1)["state"].startswith("owned by cluster ")
     assert access(bed, "--undeclared")[1][3].split() == ["user", "root", "yes", "lldap_admin"]
     bed.operator.directory.refresh()
-    assert count_undeclared_privileged(bed.operator.reconcilers.declarations()) == 1
+    assert count_undeclared_privileged(bed.operator.reconcilers.cache_view()) == 1
 
 
 def test_names_stay_text_in_json_and_in_a_spreadsheet(bed):

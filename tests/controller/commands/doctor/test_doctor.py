@@ -197,8 +197,8 @@ def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(ward):
     settings = {"WATCH_NAMESPACES": "lldap-operator", "LLDAP_CLUSTER_ID": "home"}
     assert ward.doctor(**settings)[1].endswith("nothing is wrong\n")
     with ward.lldap.lldap.database() as store:
-        mark = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
-        store.state.users.add_attribute(mark, store.state.groups)
+        owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(owner_attr, store.state.groups)
         owner = {MARK_ATTRIBUTE: ["created home default team-a/bob uid"]}
         store.create_user("bob", "bob@example.org", "bob", owner)
     _, said = ward.doctor(**settings)
@@ -214,8 +214,8 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
     alice = ward.user("alice")
     ward.user("carol", labels={INSTANCE_LABEL: "taem"})
     with ward.lldap.lldap.database() as store:
-        mark = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
-        store.state.users.add_attribute(mark, store.state.groups)
+        owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(owner_attr, store.state.groups)
         for name, uid in (("alice", alice["metadata"]["uid"]), ("bob", "gone")):
             value = [f"created {cluster} default team-a/{name} {uid}"]
             store.create_user(name, f"{name}@example.org", name, {MARK_ATTRIBUTE: value})
@@ -252,8 +252,8 @@ def test_privileged_accounts_without_an_object_are_named(ward):
         "by-hand": "",
     }
     with ward.lldap.lldap.database() as store:
-        mark = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
-        store.state.users.add_attribute(mark, store.state.groups)
+        owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
+        store.state.users.add_attribute(owner_attr, store.state.groups)
         store.create_user("plain", "plain@example.org", "plain", {})
         for name, owner in owners.items():
             values = {MARK_ATTRIBUTE: [owner]} if owner else {}

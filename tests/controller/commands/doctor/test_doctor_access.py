@@ -7,7 +7,7 @@ import pytest
 
 from controller.api import INSTANCE_LABEL, MARK_ATTRIBUTE
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.ownership.binned import format_time
+from controller.ownership.recyclestate import format_time
 from lldap import Target
 from tests.controller.commands.staff import person, run_doctor, staffed_bed
 from tests.support import planning

@@ -44,7 +44,7 @@ def uid_of_cluster(bed):
 
 
 def start(bed, **rules):
-    bed.start(rules=asdict(bed.operator.rules) | rules)
+    bed.start(settings=asdict(bed.operator.settings) | rules)
     wait(bed, 100)
 
 
@@ -102,7 +102,7 @@ def test_a_rebuild_names_lost_secrets_and_whoever_stays_out_or_has_no_file(bed):
 
 
 def test_two_operators_with_one_id_are_one_finding_until_one_stops(bed):
-    other = BesideBed(bed, "other", **asdict(bed.operator.rules))
+    other = BesideBed(bed, "other", **asdict(bed.operator.settings))
     other.home = bed.home
     rebuild_cluster(other)
     planning.apply(other, FILES)
@@ -238,7 +238,7 @@ def test_a_missing_permission_for_secrets_is_foreseen_and_is_one_fault(bed, monk
         return status_answer(403, "Forbidden") if is_refused else None
 
     bed.api_transport.before = refuse
-    monkeypatch.setattr("controller.commands.cluster.rights.is_allowed", lambda *_: False)
+    monkeypatch.setattr("controller.commands.cluster.permissions.is_allowed", lambda *_: False)
     planning.apply(bed, files)
     (found,) = doctor(bed)
     assert re.search("^WRONG .* in apps, auth.*\n.*LldapUser apps/b, LldapUser auth/a", found)

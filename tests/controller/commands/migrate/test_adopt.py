@@ -11,7 +11,7 @@ from controller.commands.writing.output import Folder, OutputError
 from controller.commands.writing.report import Report
 from controller.harness import Resource
 from tests.support.commandline import BedServers, settings_of
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.manifestfiles import validate
 from tests.support.migration import apply_text, export
 from tests.support.oneadmin import PAST_THE_DELAY, command, has_own_password, one_admin_bed, wait
@@ -154,7 +154,9 @@ def test_a_disabled_account_stays_so_and_gets_its_own_address_back(bed):
 
 
 def test_what_another_cluster_owns_is_named_and_gets_no_file(bed):
-    Directory(bed).make_user("kim", "family", mark=mark("1234", "kim", "people", cluster="old"))
+    Directory(bed).make_user(
+        "kim", "family", owner_attr=owner_attr("1234", "kim", "people", cluster="old")
+    )
     assert 'another cluster owns user "kim"' in run(bed, "adopt")[1]
     assert policies() == ADOPTED
 

@@ -63,13 +63,13 @@ def test_adopt_writes_nothing_if_the_folders_namespace_may_not_adopt(home):
 
 
 def test_adopt_names_an_unreadable_owner_attribute_and_the_clicks_that_clear_it(home):
-    home.web_ui.make_user("walt", mark="alice")
-    home.web_ui.make_group("chess", mark="mine")
+    home.web_ui.make_user("walt", owner_attr="alice")
+    home.web_ui.make_group("chess", owner_attr="mine")
     said = home.must("adopt --output accounts", code=1)
     assert 'user "walt": its attribute kubernetes-owner is "alice"' in said
     assert 'open "walt" under Users in lldap\'s web UI, empty the field Kubernetes-owner' in said
     assert 'open "chess" under Groups' in said
     assert "have an object already" not in said
-    home.web_ui.set_mark("walt", None)
+    home.web_ui.set_owner_attr("walt", None)
     home.must("adopt walt --output accounts")
     assert home.file("walt").exists()

@@ -24,7 +24,7 @@ def folder(tmp_path, monkeypatch):
 
 
 def started(bed):
-    bed.start(rules={"virtual_group_namespace": "team-a", "recycle_bin_seconds": 86400})
+    bed.start(settings={"virtual_group_namespace": "team-a", "recycle_bin_seconds": 86400})
     fill_lldap(bed)
     bed.run(20, step=5)
     return bed

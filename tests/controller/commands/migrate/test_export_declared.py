@@ -36,7 +36,7 @@ def connected(**rules):
     directory.make_group("family", "alice", "bob")
     bed.start()
     bed.settle()
-    home = bed.operator.rules.virtual_group_namespace
+    home = bed.operator.settings.virtual_group_namespace
     declare(bed, MANAGER, home, displayName="lldap_password_manager", allowedNamespaces=["team-b"])
     bed.user("app", "team-b", groups=["lldap_password_manager", "family"])
     bed.run(5)
@@ -137,7 +137,7 @@ def test_no_manifest_gets_the_name_of_another_groups_object(flags):
     bed.run(3)
     move_in(bed, *flags)
     assert bed.get("LldapGroup", "family")["spec"]["displayName"] == "Relatives"
-    assert " team-a/family-" in directory.group_mark("family")
+    assert " team-a/family-" in directory.group_owner_attr("family")
 
 
 def test_the_account_of_an_object_that_vanished_is_undeclared():
@@ -183,7 +183,7 @@ def test_a_later_export_replaces_unused_invitations_and_says_so():
     export(bed, "--undeclared", "--invite", "-n", "users")
     assert "an unused invitation keeps these" in export(bed, "-n", "team-a").err
     export(bed, "--undeclared", "--invite", "-n", "team-a", "--dry-run")
-    assert directory.mark("bob") == "invite default users/bob"
+    assert directory.owner_attr("bob") == "invite default users/bob"
     found = move_in(bed, "--undeclared")
     assert found.code == 0
     assert (

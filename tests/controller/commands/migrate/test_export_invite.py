@@ -11,7 +11,7 @@ from tests.reallldap.__main__ import real_bed
 from tests.reallldap.bed import LldapAdmin
 from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import CLUSTER
-from tests.support.directory import mark
+from tests.support.directory import owner_attr
 from tests.support.migration import VIRTUAL, apply_text, client_of, printed_kinds
 
 
@@ -33,8 +33,8 @@ def test_admins_and_groups_with_members_move_in_without_a_setting(adoption):
     assert directory.members("Family") == {"boss", "zoe"}
     assert directory.members("lldap_admin") == {"admin", "boss"}
     assert bed.login("boss", "the password of before") == 200
-    assert not directory.mark("admin")
-    assert not directory.group_mark("lldap_admin")
+    assert not directory.owner_attr("admin")
+    assert not directory.group_owner_attr("lldap_admin")
 
 
 @pytest.mark.slow
@@ -72,9 +72,9 @@ def test_a_dry_run_counts_and_a_second_run_changes_nothing():
     before = client_of(bed).schema()
     assert "invitations to write in lldap: 2 users, 1 group" in invite(bed, "--dry-run").err
     assert client_of(bed).schema() == before
-    assert not directory.mark("zoe")
+    assert not directory.owner_attr("zoe")
     invite(bed, "--user=zoe")
-    assert (directory.mark("zoe"), directory.mark("boss") or "") == (
+    assert (directory.owner_attr("zoe"), directory.owner_attr("boss") or "") == (
         "invite default team-a/zoe",
         "",
     )
@@ -83,12 +83,14 @@ def test_a_dry_run_counts_and_a_second_run_changes_nothing():
     assert "written in lldap: 0 users, 0 groups" in again.err
 
 
-@pytest.mark.parametrize(("value", "code"), [(mark("uid", "zoe"), 0), ("mine", 1)])
+@pytest.mark.parametrize(("value", "code"), [(owner_attr("uid", "zoe"), 0), ("mine", 1)])
 def test_a_value_that_appears_after_the_export_is_not_replaced(value, code, monkeypatch):
     bed, directory = peopled()
-    monkeypatch.setattr(commands, "print_documents", lambda *_: directory.set_mark("zoe", value))
+    monkeypatch.setattr(
+        commands, "print_documents", lambda *_: directory.set_owner_attr("zoe", value)
+    )
     found = invite(bed)
-    assert (found.code, directory.mark("zoe")) == (code, value)
+    assert (found.code, directory.owner_attr("zoe")) == (code, value)
     assert "1 user, 1 group" in found.err
 
 
@@ -103,7 +105,7 @@ def test_a_new_account_of_the_same_name_is_not_invited(monkeypatch):
     monkeypatch.setattr(commands, "print_documents", replace)
     found = invite(bed)
     assert (found.code, found.err.count("not carried over: the invitation of")) == (1, 2)
-    assert not directory.mark("zoe")
+    assert not directory.owner_attr("zoe")
 
 
 @pytest.mark.parametrize(
@@ -117,7 +119,7 @@ def test_the_invitation_names_the_object_as_the_folder_has_it(name, value, code,
         "spec:\n  username: zoe\n  email: zoe@example.org\n  passwordPolicy: Ignore\n"
     )
     assert invite(bed, f"--output={tmp_path}").code == code
-    assert (directory.mark("zoe") or "") == value
+    assert (directory.owner_attr("zoe") or "") == value
 
 
 def test_nothing_is_written_into_an_attribute_that_people_can_edit():
@@ -125,4 +127,4 @@ def test_nothing_is_written_into_an_attribute_that_people_can_edit():
     editable = AttributeSchema(MARK_ATTRIBUTE, AttributeType.STRING, is_editable=True)
     client_of(bed).add_attribute(Target.USER, editable)
     assert invite(bed).code == 1
-    assert not directory.mark("zoe")
+    assert not directory.owner_attr("zoe")

@@ -71,7 +71,7 @@ def test_disable_locks_out_an_account_whose_address_is_invalid(home, address, de
 
 
 def test_disable_names_an_unreadable_owner_attribute(home):
-    home.web_ui.make_user("walt", mark="alice")
+    home.web_ui.make_user("walt", owner_attr="alice")
     assert "empty the field Kubernetes-owner" in home.must(DISABLE, code=1)
 
 

@@ -105,7 +105,7 @@ def test_the_named_successor_gets_the_account_and_the_groups_that_allow_it(
     for step in steps if successor_first else reversed(steps):
         step()
         bed.run(2)
-    assert " people/alice " in Directory(bed).mark("alice")
+    assert " people/alice " in Directory(bed).owner_attr("alice")
     assert bed.ready("LldapUser", "alice", "team-b") == ("False", "Conflict")
     assert Directory(bed).members("payroll") == ({"alice"} if allowed else set())
     assert ("removeUserFromGroup" in bed.mutations()) != bool(allowed)

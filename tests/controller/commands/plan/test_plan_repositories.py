@@ -228,7 +228,7 @@ def test_the_job_of_the_guide_plans_with_the_shipped_role(checkout, cluster, crd
             "LLDAP_ADMIN_USERNAME": "admin",
             "LLDAP_VIRTUAL_GROUP_NAMESPACE": "lldap-system",
             "LLDAP_ADMIN_PASSWORD": ADMIN_PASSWORD,
-            "LLDAP_CLUSTER_ID": cluster.operator.rules.cluster,
+            "LLDAP_CLUSTER_ID": cluster.operator.settings.cluster,
             "HASH_KEY_BASE64": base64.b64encode(HASH_KEY).decode(),
             "KUBECONFIG_TEXT": crds.write_kubeconfig(crds.tenant).read_text(),
         }

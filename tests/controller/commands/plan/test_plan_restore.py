@@ -65,7 +65,7 @@ def test_the_plan_warns_of_a_restore_only_if_something_stays_lost():
     bed = Bed(recycle_bin_seconds=3600)
     apply(bed, [user("alice"), user("bob")])
     Directory(bed).add("alice", "lldap_strict_readonly")
-    bed.start(rules={"adoption": Adoption.ALWAYS})
+    bed.start(settings={"adoption": Adoption.ALWAYS})
     bed.delete("LldapUser", "")
     bed.run(20)
     bed.start()

@@ -7,7 +7,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from controller.commands.terminal.words import quoted
+from controller.commands.terminal.text import quoted
 from controller.commands.writing.manifest import document
 from controller.commands.writing.objectnames import ObjectNames
 

@@ -23,7 +23,7 @@ def bed(installed_bed, request):
     is_real = isinstance(bed, RealBed)
     plane = request.getfixturevalue("installed_plane") if is_real else None
     with plane.namespace_controller() if plane else nullcontext():
-        bed.start(rules=GUARD)
+        bed.start(settings=GUARD)
         bed.settle()
         yield bed
 
@@ -44,7 +44,7 @@ def test_the_namespace_does_not_wait_for_retained_accounts_of_applications(bed, 
     bed.run(3)
     bed.lldap.hooks.append(refuse)
     if restarts:
-        bed.start(rules=GUARD)
+        bed.start(settings=GUARD)
     bed.admin.delete("/api/v1/namespaces/team-a")
     bed.until(lambda: "team-a" not in namespaces(bed))
     bed.lldap.hooks.clear()
@@ -75,7 +75,7 @@ def test_prune_that_also_stops_lldap_is_held(bed, restarts):
     bed.lldap.set_password("bob", "what bob chose")
     bed.lldap.hooks.append(refuse)
     if restarts:
-        bed.start(rules=GUARD)
+        bed.start(settings=GUARD)
     for each in homes.items():
         bed.delete("LldapUser", *each)
     bed.run(60, step=30)

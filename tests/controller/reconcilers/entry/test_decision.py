@@ -7,7 +7,7 @@ import pytest
 from controller.api import MARK_ATTRIBUTE
 from controller.api.reasons import Reason
 from controller.kubernetes.resource import Resource
-from controller.ownership.mark import Invitation
+from controller.ownership.ownerattribute import Invitation
 from controller.reconcilers.entry.decision import DeletionFacts, decide_deletion
 from lldap import User
 
@@ -24,7 +24,7 @@ LEAVE, WAIT = "leave user alice in lldap", "wait while LldapUser away/al is paus
     [
         ({}, "DELETE", "delete user alice", None),
         ({"has_recycle_bin": True}, "RECYCLE", "move user alice to the recycle bin", None),
-        ({"suspended_heirs": (OTHER,)}, "DELETE", WAIT, None),
+        ({"suspended_successors": (OTHER,)}, "DELETE", WAIT, None),
         ({"retains": True}, "RETAIN", LEAVE, None),
         ({"retains": True, "says_retain": True}, "RETAIN", "", None),
         (INVITED, "RETAIN", "keep user alice for away/al", None),
@@ -38,15 +38,15 @@ LEAVE, WAIT = "leave user alice in lldap", "wait while LldapUser away/al is paus
 )
 def test_what_becomes_of_the_entry(facts, action, words, refusal):
     plan = decide_deletion(DeletionFacts(entry=ALICE, **facts))
-    assert (plan.action.name, plan.words) == (action, words)
+    assert (plan.action.name, plan.description) == (action, words)
     assert (plan.refusal and plan.refusal[0]) == refusal
     assert bool(plan.waits_for) == (words == WAIT)
 
 
 @pytest.mark.parametrize(
-    "mark", ["created there default away/al uid", "invite default away/al", "?"]
+    "owner_attr", ["created there default away/al uid", "invite default away/al", "?"]
 )
-def test_an_entry_with_another_owner_is_left_alone(mark):
-    entry = replace(ALICE, attributes={MARK_ATTRIBUTE: (mark,)})
+def test_an_entry_with_another_owner_is_left_alone(owner_attr):
+    entry = replace(ALICE, attributes={MARK_ATTRIBUTE: (owner_attr,)})
     plan = decide_deletion(DeletionFacts(entry=entry, is_owned=False))
     assert (plan.action.name, plan.refusal[0]) == ("IGNORE", "Conflict")

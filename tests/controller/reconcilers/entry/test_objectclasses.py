@@ -18,7 +18,7 @@ def test_what_lldap_lacks_is_added_and_nothing_is_removed():
     bed = Bed()
     with bed.lldap.database() as store:
         store.state.groups.add_object_class("theirs")
-    bed.start(rules=WANTED)
+    bed.start(settings=WANTED)
     bed.run(3)
     assert added(bed) == [["shadowAccount"], ["theirs", "x"]]
 

@@ -6,7 +6,7 @@ from controller.api import INSTANCE_LABEL
 from informers.transport import RawResponse
 from tests.support.bed import Bed
 from tests.support.beds import BesideBed, run, settle
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.lifecycle import VIRTUAL, becomes
 from tests.support.waiting import while_waiting
 
@@ -127,8 +127,8 @@ def test_admins_of_another_instance_or_cluster_of_the_same_lldap_stay():
     forged = {"userName": "mallory", "groupName": "lldap_admin"}
     bed.apply("LldapMembership", "quiet", forged, "team-a", labels={INSTANCE_LABEL: "nobody"})
     Directory(bed).make_user("mallory", "lldap_admin")
-    far = mark("uid-9", "far", cluster="cluster-2")
-    Directory(bed).make_user("far", "lldap_admin", mark=far)
+    far = owner_attr("uid-9", "far", cluster="cluster-2")
+    Directory(bed).make_user("far", "lldap_admin", owner_attr=far)
     settle(bed, other)
     exact(bed, name="default--lldap-admin", namespace=VIRTUAL)
     run(2 * RESYNC, bed, other)
@@ -138,10 +138,10 @@ def test_admins_of_another_instance_or_cluster_of_the_same_lldap_stay():
 
 def test_admins_of_a_namespace_that_is_not_watched_stay():
     bed = Bed(namespaces=frozenset({VIRTUAL, "team-a"}))
-    far = mark("uid-9", "far", namespace="team-b", instance="other")
-    Directory(bed).make_user("far", "lldap_admin", mark=far)
-    near = mark("uid-8", "near", instance="other")
-    Directory(bed).make_user("near", "lldap_admin", mark=near)
+    far = owner_attr("uid-9", "far", namespace="team-b", instance="other")
+    Directory(bed).make_user("far", "lldap_admin", owner_attr=far)
+    near = owner_attr("uid-8", "near", instance="other")
+    Directory(bed).make_user("near", "lldap_admin", owner_attr=near)
     bed.settle()
     exact(bed, name="default--lldap-admin", namespace=VIRTUAL)
     bed.run(2 * RESYNC, step=MINUTE)
@@ -153,7 +153,7 @@ def test_nobody_leaves_a_group_that_has_another_owner_by_now():
     bed.group("devs", exactMembers=True)
     becomes(bed, "LldapGroup", "devs")
     directory = strangers(bed, "far")
-    directory.set_group_mark("devs", mark("uid-9", "devs", cluster="cluster-2"))
+    directory.set_group_mark("devs", owner_attr("uid-9", "devs", cluster="cluster-2"))
     bed.clock.advance(MINUTE)
     becomes(bed, "LldapGroup", "devs", ("False", "Conflict"))
     assert directory.members("devs") == {"far"}

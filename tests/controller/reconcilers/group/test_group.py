@@ -4,7 +4,7 @@ from controller.api import DRY_RUN_ANNOTATION
 from sandbox.lldap.faults import answer, lose_answer, on, postpone
 from tests.support.accounts import attributes
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.groups import (
     CONFLICT,
     VERIFIED,
@@ -37,7 +37,7 @@ def test_a_group_is_created_with_mark_and_attributes_in_one_call():
     uid = bed.get("LldapGroup", "team")["metadata"]["uid"]
     assert bed.mutations() == ["createGroupWithDetails"]
     assert group_values(bed, "Team") == {"department": ["42"], "floor": ["1"]}
-    assert Directory(bed).group_mark("Team") == mark(uid, "team")
+    assert Directory(bed).group_owner_attr("Team") == owner_attr(uid, "team")
     status = bed.get("LldapGroup", "team")["status"]
     assert status["groupId"] == group_ids(bed)["Team"]
     assert status["uuid"] == Directory(bed).group_uuid("Team")

@@ -61,8 +61,8 @@ def test_a_deletion_sees_a_group_that_came_to_it_meanwhile(monkeypatch):
     bed.settle()
     directory = Directory(bed)
     first, second = (bed.get("LldapGroup", name)["metadata"]["uid"] for name in ("team", "second"))
-    mark = directory.group_mark("Team") or ""
-    handed = mark.replace(first, second).replace("team-a/team", "team-a/second")
+    owner_attr = directory.group_owner_attr("Team") or ""
+    handed = owner_attr.replace(first, second).replace("team-a/team", "team-a/second")
     number = str(group_ids(bed)["Team"])
     waits = while_waiting(monkeypatch, bed, lambda: directory.set_group_mark("Team", handed))
     bed.delete("LldapGroup", "second")
@@ -70,7 +70,7 @@ def test_a_deletion_sees_a_group_that_came_to_it_meanwhile(monkeypatch):
     name = ("groupname", "team")
     assert waits.locks[:2] == [(name,), (("group", number), name)]
     assert not bed.exists("LldapGroup", "second")
-    assert directory.group_mark("Team") == mark  # handed back, not left to a dead mark
+    assert directory.group_owner_attr("Team") == owner_attr  # handed back, not left to a dead mark
 
 
 def test_a_membership_follows_a_name_that_came_to_another_group_meanwhile(monkeypatch):
@@ -81,10 +81,10 @@ def test_a_membership_follows_a_name_that_came_to_another_group_meanwhile(monkey
     directory = Directory(bed)
 
     def replace():
-        mark = directory.group_mark("Team")
+        owner_attr = directory.group_owner_attr("Team")
         rename_by_hand(bed, "Team", "Crew")
         directory.set_group_mark("Crew", None)
-        directory.make_group("Team", mark=mark)
+        directory.make_group("Team", owner_attr=owner_attr)
 
     while_waiting(monkeypatch, bed, replace)
     bed.membership("alice", "Team")

@@ -153,7 +153,7 @@ def test_an_object_that_was_there_before_becomes_the_virtual_one():
 def test_two_instances_share_a_namespace():
     """The second one's operator has an lldap of its own; here both look at the same."""
     bed = settled()
-    bed.start(rules={"instance": "other"})
+    bed.start(settings={"instance": "other"})
     bed.settle()
     for instance in ("default", "other"):
         for group in BUILT_IN:

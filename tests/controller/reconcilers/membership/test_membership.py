@@ -4,7 +4,7 @@ import pytest
 
 from sandbox.lldap.faults import answer, on
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.groups import (
     VERIFIED,
     VIRTUAL,
@@ -232,7 +232,7 @@ def test_another_account_of_that_name_is_not_taken_for_the_one_that_was_meant():
 
     def replace():
         directory.delete_user("alice")
-        directory.make_user("alice", "Team", mark=mark("u", "alice", cluster="other"))
+        directory.make_user("alice", "Team", owner_attr=owner_attr("u", "alice", cluster="other"))
 
     bed.lldap.hooks.append(before("addUserToGroup", replace))
     bed.membership("alice", "Team")
@@ -265,7 +265,7 @@ def test_C05_an_edge_that_was_made_by_hand_a_moment_ago_is_success():
 def test_an_account_that_was_replaced_unseen_joins_nothing():
     bed, directory = bed_with_ends()
     directory.delete_user("alice")
-    directory.make_user("alice", mark=mark("u", "alice", cluster="other"))
+    directory.make_user("alice", owner_attr=owner_attr("u", "alice", cluster="other"))
     bed.membership("alice", "Team")
     bed.settle()
     assert bed.mutations() == []
@@ -290,7 +290,7 @@ def test_pending_says_which_end_is_missing_until_both_are_there():
 
 def test_a_group_in_dry_run_stays_open_to_its_namespace_and_closed_to_others():
     bed = Bed(allow_unmanaged_references=True)
-    Directory(bed).make_group("far", mark=mark("u", "far", cluster="other"))
+    Directory(bed).make_group("far", owner_attr=owner_attr("u", "far", cluster="other"))
     bed.group("Team")
     bed.settle()
     bed.annotate("LldapGroup", "team", "dry-run")

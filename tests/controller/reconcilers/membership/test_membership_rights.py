@@ -82,7 +82,7 @@ def test_a_namespace_that_is_no_longer_the_virtual_one_changes_no_built_in_edge(
     bed.membership("carol", "lldap_password_manager", "team-b", name="m")
     bed.run(15)
     assert edges(bed) == {("carol", "lldap_password_manager")}
-    bed.start(rules={"virtual_group_namespace": VIRTUAL})
+    bed.start(settings={"virtual_group_namespace": VIRTUAL})
     bed.run(15)
     assert bed.ready("LldapMembership", "m", "team-b") == REFUSED
     bed.delete("LldapMembership", "m", "team-b")

@@ -74,7 +74,7 @@ def test_a_namesake_inherits_nothing_from_orphaned_memberships(bed):
 
 
 def test_with_a_deletion_delay_a_rename_that_prunes_first_keeps_the_account(bed):
-    bed.start(rules={"deletion_delay_seconds": 300})
+    bed.start(settings={"deletion_delay_seconds": 300})
     directory = make_groups(bed, "wifi", "choir")
     joins(bed, "ada", ["wifi"])
     directory.add("ada", "choir")

@@ -7,9 +7,9 @@ import pytest
 
 from controller.access.lockout import count_pending_lock_outs
 from controller.api.names import MARK_ATTRIBUTE, RECYCLE_BIN_ATTRIBUTE
-from controller.configuration.rules import Rules
-from controller.ownership.binned import Binned, Held, Remembered, binned
-from controller.ownership.mark import Mark, Origin
+from controller.configuration.settings import Settings
+from controller.ownership.ownerattribute import Origin, OwnerAttribute
+from controller.ownership.recyclestate import Held, RecycleState, Remembered, recycle_state
 from controller.reconcilers.recyclebin.decision import Action, BinFacts, decide_bin
 from controller.reconcilers.recyclebin.massdeletion import (
     deleted_near,
@@ -22,7 +22,7 @@ from tests.controller.reconcilers.recyclebin.helpers import DELAY, bed_with_bin
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 LOCKED = {"is_past_delay": True, "gives_access": False}
-RULES = Rules(
+RULES = Settings(
     instance="default",
     cluster="here",
     own_user="operator",
@@ -42,9 +42,9 @@ STEPS = {
     "and a group is emptied":
         (BinFacts(is_group=True), Action.EMPTY),
     "unless an object is about to restore it":
-        (BinFacts(has_claimant=True), Action.WAIT_FOR_CLAIMANT),
+        (BinFacts(has_candidate=True), Action.WAIT_FOR_CANDIDATE),
     "a lock-out that has begun waits for no object":
-        (BinFacts(is_past_delay=True, has_claimant=True, seconds_left=9), Action.LOCK_OUT),
+        (BinFacts(is_past_delay=True, has_candidate=True, seconds_left=9), Action.LOCK_OUT),
     "a mass deletion is held, even when it is due":
         (BinFacts(needs_confirmation=True), Action.HOLD),
     "a held deletion waits":
@@ -73,10 +73,12 @@ def test_what_happens_next(facts, action):
 
 
 def deleted(seconds, cluster="here", **more):
-    mark = Mark(Origin.CREATED, cluster, "default", "people", "staff", "uid")
+    owner_attr = OwnerAttribute(Origin.CREATED, cluster, "default", "people", "staff", "uid")
     at = NOW + timedelta(seconds=seconds)
-    state = Binned(mark=mark, name="staff", deleted_at=at, lock_out_at=at, delete_at=at, **more)
-    attributes = {MARK_ATTRIBUTE: (str(mark),), RECYCLE_BIN_ATTRIBUTE: state.values()}
+    state = RecycleState(
+        owner_attr=owner_attr, name="staff", deleted_at=at, lock_out_at=at, delete_at=at, **more
+    )
+    attributes = {MARK_ATTRIBUTE: (str(owner_attr),), RECYCLE_BIN_ATTRIBUTE: state.values()}
     return Group(7, "staff", "uuid", "", attributes)
 
 
@@ -101,8 +103,8 @@ def test_earlier_confirmed_and_foreign_deletions_do_not_count():
 
 @pytest.mark.parametrize(("seconds", "is_kept"), [(119, True), (120, False)])
 def test_a_hold_keeps_what_was_deleted_within_one_delay(seconds, is_kept):
-    held = binned(deleted(0, held=Held(NOW, NOW)))
-    assert is_kept_by_hold(RULES, binned(deleted(seconds)), [held]) is is_kept
+    held = recycle_state(deleted(0, held=Held(NOW, NOW)))
+    assert is_kept_by_hold(RULES, recycle_state(deleted(seconds)), [held]) is is_kept
 
 
 @pytest.mark.parametrize(("seconds", "pending"), [(0, 0), (DELAY + 1, 1)])
@@ -112,7 +114,7 @@ def test_a_lock_out_is_pending_only_after_the_delay(seconds, pending):
     bed.settle()
     bed.delete("LldapUser", "alice")
     bed.settle()
-    declared = bed.operator.reconcilers.declarations()
+    declared = bed.operator.reconcilers.cache_view()
     later = replace(declared, now=declared.now + timedelta(seconds=seconds))
     assert count_pending_lock_outs(later) == pending
 
@@ -125,7 +127,9 @@ def test_a_restored_group_takes_a_retained_member_back_unless_that_is_paused(bed
     if is_paused:
         bed.annotate("LldapUser", "alice", "paused")
         bed.settle()
-    declared = bed.operator.reconcilers.declarations()
+    declared = bed.operator.reconcilers.cache_view()
     alice, staff = declared.mirror.user("alice"), declared.mirror.group_by_name("staff")
-    state = replace(binned(deleted(0)), memberships={Remembered(alice.uuid, is_retained=True)})
+    state = replace(
+        recycle_state(deleted(0)), memberships={Remembered(alice.uuid, is_retained=True)}
+    )
     assert plan_return(declared, staff, state) == ([] if is_paused else [(alice, staff)], [])

@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import PAUSED_ANNOTATION
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
-from controller.ownership import binned
+from controller.ownership import recyclestate
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -86,7 +86,7 @@ def test_the_attribute_is_put_back_after_the_lock_out_too(bed):
 
 
 def test_members_that_do_not_fit_into_the_attribute_are_named(bed, monkeypatch):
-    monkeypatch.setattr(binned, "MAX_BYTES", 600)
+    monkeypatch.setattr(recyclestate, "MAX_BYTES", 600)
     directory, names = Directory(bed), {"bob", *(f"guest{number}" for number in range(9))}
     for name in names - {"bob"}:
         directory.make_user(name, "staff")

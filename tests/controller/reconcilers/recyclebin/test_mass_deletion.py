@@ -4,7 +4,7 @@ import datetime
 
 import pytest
 
-from controller.ownership.binned import format_time
+from controller.ownership.recyclestate import format_time
 from sandbox.lldap.faults import refuse
 from tests.support import docsetups
 from tests.support.access import groups_of, warnings

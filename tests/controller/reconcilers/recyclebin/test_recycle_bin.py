@@ -17,7 +17,7 @@ def bed(installed_bed):
 @pytest.fixture
 def directory(bed):
     """dana has her own password, is in staff by her spec, and in book-club by hand."""
-    bed.start(rules={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
+    bed.start(settings={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
     directory = make_groups(bed, "staff")
     directory.make_group("book-club")
     joins(bed, "dana", ["staff"])
@@ -39,7 +39,7 @@ def pass_the_delay(bed):
 
 
 def restart(bed):
-    bed.start(rules={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
+    bed.start(settings={"deletion_delay_seconds": DELAY, "recycle_bin_seconds": BIN})
 
 
 def test_during_the_delay_nothing_changes_and_a_revert_restores_everything(bed, directory):

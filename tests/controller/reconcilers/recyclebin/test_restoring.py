@@ -285,9 +285,9 @@ def test_a_database_from_before_the_deletion_gives_no_access_back(bed):
 
 def test_the_entries_of_a_dead_cluster_outlast_the_setting(bed):
     lock_out(bed, USER, "dana")
-    bed.start(rules={"cluster": "cluster-2", "dead_clusters": frozenset({CLUSTER})})
+    bed.start(settings={"cluster": "cluster-2", "dead_clusters": frozenset({CLUSTER})})
     bed.settle()
-    bed.start(rules={"cluster": "cluster-2"})
+    bed.start(settings={"cluster": "cluster-2"})
     pass_the_period(bed)
     assert not Directory(bed).has_user("dana")
 

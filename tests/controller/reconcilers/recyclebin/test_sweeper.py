@@ -46,15 +46,15 @@ def is_empty(bed):
 
 
 def test_what_is_in_the_bin_is_no_dead_mark_and_cannot_be_named(bed):
-    bed.start(rules={"allow_unmanaged_references": True})
+    bed.start(settings={"allow_unmanaged_references": True})
     bed.user("eve", "team-b", groups=["staff"])
     bed.run(5)
     assert groups_of(bed, "eve") == set()
-    assert bed.operator.ownership.count_dead_marks() == 0
+    assert bed.operator.ownership.count_dead_owners() == 0
 
 
 def test_entries_keep_their_times_when_the_bin_is_switched_off(bed):
-    bed.start(rules={"deletion_delay_seconds": 0, "recycle_bin_seconds": 0})
+    bed.start(settings={"deletion_delay_seconds": 0, "recycle_bin_seconds": 0})
     bed.run(50, step=50)
     assert is_untouched(bed)
     bed.run(940, step=470)
@@ -152,7 +152,7 @@ def test_an_expiry_within_the_delay_is_kept(bed):
 def test_removing_the_attributes_from_ones_own_account_escapes_nothing(bed):
     with bed.lldap.database() as store:
         store.state.users.row("dana").attributes.pop(RECYCLE_BIN_ATTRIBUTE)
-    Directory(bed).set_mark("dana", None)
+    Directory(bed).set_owner_attr("dana", None)
     bed.run(62, step=31)
     assert bed.login("dana", OWN) == 401
     assert warnings(bed, "MarkRestored")
@@ -196,7 +196,7 @@ def test_without_permission_in_the_namespace_it_locks_out_and_does_not_delete(be
     bed.api_transport.before = lambda call: denied if "/team-a/" in call.path else None
     bed.run(2000, step=500)
     assert (bed.login("dana", OWN), count_in_bin(bed)) == (401, 2)
-    bed.start(rules={"namespaces": frozenset({"lldap-system"})})
+    bed.start(settings={"namespaces": frozenset({"lldap-system"})})
     bed.api_transport.before = lambda call: denied if "/team-a/" in call.path else None
     bed.run(1010, step=505)
     assert is_empty(bed)
@@ -220,7 +220,7 @@ def test_an_uninstall_leaves_the_entries_as_they_are(bed):
 def test_release_takes_entries_out_of_the_bin_and_deletes_nothing(bed):
     said = []
     release = Release(bed.admin, "default", "team-a", said.append)
-    release.remove_marks(bed.operator.directory.client, CLUSTER)
+    release.remove_owner_attributes(bed.operator.directory.client, CLUSTER)
     assert "user dana (it leaves the recycle bin) is no longer owned by team-a/dana" in said
     bed.start()
     bed.run(2000, step=1000)

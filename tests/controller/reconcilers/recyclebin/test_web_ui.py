@@ -8,7 +8,7 @@ from sandbox.lldap.faults import refuse
 from tests.controller.reconcilers.recyclebin.helpers import purge
 from tests.support.access import groups_of, warnings
 from tests.support.directory import Directory
-from tests.support.docsetups import ONE_ADMIN, rules_of
+from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER, one_admin_bed, wait
 
 
@@ -25,7 +25,7 @@ def lock_out(bed, kind, name):
 
 @pytest.mark.parametrize("poll_seconds", [15, 0])
 def test_no_new_password_opens_an_account_in_the_bin_for_over_a_minute(bed, poll_seconds):
-    bed.start(rules=rules_of(ONE_ADMIN), poll_seconds=poll_seconds)
+    bed.start(settings=reconciler_settings(ONE_ADMIN), poll_seconds=poll_seconds)
     bed.user("ann")
     lock_out(bed, USER, "ann")
     for _ in range(10):
@@ -43,10 +43,10 @@ def test_lock_outs_that_an_outage_holds_up_are_counted(bed):
     bed.lldap.hooks.append(refuse)
     bed.user("ben", disabled=True)
     wait(bed, PAST_THE_DELAY)
-    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 2
+    assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 2
     bed.lldap.hooks.clear()
     wait(bed)
-    assert count_pending_lock_outs(bed.operator.reconcilers.declarations()) == 0
+    assert count_pending_lock_outs(bed.operator.reconcilers.cache_view()) == 0
 
 
 def test_the_advice_of_restored_frees_the_name_of_an_adopted_account(bed):

@@ -98,16 +98,16 @@ def test_each_account_has_a_password_of_its_own_which_then_stays(bed):
 
 
 def test_another_address_is_written_down_and_the_password_stays(bed):
-    bed.start(rules={"ldap_url": None, "base_dn": None})
+    bed.start(settings={"ldap_url": None, "base_dn": None})
     generated(bed)
     bed.run(3)
     before = entries(bed)
     assert set(before) == {"type", "provider", "username", "password"}
-    bed.start(rules={"ldap_url": "ldaps://ldap.example.org"})
+    bed.start(settings={"ldap_url": "ldaps://ldap.example.org"})
     bed.run(3)
     assert entries(bed).items() > before.items()
     assert entries(bed)["port"] == "636"
-    bed.start(rules={"ldap_url": None, "base_dn": None})
+    bed.start(settings={"ldap_url": None, "base_dn": None})
     bed.run(3)
     assert entries(bed) == before
 

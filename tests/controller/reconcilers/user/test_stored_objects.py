@@ -9,7 +9,7 @@ from controller.api.names import USER_LABEL
 from tests.support.access import delete_unseen, groups_of, password_in, wait_out
 from tests.support.backups import restore
 from tests.support.bed import HASH_KEY, ROOT
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 from tests.support.kubectl import APPLY, CASCADES
 from tests.support.lifecycle import becomes, delete, goes
 
@@ -37,11 +37,11 @@ def put_into_lldap(directory, obj, uid):
         user, group = spec["userName"], spec["groupName"]
         directory.add(user, group)
         return {"userUuid": directory.uuid(user), "groupUuid": directory.group_uuid(group)}
-    owner = mark(uid, name, origin=obj["status"]["origin"].lower())
+    owner = owner_attr(uid, name, origin=obj["status"]["origin"].lower())
     if obj["kind"] == "LldapGroup":
-        directory.make_group(name, mark=owner)
+        directory.make_group(name, owner_attr=owner)
         return {"uuid": directory.group_uuid(name)}
-    directory.make_user(name, mark=owner)
+    directory.make_user(name, owner_attr=owner)
     return {"uuid": directory.uuid(name)}
 
 

@@ -61,7 +61,7 @@ def test_C03_a_creation_of_unknown_outcome_ends_in_one_account_of_ours(bed, faul
     assert bed.ready("LldapUser", "alice") == ("True", "Verified")
     assert account(bed) == CREATED
     assert status(bed)["origin"] == "Created"
-    assert made["metadata"]["uid"] in (Directory(bed).mark("alice") or "")
+    assert made["metadata"]["uid"] in (Directory(bed).owner_attr("alice") or "")
     assert len(calls_of(bed, "createUser")) <= 2
 
 

@@ -129,7 +129,7 @@ def test_with_another_label_it_is_let_go_and_the_account_stays(bed_without_polic
         bed.merge(kind, name, {"metadata": {"labels": {INSTANCE_LABEL: "other"}}})
         bed.until(lambda kind=kind, name=name: bed.get(kind, name)["status"] == UNTOUCHED)
         assert "finalizers" not in bed.get(kind, name)["metadata"]
-    assert directory.mark("alice") is None
+    assert directory.owner_attr("alice") is None
     assert directory.members("devs") == {"alice"}
     assert bed.login("alice", "first-password") == 200
 

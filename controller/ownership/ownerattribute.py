@@ -37,7 +37,7 @@ class Origin(enum.StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Mark:
+class OwnerAttribute:
     """A mark that an operator wrote."""
 
     origin: Origin
@@ -74,7 +74,7 @@ class Invitation:
 
 
 @dataclass(frozen=True, slots=True)
-class UnknownMark:
+class UnknownOwner:
     """A value that is not understood. It counts as the mark of another owner."""
 
     text: str
@@ -83,11 +83,11 @@ class UnknownMark:
         return self.text
 
 
-AnyMark = Mark | Invitation | UnknownMark
+OwnerValue = OwnerAttribute | Invitation | UnknownOwner
 
 
 @functools.lru_cache(maxsize=1024)  # A reconcile asks for the same few values again and again.
-def parse(text: str) -> AnyMark | None:
+def parse(text: str) -> OwnerValue | None:
     """Read one value of the mark attribute; nothing is raised, the empty text is no mark.
 
     People type invitations: spaces too many do not count.
@@ -97,13 +97,13 @@ def parse(text: str) -> AnyMark | None:
         return None
     if found := _MARK.fullmatch(words):
         origin, *rest = found.groups()
-        return Mark(Origin(origin), *rest)
+        return OwnerAttribute(Origin(origin), *rest)
     if found := _INVITATION.fullmatch(words):
         return Invitation(*found.groups())
-    return UnknownMark(words)
+    return UnknownOwner(words)
 
 
-def mark_of(attributes: Mapping[str, Sequence[str]]) -> AnyMark | None:
+def parse_owner(attributes: Mapping[str, Sequence[str]]) -> OwnerValue | None:
     """Return the mark among the attributes of a user or a group of lldap."""
     values = attributes.get(MARK_ATTRIBUTE)
     return parse(values[0]) if values else None
@@ -111,8 +111,8 @@ def mark_of(attributes: Mapping[str, Sequence[str]]) -> AnyMark | None:
 
 def owner_uid(attributes: Mapping[str, Sequence[str]]) -> str | None:
     """Return the uid in the mark, by which the cache finds the entries of an object."""
-    mark = mark_of(attributes)
-    return mark.uid if isinstance(mark, Mark) else None
+    owner_attr = parse_owner(attributes)
+    return owner_attr.uid if isinstance(owner_attr, OwnerAttribute) else None
 
 
 # People cannot edit it, but LDAP shows it. If they remove it, the signed status brings it back.

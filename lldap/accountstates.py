@@ -10,15 +10,15 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from lldap import answers, documents
-from lldap.answers import ListedUser, understood
+from lldap import documents, responses
 from lldap.classify import Asked
 from lldap.errors import Unclassified
 from lldap.models import User
+from lldap.responses import ListedUser, understood
 from lldap.session import Session
 
 
-class BriefReader:
+class AccountStateReader:
     """Reads users' names, e-mail addresses and groups, but no attributes. It is thread-safe."""
 
     def __init__(self, session: Session) -> None:
@@ -49,7 +49,7 @@ class BriefReader:
     def _list(self, filters: list[dict[str, Any]]) -> list[ListedUser]:
         document, variables = documents.USERS_WITHOUT_ATTRIBUTES, {"filters": {"any": filters}}
         data = self._session.graphql(document, variables, Asked("directory"))
-        return understood("directory", partial(answers.listed_users, lists=["users"]), data)
+        return understood("directory", partial(responses.listed_users, lists=["users"]), data)
 
 
 def _with_same_date(user: User) -> dict[str, Any]:

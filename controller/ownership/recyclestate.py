@@ -40,11 +40,11 @@ from typing import Final, NamedTuple
 from controller.api import API_VERSION, DEFAULT_INSTANCE, PasswordPolicy, commands
 from controller.api.names import RECYCLE_BIN_ATTRIBUTE
 from controller.api.shared import parse_expiry
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.dispatch import RECYCLE_BIN_NAMESPACE
 from controller.harness import Resource
 from controller.ownership.entries import Entry, kind_of
-from controller.ownership.mark import Mark, mark_of, owner_uid
+from controller.ownership.ownerattribute import OwnerAttribute, owner_uid, parse_owner
 from lldap import AttributeSchema, AttributeType, Group, Mirror, User
 from lldap.names import group_key
 
@@ -79,10 +79,10 @@ class Held(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Binned:
+class RecycleState:
     """The state of a user or group in the recycle bin."""
 
-    mark: Mark
+    owner_attr: OwnerAttribute
     """The owner attribute, which names the deleted object."""
     name: str
     """The user's id, or the name that the group had before it was renamed."""
@@ -120,7 +120,7 @@ class Binned:
     def values(self) -> tuple[str, ...]:
         """Return the values of the attribute. The last ones are left out if they do not fit."""
         words = {
-            "uid": self.mark.uid,
+            "uid": self.owner_attr.uid,
             "deleted-at": format_time(self.deleted_at),
             "lock-out-at": format_time(self.lock_out_at),
             "delete-at": format_time(self.delete_at),
@@ -144,12 +144,12 @@ class Binned:
         sizes = itertools.accumulate(len(each.encode()) + _BYTES_PER_VALUE for each in values)
         return tuple(each for each, size in zip(values, sizes, strict=True) if size <= MAX_BYTES)
 
-    def hold(self) -> "Binned":
+    def hold(self) -> "RecycleState":
         """Return the state in which the delay lasts until somebody confirms the deletion."""
         held = Held(self.lock_out_at, self.delete_at)
         return replace(self, held=held, lock_out_at=self.expires_at or _NEVER, delete_at=_NEVER)
 
-    def confirm(self, now: datetime.datetime) -> "Binned":
+    def confirm(self, now: datetime.datetime) -> "RecycleState":
         """Return the state in which a held deletion acts now, with its whole period in the bin."""
         assert self.held is not None
         lock_out_at = now.replace(microsecond=0)
@@ -158,24 +158,26 @@ class Binned:
             self, held=None, is_confirmed=True, lock_out_at=lock_out_at, delete_at=delete_at
         )
 
-    def is_of(self, rules: Rules) -> bool:
+    def is_of(self, settings: Settings) -> bool:
         """Tell whether this operator looks after the entry."""
-        return rules.answers_for(self.mark.cluster, self.mark.instance)
+        return settings.is_responsible_for(self.owner_attr.cluster, self.owner_attr.instance)
 
     def is_for(self, resource: Resource) -> bool:
         """Tell whether the object is in the entry's namespace, or is its named successor."""
-        return resource.namespace == self.mark.namespace or resource.key == self.successor
+        return resource.namespace == self.owner_attr.namespace or resource.key == self.successor
 
 
-def binned(entry: Entry) -> Binned | None:
+def recycle_state(entry: Entry) -> RecycleState | None:
     """Return the state of an entry in the recycle bin, or None for any other entry."""
     return _parse(entry.attributes)
 
 
-def binned_entries(entries: Sequence[Entry], rules: Rules) -> list[tuple[Entry, Binned]]:
+def recycled_entries(
+    entries: Sequence[Entry], settings: Settings
+) -> list[tuple[Entry, RecycleState]]:
     """List the entries that are in this operator's recycle bin."""
-    found = ((entry, binned(entry)) for entry in entries)
-    return [(entry, state) for entry, state in found if state and state.is_of(rules)]
+    found = ((entry, recycle_state(entry)) for entry in entries)
+    return [(entry, state) for entry, state in found if state and state.is_of(settings)]
 
 
 def index_key(attributes: Attributes) -> str | None:
@@ -184,16 +186,16 @@ def index_key(attributes: Attributes) -> str | None:
     return _name_key(state.name) if state else owner_uid(attributes)
 
 
-def binned_groups(mirror: Mirror, name: str) -> list[Group]:
+def recycled_groups(mirror: Mirror, name: str) -> list[Group]:
     """List the groups that had this name before they went to the recycle bin, latest first."""
-    found = ((binned(each), each) for each in mirror.groups_by_index(_name_key(name)))
+    found = ((recycle_state(each), each) for each in mirror.groups_by_index(_name_key(name)))
     by_time = {(state.deleted_at, each.id): each for state, each in found if state}
     return [by_time[key] for key in sorted(by_time, reverse=True)]
 
 
 def is_past_delay(entry: Entry) -> bool:
     """Tell whether the entry is in the recycle bin, and its lock-out has begun."""
-    state = binned(entry)
+    state = recycle_state(entry)
     return state is not None and state.is_locked_out
 
 
@@ -202,55 +204,58 @@ def bin_key(entry: Entry) -> str:
     return f"{RECYCLE_BIN_NAMESPACE}/{entry.id}"
 
 
-def claim_in_bin(entry: Entry, state: Binned) -> str:
+def lldap_name_in_bin(entry: Entry, state: RecycleState) -> str:
     """Return the name by which an object asks for the entry, as lldap compares it."""
     return entry.id if isinstance(entry, User) else group_key(state.name)
 
 
-def leftover_attributes(entry: Entry, state: Binned) -> list[str]:
+def leftover_attributes(entry: Entry, state: RecycleState) -> list[str]:
     """List the attributes whose deletion from lldap's schema waits for this entry."""
     return sorted(state.attributes_to_delete & entry.attributes.keys())
 
 
-def deleted_object(entry: Entry, state: Binned) -> Resource:
+def deleted_object(entry: Entry, state: RecycleState) -> Resource:
     """Return a stand-in for the deleted object, for its events and its generated Secret."""
-    mark, spec = state.mark, {}
+    owner_attr, spec = state.owner_attr, {}
     if state.secret:
         secret = {"passwordSecretRef": {"name": state.secret}}
         spec = {"username": state.name, "passwordPolicy": PasswordPolicy.GENERATE, **secret}
-    metadata = {"namespace": mark.namespace, "name": mark.name, "uid": mark.uid}
+    metadata = {"namespace": owner_attr.namespace, "name": owner_attr.name, "uid": owner_attr.uid}
     head = {"apiVersion": API_VERSION, "kind": kind_of(entry).kind}
     return Resource({**head, "metadata": {**metadata, "resourceVersion": ""}, "spec": spec})
 
 
-def describe_binned(entry: Entry, state: Binned) -> str:
+def describe_recycled(entry: Entry, state: RecycleState) -> str:
     """Name the entry as people knew it."""
     return f"{'user' if isinstance(entry, User) else 'group'} {state.name}"
 
 
-def describe_stay(entry: Entry, state: Binned) -> str:
+def describe_stay(entry: Entry, state: RecycleState) -> str:
     """Say in whose recycle bin the entry is, and until when."""
-    mark = state.mark
-    instance = "" if mark.instance == DEFAULT_INSTANCE else f", instance {mark.instance}"
+    owner_attr = state.owner_attr
+    instance = (
+        "" if owner_attr.instance == DEFAULT_INSTANCE else f", instance {owner_attr.instance}"
+    )
     return (
-        f"{describe_binned(entry, state)} is in the recycle bin of namespace {mark.namespace} "
-        f"(cluster {mark.cluster}{instance}) until {describe_time(state, state.delete_at)}"
+        f"{describe_recycled(entry, state)} is in the recycle bin of namespace "
+        f"{owner_attr.namespace} (cluster {owner_attr.cluster}{instance}) until "
+        f"{describe_time(state, state.delete_at)}"
     )
 
 
-def describe_time(state: Binned, moment: datetime.datetime) -> str:
+def describe_time(state: RecycleState, moment: datetime.datetime) -> str:
     """Name one of the entry's times, for the place after "until"."""
     return "its held deletion is confirmed" if state.held else format_time(moment)
 
 
-def deletions_command(state: Binned) -> str:
+def deletions_command(state: RecycleState) -> str:
     """Return the command that lists the held deletions."""
-    return commands.command_line("deletions", instance=state.mark.instance)
+    return commands.command_line("deletions", instance=state.owner_attr.instance)
 
 
 def describe_delay(entry: Entry, what: str) -> str:
     """Say when an entry in the recycle bin gives up `what`. Return "" if it holds nothing."""
-    state = binned(entry)
+    state = recycle_state(entry)
     if state is None or state.is_locked_out:
         return ""
     until = (
@@ -259,9 +264,9 @@ def describe_delay(entry: Entry, what: str) -> str:
     return f"{describe_stay(entry, state)}, and keeps {what} until {until}"
 
 
-def purge_command(entry: Entry, state: Binned) -> str:
+def purge_command(entry: Entry, state: RecycleState) -> str:
     """Return the command that deletes this entry at once."""
-    return commands.purge_command(kind_of(entry), state.name, state.mark.instance)
+    return commands.purge_command(kind_of(entry), state.name, state.owner_attr.instance)
 
 
 def format_time(moment: datetime.datetime) -> str:
@@ -273,36 +278,38 @@ def _name_key(name: str) -> str:
     return f"recycle bin {group_key(name)}"  # No uid has a space.
 
 
-def _parse(attributes: Attributes) -> Binned | None:
+def _parse(attributes: Attributes) -> RecycleState | None:
     """Read the attribute. One that is not understood means nothing, so it deletes nothing."""
     if RECYCLE_BIN_ATTRIBUTE not in attributes:
         return None
-    mark = mark_of(attributes)
+    owner_attr = parse_owner(attributes)
     values = tuple(attributes[RECYCLE_BIN_ATTRIBUTE])
-    return _parse_values(values, mark) if isinstance(mark, Mark) else None
+    return _parse_values(values, owner_attr) if isinstance(owner_attr, OwnerAttribute) else None
 
 
 @functools.lru_cache(maxsize=256)
-def _parse_values(values: tuple[str, ...], mark: Mark) -> Binned | None:
+def _parse_values(values: tuple[str, ...], owner_attr: OwnerAttribute) -> RecycleState | None:
     pairs = [value.partition(" ")[::2] for value in values]
     words = dict(pairs)
     deleted, lock_out, delete = (
         parse_expiry(words.get(word)) for word in ("deleted-at", "lock-out-at", "delete-at")
     )
-    if not (mark.uid == words.get("uid") and deleted and lock_out and delete and words.get("name")):
+    if not (
+        owner_attr.uid == words.get("uid") and deleted and lock_out and delete and words.get("name")
+    ):
         return None
 
-    def all_of(wanted: str) -> frozenset[str]:
+    def populated_fields(wanted: str) -> frozenset[str]:
         return frozenset(text for word, text in pairs if word == wanted)
 
     first, last = map(parse_expiry, words.get("held", "").partition(" ")[::2])
     if delete == _NEVER and not (first and last):  # An older release has dropped the word.
         first, last = deleted, deleted + datetime.timedelta(days=7)
-    return Binned(
+    return RecycleState(
         expires_at=parse_expiry(words.get("expires-at")),
         held=Held(first, last) if first and last else None,
         is_confirmed="confirmed" in words,
-        mark=mark,
+        owner_attr=owner_attr,
         name=words["name"],
         deleted_at=deleted,
         lock_out_at=lock_out,
@@ -311,11 +318,11 @@ def _parse_values(values: tuple[str, ...], mark: Mark) -> Binned | None:
         secret=words.get("secret", ""),
         is_locked_out="locked-out" in words,
         is_emptied="emptied" in words,
-        emails=all_of("email"),
-        managed=all_of("managed"),
-        attributes_to_delete=all_of("delete-attribute"),
+        emails=populated_fields("email"),
+        managed=populated_fields("managed"),
+        attributes_to_delete=populated_fields("delete-attribute"),
         memberships=frozenset(filter(None, itertools.starmap(_parse_remembered, pairs))),
-        lost_groups=all_of("lost-group"),
+        lost_groups=populated_fields("lost-group"),
     )
 
 

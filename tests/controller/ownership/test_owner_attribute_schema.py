@@ -61,11 +61,11 @@ def test_one_that_is_deleted_with_every_mark_comes_back_with_them():
     bed.user("alice")
     bed.settle()
     directory = Directory(bed)
-    marks = directory.group_mark("Team"), directory.mark("alice")
+    marks = directory.group_owner_attr("Team"), directory.owner_attr("alice")
     drop_attribute(bed, MARK_ATTRIBUTE, group=True)
     drop_attribute(bed, MARK_ATTRIBUTE)
     bed.run(700)
-    assert (directory.group_mark("Team"), directory.mark("alice")) == marks
+    assert (directory.group_owner_attr("Team"), directory.owner_attr("alice")) == marks
     assert bed.events.reasons().count("MarkRestored") == 2
 
 

@@ -13,7 +13,7 @@ from lldap import Mirror
 
 
 @dataclass(frozen=True)
-class Publisher:
+class Telemetry:
     """Writes events, metrics and the status fields that all kinds share. It is thread-safe."""
 
     events: EventRecorder
@@ -31,7 +31,7 @@ class Publisher:
         resource.status["instance"] = self.instance
         resource.status["server"] = self.mirror.server_uuid
 
-    def record_pass(self, resource: Resource) -> None:
+    def record_reconcile(self, resource: Resource) -> None:
         """The same, and that the value of reconcile-at is done."""
         self.record_server(resource)
         asked = resource.annotations.get(RECONCILE_AT_ANNOTATION)

@@ -4,10 +4,10 @@ Such a membership has no reason in the record of grants. So its status has the g
 which it still protects the member when the group is renamed.
 """
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.access.edge import Edge
 from controller.access.generated import is_generated
-from controller.access.specs import group_name_of, is_exact, user_id_of, would_spare
+from controller.access.specs import group_name_of, is_exact, user_id_of, would_exempt
 from controller.api.reasons import Reason
 from controller.harness import Outcome, Resource, converged
 from controller.ownership.entries import name_of
@@ -15,23 +15,23 @@ from lldap import Group
 from lldap.names import group_key
 
 
-def record_spared_group(declared: Declarations, membership: Resource) -> None:
+def record_exempted_group(view: CacheView, membership: Resource) -> None:
     """Write the group's uuid into a status that names no grant, or remove it."""
     if Edge.recorded(membership.status) is not None:
         return
-    if group := _find_spared_group(declared, membership):
+    if group := _find_exempted_group(view, membership):
         membership.status["groupUuid"] = group.uuid
     else:
         membership.status.pop("groupUuid", None)
 
 
-def sparing_outcome(declared: Declarations, membership: Resource, words: str) -> Outcome | None:
+def exemption_outcome(view: CacheView, membership: Resource, label: str) -> Outcome | None:
     """Return the outcome of a membership that may not name its user, if it protects the member."""
-    group = _find_spared_group(declared, membership)
+    group = _find_exempted_group(view, membership)
     if group is None:
         return None
     message = (
-        f"{words}: lldap has the membership, and exactMembers leaves it. The user has no "
+        f"{label}: lldap has the membership, and exactMembers leaves it. The user has no "
         "LldapUser in this namespace, so the operator would not add it again"
     )
     if name_of(group) != group_key(group_name_of(membership)):
@@ -42,18 +42,16 @@ def sparing_outcome(declared: Declarations, membership: Resource, words: str) ->
     return converged(Reason.VERIFIED, message)
 
 
-def _find_spared_group(declared: Declarations, membership: Resource) -> Group | None:
+def _find_exempted_group(view: CacheView, membership: Resource) -> Group | None:
     if is_generated(membership):
         return None
-    mirror, user_id = declared.mirror, user_id_of(membership)
+    mirror, user_id = view.mirror, user_id_of(membership)
     group = mirror.group_by_name(group_name_of(membership))
-    owner = group and declared.owner(group)
+    owner = group and view.owner(group)
     is_local = owner and owner.namespace == membership.namespace
     if not is_local and (uuid := membership.recorded.get("groupUuid")):
-        group = next(
-            (g for g in declared.groups(mirror.groups_of(user_id)) if g.uuid == uuid), None
-        )
-        owner = group and declared.owner(group)
+        group = next((g for g in view.groups(mirror.groups_of(user_id)) if g.uuid == uuid), None)
+        owner = group and view.owner(group)
     if not (group and owner and is_exact(owner) and mirror.member(user_id, group.id)):
         return None
-    return group if would_spare(membership, owner, group) else None
+    return group if would_exempt(membership, owner, group) else None

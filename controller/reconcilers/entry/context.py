@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Generic, TypeVar
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
 from controller.api.names import OPERATOR_ATTRIBUTES, ProfilePolicy
 from controller.api.reasons import Reason
@@ -15,12 +15,12 @@ from controller.ownership.entries import Entry
 from controller.reconcilers.common.changes import Update
 from controller.reconcilers.common.drift import Drift
 from controller.reconcilers.common.progress import mark_progressing
-from controller.reconcilers.entry.attributes import Wanted
+from controller.reconcilers.entry.attributes import DesiredAttributes
 from controller.reconcilers.entry.plans import AccessPlans
 from lldap import Group, Target, User
 from lldap.names import BUILT_IN_ATTRIBUTES
 
-PASS_SECONDS = 30.0
+RECONCILE_SECONDS = 30.0
 PASSWORD = "passwordSecretRef"  # noqa: S105 - in `managed`: the password is the object's business
 
 # Fields of a spec, and of lldap's users and groups in Python.
@@ -37,10 +37,10 @@ S = TypeVar("S", UserSpec, GroupSpec)
 
 
 @dataclass(slots=True, kw_only=True)
-class EntryPass(Generic[S]):
+class EntryContext(Generic[S]):
     """One reconcile of a user or group. One thread.
 
-    `claim` is its name as lldap compares it, `words` as people read it. `live` is what was
+    `lldap_name` is its name as lldap compares it, `words` as people read it. `live` is what was
     observed last. `before` is what the object owned before this pass, None without a
     record. `created`: this pass made it.
     """
@@ -51,11 +51,11 @@ class EntryPass(Generic[S]):
 
     resource: Resource
     spec: S
-    claim: str
-    words: str
-    wanted: Wanted
+    lldap_name: str
+    label: str
+    desired: DesiredAttributes
     drift: Drift
-    declarations: Declarations
+    cache_view: CacheView
     live: Entry | None = None
     before: frozenset[str] | None = None
     created: bool = False
@@ -72,8 +72,8 @@ class EntryPass(Generic[S]):
     def observe(self, entry: Entry | None) -> None:
         """Take what was read after a change; raises ReasonedError if it is gone."""
         if entry is None:
-            words = f"{self.words} was deleted in lldap during a change: it is looked at again"
-            raise fail(Reason.DEPENDENCY_NOT_READY, words)
+            message = f"{self.label} was deleted in lldap during a change: it is looked at again"
+            raise fail(Reason.DEPENDENCY_NOT_READY, message)
         self.live = entry
 
     def persist_status(self, writer: StatusWriter) -> None:
@@ -82,31 +82,31 @@ class EntryPass(Generic[S]):
         The first status replaces the CRD's default, and Flux calls an object without Ready healthy.
         """
         if not ready_of(self.resource.status):
-            words = f"{self.words} is being set up"
-            mark_progressing(self.resource, "Unknown", words, self.declarations.now)
+            message = f"{self.label} is being set up"
+            mark_progressing(self.resource, "Unknown", message, self.cache_view.now)
         writer.persist(self.resource)
 
     @property
-    def declared(self) -> frozenset[str]:
+    def spec_fields(self) -> frozenset[str]:
         """Fields and attributes that the object owns; what waits for its schema stays ours."""
-        declared = [name for name in self.fields if self._declared(name) is not None]
-        waiting = self._managed(self.wanted.missing) & (self.before or frozenset())
-        return waiting.union(declared, self._managed(self.wanted.names)) - self.left_alone
+        spec_value = [name for name in self.fields if self._spec_value(name) is not None]
+        waiting = self._managed(self.desired.missing) & (self.before or frozenset())
+        return waiting.union(spec_value, self._managed(self.desired.names)) - self.unmanaged_fields
 
     @property
-    def left_alone(self) -> frozenset[str]:
+    def unmanaged_fields(self) -> frozenset[str]:
         """Return what is neither changed nor cleared, by the names of status.managed."""
         return frozenset()
 
     @property
     def owned(self) -> frozenset[str]:
         """All that the object owns when the pass has ended."""
-        return self.declared
+        return self.spec_fields
 
     @property
-    def begun(self) -> frozenset[str]:
+    def managed_before_write(self) -> frozenset[str]:
         """What is recorded as the object's before anything is set."""
-        return self.declared
+        return self.spec_fields
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         """Empty when lldap has what the spec asks for.
@@ -114,7 +114,7 @@ class EntryPass(Generic[S]):
         What the spec no longer declares is cleared if this object had set it (`managed`).
         """
         update = self._difference(live, managed)
-        if not update or not (kept := self.left_alone):
+        if not update or not (kept := self.unmanaged_fields):
             return update
         fields = {self.fields[name] for name in kept.intersection(self.fields)}
         attributes = {name.removeprefix(_ATTRIBUTE) for name in kept.difference(self.fields)}
@@ -124,9 +124,9 @@ class EntryPass(Generic[S]):
             tuple(name for name in update.remove if name not in attributes),
         )
 
-    def without_effect(self) -> list[str]:
+    def ignored_fields(self) -> list[str]:
         """Name the declared values that are left alone although lldap has other ones."""
-        if not (kept := self.left_alone):
+        if not (kept := self.unmanaged_fields):
             return []
         return sorted(kept & self.names_in(self._difference(self.entry, frozenset())))
 
@@ -138,33 +138,36 @@ class EntryPass(Generic[S]):
     def _difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         fields = {}
         for name, python in self.fields.items():
-            declared = self._declared(name)
-            if declared is None and name in managed:
-                declared = ""
-            if declared is not None and declared != getattr(live, python):
-                fields[python] = declared
+            spec_value = self._spec_value(name)
+            if spec_value is None and name in managed:
+                spec_value = ""
+            if spec_value is not None and spec_value != getattr(live, python):
+                fields[python] = spec_value
         others = managed.difference(self.fields)
         attributes = frozenset(name.removeprefix(_ATTRIBUTE) for name in others)
         # `managed` is read from a status: what no spec can set was never this object's.
-        return Update(fields, *self.wanted.changes(live.attributes, attributes - self.built_in))
+        return Update(fields, *self.desired.changes(live.attributes, attributes - self.built_in))
 
     def dropped(self, managed: frozenset[str]) -> Update:
         """Return what clears the fields and attributes that `managed` has and the spec lacks."""
-        live, gone = self.entry, managed - self._managed(self.spec.attributes) - self.left_alone
+        live, gone = (
+            self.entry,
+            managed - self._managed(self.spec.attributes) - self.unmanaged_fields,
+        )
         fields = {
             python: ""
             for name, python in self.fields.items()
-            if name in gone and self._declared(name) is None and getattr(live, python)
+            if name in gone and self._spec_value(name) is None and getattr(live, python)
         }
         names = {name.removeprefix(_ATTRIBUTE) for name in gone.difference(self.fields)}
         return Update(fields, remove=tuple(sorted(live.attributes.keys() & names - self.built_in)))
 
-    def all_of(self, live: User | Group) -> frozenset[str]:
+    def populated_fields(self, live: User | Group) -> frozenset[str]:
         """What an object owns that has set all that the user or group has."""
         fields = [name for name, python in self.fields.items() if getattr(live, python)]
         return self._managed(live.attributes.keys() - self.built_in).union(fields)
 
-    def _declared(self, name: str) -> str | None:
+    def _spec_value(self, name: str) -> str | None:
         value: str | None = getattr(self.spec, self.fields[name])
         return value
 
@@ -173,7 +176,7 @@ class EntryPass(Generic[S]):
         return frozenset(_ATTRIBUTE + name if name in self.fields else name for name in attributes)
 
 
-class GroupPass(EntryPass[GroupSpec]):
+class GroupContext(EntryContext[GroupSpec]):
     """One reconcile of a group."""
 
     fields = GROUP_FIELDS
@@ -181,7 +184,7 @@ class GroupPass(EntryPass[GroupSpec]):
     built_in = BUILT_IN_ATTRIBUTES[Target.GROUP] | {*OPERATOR_ATTRIBUTES}
 
 
-class UserPass(EntryPass[UserSpec]):
+class UserContext(EntryContext[UserSpec]):
     """One reconcile of a user."""
 
     fields = USER_FIELDS
@@ -195,14 +198,14 @@ class UserPass(EntryPass[UserSpec]):
         return self.live
 
     @property
-    def left_alone(self) -> frozenset[str]:
+    def unmanaged_fields(self) -> frozenset[str]:
         """Return the profile if it is the person's.
 
         It stays out of status.managed, so that no release clears a value that leaves the spec.
         """
         if self.spec.profile_policy is ProfilePolicy.MANAGE:
             return frozenset()
-        schema = self.declarations.mirror.schema().user.values()
+        schema = self.cache_view.mirror.schema().user.values()
         editable = self._managed(each.name for each in schema if each.is_editable)
         return editable.union(self.fields) - {self.required_field}
 
@@ -210,7 +213,7 @@ class UserPass(EntryPass[UserSpec]):
     def disabled(self) -> Reason | None:
         """Disabled or Expired, if the account is to have no access."""
         account = self.live if isinstance(self.live, User) else None
-        return self.declarations.disabled_reason(self.resource, account)
+        return self.cache_view.disabled_reason(self.resource, account)
 
     def difference(self, live: User | Group, managed: frozenset[str]) -> Update:
         """The address of a disabled account is not that of the spec."""
@@ -223,15 +226,15 @@ class UserPass(EntryPass[UserSpec]):
     def owned(self) -> frozenset[str]:
         """Return the declared fields, and the password unless its policy is Ignore."""
         ignored = self.spec.password_policy is PasswordPolicy.IGNORE
-        return self.declared if ignored else self.declared | {PASSWORD}
+        return self.spec_fields if ignored else self.spec_fields | {PASSWORD}
 
     @property
-    def begun(self) -> frozenset[str]:
+    def managed_before_write(self) -> frozenset[str]:
         """Leave the password out if its policy was Ignore until now.
 
         Otherwise, after a crash, status.managed would say that the object had begun to set it.
         """
-        return self.declared if self.password_was_ignored else self.owned
+        return self.spec_fields if self.password_was_ignored else self.owned
 
     @property
     def secret(self) -> SecretKey:
@@ -257,7 +260,7 @@ def is_as_created(live: User | Group) -> bool:
     if modified is None or modified == live.creation_date:
         return modified is not None  # some lldaps do not tell
     ours = isinstance(live, User) and modified == live.password_modified_date
-    return ours and _seconds(live.creation_date, modified) <= PASS_SECONDS
+    return ours and _seconds(live.creation_date, modified) <= RECONCILE_SECONDS
 
 
 def _seconds(start: str, end: str) -> float:

@@ -7,7 +7,7 @@ from controller.login.record import PasswordRecord, Stage, has_exact_date
 from controller.login.transitions import Transition, advance
 
 
-class FailedProof(NamedTuple):
+class FailedVerification(NamedTuple):
     """What happens before the Secret is deleted."""
 
     record: PasswordRecord | None
@@ -16,26 +16,28 @@ class FailedProof(NamedTuple):
     """Whether the Secret may have been edited, so that the first password may still work."""
 
 
-def decide_failed_proof(facts: LoginFacts, digest: str | None) -> FailedProof:
+def decide_failed_verification(facts: LoginFacts, digest: str | None) -> FailedVerification:
     """`digest` is that of the password that failed, or None if the Secret holds none."""
     is_edited = digest is not None and facts.status.hash not in {None, digest}
     is_in_use = facts.stage is Stage.FIRST
-    if digest is None or is_edited or _does_date_tell(facts):
-        return FailedProof(None, is_edited or is_in_use)
-    if facts.stage is Stage.OWN or (facts.status.hash and _describes_last_proof(facts)):
-        return FailedProof(advance(facts.record, Transition.DISPROVE_FIRST), warns=False)
+    if digest is None or is_edited or _is_date_conclusive(facts):
+        return FailedVerification(None, is_edited or is_in_use)
+    if facts.stage is Stage.OWN or (facts.status.hash and _describes_last_verification(facts)):
+        return FailedVerification(advance(facts.record, Transition.INVALIDATE_FIRST), warns=False)
     if not is_in_use:
-        return FailedProof(None, warns=False)
-    return FailedProof(advance(facts.record, Transition.LOSE_TRACK, was=Stage.FIRST), warns=True)
+        return FailedVerification(None, warns=False)
+    return FailedVerification(
+        advance(facts.record, Transition.LOSE_TRACK, was=Stage.FIRST), warns=True
+    )
 
 
-def _does_date_tell(facts: LoginFacts) -> bool:
+def _is_date_conclusive(facts: LoginFacts) -> bool:
     """Return whether lldap's date would show by itself that the person has a new password."""
     has_lost_track = facts.record is not None and facts.record.was == Stage.FIRST
     return has_exact_date(facts.user) and not has_lost_track
 
 
-def _describes_last_proof(facts: LoginFacts) -> bool:
+def _describes_last_verification(facts: LoginFacts) -> bool:
     """Return whether the record is as new as the status. An older database has an older one."""
     record, version = facts.record, (facts.status.secret or {}).get("resourceVersion")
     if record is None:

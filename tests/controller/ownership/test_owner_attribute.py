@@ -4,7 +4,7 @@ import pytest
 
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
-from tests.support.directory import Directory, mark
+from tests.support.directory import Directory, owner_attr
 
 
 def uid(bed, kind, name, namespace="team-a"):
@@ -37,14 +37,14 @@ def test_a_mark_that_was_removed_is_put_back_with_a_warning(bed, directory, orig
         directory.make_user("alice")
     bed.user("alice")
     bed.settle()
-    was = directory.mark("alice")
-    directory.set_mark("alice", None)
+    was = directory.owner_attr("alice")
+    directory.set_owner_attr("alice", None)
     bed.clear_logs()
     bed.run(700)
     assert (
-        directory.mark("alice")
+        directory.owner_attr("alice")
         == was
-        == mark(uid(bed, "LldapUser", "alice"), "alice", origin=origin)
+        == owner_attr(uid(bed, "LldapUser", "alice"), "alice", origin=origin)
     )
     assert bed.mutations() == ["updateUser"]
     assert bed.events.reasons().count("MarkRestored") == 1
@@ -56,10 +56,10 @@ def test_without_a_seal_an_unmarked_account_is_nobodys():
     bed.start(hash_key=None)
     bed.user("alice")
     bed.settle()
-    directory.set_mark("alice", None)
+    directory.set_owner_attr("alice", None)
     bed.run(700)
     assert bed.ready("LldapUser", "alice") == ("False", "NotAdopted")
-    assert directory.mark("alice") is None
+    assert directory.owner_attr("alice") is None
 
 
 def test_a_plain_user_who_removes_the_mark_gains_and_loses_nothing(bed, directory):
@@ -67,14 +67,14 @@ def test_a_plain_user_who_removes_the_mark_gains_and_loses_nothing(bed, director
     bed.group("devs")
     bed.membership("alice", "devs")
     bed.settle()
-    directory.set_mark("alice", None)
+    directory.set_owner_attr("alice", None)
     bed.user("alice", "team-b", email="mallory@example.org")  # an accomplice asks for the account
     bed.run(700)
     alice = directory.user("alice")
     assert alice.columns["mail"] == "alice@example.org"
     assert bed.ready("LldapUser", "alice", "team-b") == ("False", "Conflict")
     assert bed.ready("LldapMembership", "alice-devs") == ("True", "Verified")
-    directory.set_mark("alice", None)
+    directory.set_owner_attr("alice", None)
     bed.delete("LldapUser", "alice")
     bed.settle()
     assert directory.user("alice") != alice
@@ -87,7 +87,7 @@ def test_a_plain_user_who_removes_the_mark_gains_and_loses_nothing(bed, director
 def test_an_invitation_counts_for_its_object_alone_under_any_setting(adoption):
     bed = Bed(adoption=adoption)
     directory = Directory(bed)
-    directory.make_user("alice", mark="invite default team-b/alice")
+    directory.make_user("alice", owner_attr="invite default team-b/alice")
     bed.user("alice", "team-a")
     bed.settle()
     assert bed.ready("LldapUser", "alice", "team-a") == ("False", "Conflict")
@@ -100,7 +100,7 @@ def test_an_invitation_counts_for_its_object_alone_under_any_setting(adoption):
 
 
 def test_an_invitation_of_another_instance_is_for_nobody_here(bed, directory):
-    directory.make_user("alice", mark="invite other team-a/alice")
+    directory.make_user("alice", owner_attr="invite other team-a/alice")
     bed.user("alice")
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "Conflict")
@@ -121,9 +121,9 @@ def test_a_group_with_members_can_be_given_by_an_invitation(bed, directory):
 # --- another's -------------------------------------------------------------------------------
 
 FOREIGN = {
-    "another cluster's": mark("uid-9", "ceo", "hr", cluster="cluster-2"),
-    "another cluster's of this very name": mark("uid-9", "alice", cluster="cluster-2"),
-    "another instance's": mark("uid-9", "alice", instance="other"),
+    "another cluster's": owner_attr("uid-9", "ceo", "hr", cluster="cluster-2"),
+    "another cluster's of this very name": owner_attr("uid-9", "alice", cluster="cluster-2"),
+    "another instance's": owner_attr("uid-9", "alice", instance="other"),
     "unknown": "property of the board",
 }
 
@@ -132,8 +132,8 @@ FOREIGN = {
 def test_anothers_account_is_a_conflict_and_nothing_is_written(whose):
     bed = Bed(adoption=Adoption.ALWAYS)
     directory = Directory(bed)
-    directory.make_user("alice", mark=FOREIGN[whose])
-    directory.make_group("devs", mark=FOREIGN[whose])
+    directory.make_user("alice", owner_attr=FOREIGN[whose])
+    directory.make_group("devs", owner_attr=FOREIGN[whose])
     before = directory.dump()
     bed.user("alice")
     bed.group("devs")

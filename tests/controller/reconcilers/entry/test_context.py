@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from controller.api import MARK_ATTRIBUTE, UserSpec
-from controller.reconcilers.entry.attributes import Wanted
-from controller.reconcilers.entry.passes import PASS_SECONDS, UserPass, is_as_created
+from controller.reconcilers.entry.attributes import DesiredAttributes
+from controller.reconcilers.entry.context import RECONCILE_SECONDS, UserContext, is_as_created
 from lldap import User
 
 CREATED = "2030-01-01T00:00:00.5+00:00"
@@ -18,15 +18,15 @@ NAMES = ("email", "avatar", "text", "displayname", "a-b", "passwordsecretref")
 def begun(**attributes):
     spec = {"username": "al", "email": "al@example.org", "passwordPolicy": "Ignore"}
     parsed = UserSpec.parse({"spec": {**spec, "displayName": ""}})
-    wanted = Wanted(values=attributes)
-    return UserPass(
+    desired = DesiredAttributes(values=attributes)
+    return UserContext(
         resource=None,
         spec=parsed,
-        claim="al",
-        words="al",
-        wanted=wanted,
+        lldap_name="al",
+        label="al",
+        desired=desired,
         drift=None,
-        declarations=None,
+        cache_view=None,
     )
 
 
@@ -42,7 +42,7 @@ def dated(modified, password=CREATED):
 
 @given(st.frozensets(st.sampled_from(NAMES)))
 def test_names_of_attributes_are_told_from_fields_and_back(names):
-    managed = begun(**dict.fromkeys(names, ("x",))).declared | {"passwordSecretRef"}
+    managed = begun(**dict.fromkeys(names, ("x",))).spec_fields | {"passwordSecretRef"}
     live = user(attributes=dict.fromkeys(NAMES, ("x",)))
     assert begun().difference(live, managed).remove == tuple(sorted(names))
 
@@ -60,7 +60,13 @@ def test_all_that_an_account_has_is_what_can_be_set():
             MARK_ATTRIBUTE: ("mark",),
         },
     )
-    assert begun().all_of(found) == {"email", "firstName", "avatar", "text", "attributes.email"}
+    assert begun().populated_fields(found) == {
+        "email",
+        "firstName",
+        "avatar",
+        "text",
+        "attributes.email",
+    }
 
 
 @pytest.mark.parametrize(
@@ -75,5 +81,5 @@ def test_all_that_an_account_has_is_what_can_be_set():
     ],
 )
 def test_an_account_is_as_created_when_only_our_own_password_came_after(account, as_created):
-    assert PASS_SECONDS < 60
+    assert RECONCILE_SECONDS < 60
     assert is_as_created(account) is as_created

@@ -8,7 +8,7 @@ from controller.api import GROUP, KINDS, LLDAP_GROUP, LLDAP_MEMBERSHIP, OPERATE_
 from controller.commands.cluster.connections import OperatorDeployment
 from controller.commands.cluster.installers import how_to_allow_secrets
 from controller.configuration.config import Config
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.process.loop import FOREVER
 from informers import ApiFailure, Object, RestClient
 
@@ -22,7 +22,7 @@ _LOG = logging.getLogger("controller.commands.rights")
 
 
 @dataclass(frozen=True, slots=True)
-class Right:
+class Permission:
     """One verb on one resource; no `namespace` is the whole cluster, no `name` any object."""
 
     verb: str
@@ -50,112 +50,116 @@ class Right:
         return how_to_allow_secrets(operator) if writes else HOW_TO_GRANT
 
 
-def needed(config: Config) -> Iterator[Right]:
+def needed(config: Config) -> Iterator[Permission]:
     """The rights that an operator of this configuration needs, each once."""
     for namespace in _watched_namespaces(config):
         yield from _watching(namespace)
     virtual = config.lldap_virtual_group_namespace
-    yield Right("create", GROUP, LLDAP_GROUP.plural, namespace=virtual)
+    yield Permission("create", GROUP, LLDAP_GROUP.plural, namespace=virtual)
     for kind in KINDS:  # a CRD that is being deleted is an uninstall
         crds = "customresourcedefinitions"
-        yield Right("get", "apiextensions.k8s.io", crds, name=kind.crd_name)
+        yield Permission("get", "apiextensions.k8s.io", crds, name=kind.crd_name)
     unnamed = {"kube-system"} if config.lldap_cluster_id is None else set()
     for name in sorted({config.pod_namespace} | unnamed):
         # The API server takes the request for one namespace as one in it.
-        yield Right("get", "", "namespaces", namespace=name, name=name)
+        yield Permission("get", "", "namespaces", namespace=name, name=name)
     if config.leader_elect:
         leases, name = (
             ("coordination.k8s.io", "leases", "", config.lease_namespace),
             config.lease_name,
         )
-        yield Right("create", *leases)
-        yield Right("get", *leases, name)
-        yield Right("update", *leases, name)
+        yield Permission("create", *leases)
+        yield Permission("get", *leases, name)
+        yield Permission("update", *leases, name)
     if config.metrics_auth:
-        yield Right("create", "authentication.k8s.io", "tokenreviews")
-        yield Right("create", "authorization.k8s.io", "subjectaccessreviews")
+        yield Permission("create", "authentication.k8s.io", "tokenreviews")
+        yield Permission("create", "authorization.k8s.io", "subjectaccessreviews")
 
 
 def _watched_namespaces(config: Config) -> list[str]:
-    return sorted(Rules.of(config, "").namespaces or {""})
+    return sorted(Settings.of(config, "").namespaces or {""})
 
 
-def _watching(namespace: str) -> Iterator[Right]:
+def _watching(namespace: str) -> Iterator[Permission]:
     for kind in KINDS:
         for verb in ("get", "list", "watch", "patch", OPERATE_VERB):
-            yield Right(verb, GROUP, kind.plural, namespace=namespace)
-        yield Right("patch", GROUP, kind.plural, "status", namespace)
+            yield Permission(verb, GROUP, kind.plural, namespace=namespace)
+        yield Permission("patch", GROUP, kind.plural, "status", namespace)
     for verb in ("create", "delete"):  # for spec.groups of users
-        yield Right(verb, GROUP, LLDAP_MEMBERSHIP.plural, namespace=namespace)
+        yield Permission(verb, GROUP, LLDAP_MEMBERSHIP.plural, namespace=namespace)
     for verb in ("get", "list", "watch"):
-        yield Right(verb, "", "secrets", namespace=namespace)
+        yield Permission(verb, "", "secrets", namespace=namespace)
     for verb in ("create", "patch"):
-        yield Right(verb, "events.k8s.io", "events", namespace=namespace)
+        yield Permission(verb, "events.k8s.io", "events", namespace=namespace)
 
 
 def needed_for_generated_secrets(
     config: Config, rest: RestClient, operator: OperatorDeployment | None = None
-) -> Iterator[Right]:
+) -> Iterator[Permission]:
     """To create Secrets is optional; where the caller may, it needs these. Raises ApiFailure."""
     for namespace in _watched_namespaces(config):
         if may_create_secrets(rest, namespace, operator):
             for verb in ("patch", "delete"):
-                yield Right(verb, "", "secrets", namespace=namespace)
+                yield Permission(verb, "", "secrets", namespace=namespace)
 
 
 def may_create_secrets(
     rest: RestClient, namespace: str, operator: OperatorDeployment | None
 ) -> bool:
     """Tell whether the operator can generate passwords there. Raises ApiFailure."""
-    return is_allowed(rest, Right("create", "", "secrets", namespace=namespace), operator)
+    return is_allowed(rest, Permission("create", "", "secrets", namespace=namespace), operator)
 
 
-def is_allowed(rest: RestClient, right: Right, operator: OperatorDeployment | None = None) -> bool:
+def is_allowed(
+    rest: RestClient, permission: Permission, operator: OperatorDeployment | None = None
+) -> bool:
     """Whether the operator has the right. Raises ApiFailure.
 
     The caller counts as the operator, unless a command has found one in the cluster.
     """
     if operator is None:
-        return is_caller_allowed(rest, right)
+        return is_caller_allowed(rest, permission)
     accounts = "system:serviceaccounts"
     subject = {
         "user": f"system:serviceaccount:{operator.namespace}:{operator.service_account}",
         "groups": [accounts, f"{accounts}:{operator.namespace}", "system:authenticated"],
     }
-    return _review(rest, "SubjectAccessReview", right, subject)
+    return _review(rest, "SubjectAccessReview", permission, subject)
 
 
-def is_caller_allowed(rest: RestClient, right: Right) -> bool:
+def is_caller_allowed(rest: RestClient, permission: Permission) -> bool:
     """Whether the caller has the right. Raises ApiFailure."""
-    return _review(rest, "SelfSubjectAccessReview", right, {})
+    return _review(rest, "SelfSubjectAccessReview", permission, {})
 
 
-def _review(rest: RestClient, kind: str, right: Right, subject: Object) -> bool:
-    spec = {**subject, "resourceAttributes": {k: v for k, v in asdict(right).items() if v}}
+def _review(rest: RestClient, kind: str, permission: Permission, subject: Object) -> bool:
+    spec = {**subject, "resourceAttributes": {k: v for k, v in asdict(permission).items() if v}}
     body = {"apiVersion": _AUTHORIZATION, "kind": kind, "spec": spec}
     answer = rest.post(f"/apis/{_AUTHORIZATION}/{kind.lower()}s", body)
     return answer.get("status", {}).get("allowed") is True
 
 
-class DeletionRightsCheck:
+class DeletionPermissionsCheck:
     """Logs at the start which rights for deletions are missing, and when they come. One thread."""
 
     def __init__(self, config: Config, rest: RestClient) -> None:
         self._config = config
         self._rest = rest
-        self._missing: set[Right] = set()
+        self._missing: set[Permission] = set()
 
     def step(self) -> float:
         """Ask the API server; returns the seconds until the next step."""
         config, rest = self._config, self._rest
         try:
-            rights = [*needed(config), *needed_for_generated_secrets(config, rest)]
-            missing = {r for r in rights if r.for_deletions and not is_allowed(rest, r)}
+            permissions = [*needed(config), *needed_for_generated_secrets(config, rest)]
+            missing = {r for r in permissions if r.for_deletions and not is_allowed(rest, r)}
         except ApiFailure as error:
             _LOG.debug("the permissions for deletions cannot be checked now: %s", error)
             return RECHECK_SECONDS
-        for right in sorted(missing - self._missing, key=str):
-            _LOG.error("the operator may not %s, which deletions need: %s", right, right.remedy())
+        for permission in sorted(missing - self._missing, key=str):
+            _LOG.error(
+                "the operator may not %s, which deletions need: %s", permission, permission.remedy()
+            )
         if self._missing and not missing:
             _LOG.info("the operator has all permissions for deletions now")
         self._missing = missing

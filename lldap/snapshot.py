@@ -23,7 +23,7 @@ Index = Callable[[Attributes], str | None]
 _Id = TypeVar("_Id")
 
 
-class Picture:
+class Snapshot:
     """A mutable snapshot of lldap's contents. It is not thread-safe, so `Mirror` locks it.
 
     An edge is the membership of one user in one group. Edges are stored in `members`, even if the
@@ -48,19 +48,19 @@ class Picture:
         self.group_ids_by_user: dict[str, tuple[int, ...]] = {}
 
     @classmethod
-    def of(cls, directory: Directory, index: Index) -> "Picture":
+    def of(cls, directory: Directory, index: Index) -> "Snapshot":
         """Build a snapshot from the result of a full read of lldap."""
-        picture = cls(index, directory.schema)
+        snapshot = cls(index, directory.schema)
         for user in directory.users:
-            picture.put_user(user)
+            snapshot.put_user(user)
         edges: dict[str, list[int]] = defaultdict(list)
         for group in directory.groups:
-            picture._show_group(group)
-            picture.members[group.id] = set(group.members)
+            snapshot._show_group(group)
+            snapshot.members[group.id] = set(group.members)
             for user_id in group.members:
                 edges[user_id].append(group.id)
-        picture.group_ids_by_user = {user_id: tuple(ids) for user_id, ids in edges.items()}
-        return picture
+        snapshot.group_ids_by_user = {user_id: tuple(ids) for user_id, ids in edges.items()}
+        return snapshot
 
     def drop_user(self, user_id: str) -> None:
         """Remove the user and the user's memberships."""

@@ -12,16 +12,16 @@ from controller.access.specs import allows, has_disabled_address, named_groups
 from controller.api import LLDAP_GROUP, LLDAP_MEMBERSHIP
 from controller.api.names import DISABLED_BY, DISABLED_BY_SEAL
 from controller.api.reasons import Reason
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.harness import Resource, seconds_since
 from controller.kubernetes.cache import Cache, pair
 from controller.kubernetes.resource import is_suspended
 from controller.login.disabled import disabled_reason, inherited_lock_out
 from controller.ownership.entries import (
     Entry,
-    claim_of,
     is_built_in,
     kind_of,
+    lldap_name_of,
     name_of,
     virtual_name,
 )
@@ -49,14 +49,14 @@ class Account:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Declarations:
+class CacheView:
     """Reads the caches of Kubernetes and lldap at the time `now`. It is thread-safe.
 
     An object counts for an account or group only if the owner attribute in lldap names it. What a
     spec or a status claims is not enough.
     """
 
-    rules: Rules
+    settings: Settings
     cache: Cache
     mirror: Mirror
     ownership: Ownership
@@ -81,11 +81,11 @@ class Declarations:
     @property
     def author(self) -> Author:
         """Return the name under which this operator records its reasons."""
-        return Author(self.rules.cluster, self.rules.instance)
+        return Author(self.settings.cluster, self.settings.instance)
 
     def is_own(self, author: Author) -> bool:
         """Tell whether it is this operator, or its predecessor in a cluster that is gone."""
-        return self.rules.answers_for(*author)
+        return self.settings.is_responsible_for(*author)
 
     # --- objects ---------------------------------------------------------------------------
 
@@ -110,8 +110,8 @@ class Declarations:
             return self.ownership.owner(entry)
         if name_of(entry) not in BUILT_IN_GROUPS:
             return None
-        name = virtual_name(self.rules.instance, name_of(entry))
-        return self.cache.get(LLDAP_GROUP, self.rules.virtual_group_namespace, name)
+        name = virtual_name(self.settings.instance, name_of(entry))
+        return self.cache.get(LLDAP_GROUP, self.settings.virtual_group_namespace, name)
 
     def active_owner(self, entry: Entry) -> Resource | None:
         """Return the owner, unless it is paused or in dry-run."""
@@ -145,13 +145,13 @@ class Declarations:
     def copy_lock_out_to_status(self, owner: Resource, user: User) -> None:
         """Write the signed copy of an inherited lock-out, or remove it."""
         uid = self.inherited_lock_out(owner, user) or None
-        seal = uid and self.signer.sign(owner.uid, self.rules.instance, (DISABLED_BY, uid))
-        owner.status.update({DISABLED_BY: uid, DISABLED_BY_SEAL: seal})
+        signature = uid and self.signer.sign(owner.uid, self.settings.instance, (DISABLED_BY, uid))
+        owner.status.update({DISABLED_BY: uid, DISABLED_BY_SEAL: signature})
 
     def _has_signed_lock_out(self, owner: Resource) -> bool:
-        uid, seal = owner.recorded.get(DISABLED_BY), owner.recorded.get(DISABLED_BY_SEAL)
-        instance = self.rules.instance
-        return bool(uid) and self.signer.verify(seal, owner.uid, instance, (DISABLED_BY, uid))
+        uid, signature = owner.recorded.get(DISABLED_BY), owner.recorded.get(DISABLED_BY_SEAL)
+        instance = self.settings.instance
+        return bool(uid) and self.signer.verify(signature, owner.uid, instance, (DISABLED_BY, uid))
 
     def _record(self, user: User, owner: Resource | None) -> GrantRecord:
         """Return the account's record of grants, from memory if lldap has lost it.
@@ -161,7 +161,7 @@ class Declarations:
         record = self.records.read(user, owner)
         if owner is not None or stored_values(user):
             return record
-        authors = (each.author for each in record.all_reasons())
+        authors = (each.author for each in record.all_grants())
         return record if any(not each or self.is_own(each) for each in authors) else GrantRecord()
 
     def groups(self, group_ids: Iterable[int]) -> list[Group]:
@@ -170,19 +170,21 @@ class Declarations:
 
     def memberships(self, user_id: str, group_name: str) -> list[Resource]:
         """Return all memberships that name the two, except those whose finalizer has run."""
-        cached = self.cache.rivals(LLDAP_MEMBERSHIP, pair(user_id, group_name))
+        cached = self.cache.by_lldap_name(LLDAP_MEMBERSHIP, pair(user_id, group_name))
         found = [self.subject if self.subject and self.is_subject(m) else m for m in cached]
         return [each for each in found if not is_finalized(each)]
 
-    def sealed_edge(self, membership: Resource) -> Edge | None:
+    def signed_edge(self, membership: Resource) -> Edge | None:
         """Return the user and group in its status, if this operator has signed them."""
         status = membership.recorded
         edge = Edge.recorded(status)
         if edge is None or status.get("server") != self.mirror.server_uuid:
             return None
-        seal, instance = status.get("seal"), self.rules.instance
+        signature, instance = status.get("seal"), self.settings.instance
         return (
-            edge if self.signer.verify(seal, membership.uid, instance, edge.sealed_values) else None
+            edge
+            if self.signer.verify(signature, membership.uid, instance, edge.signed_values)
+            else None
         )
 
     # --- namespaces ------------------------------------------------------------------------
@@ -201,16 +203,16 @@ class Declarations:
         if not self.is_active(owner):
             return owner.namespace == namespace
         # The name of a group that is being renamed may be meant for another one.
-        return claim_of(owner) == name_of(group) and allows(owner, namespace)
+        return lldap_name_of(owner) == name_of(group) and allows(owner, namespace)
 
     def is_open_to_all(self, entry: Entry) -> bool:
         """Tell whether nobody manages the entry, and unmanaged references are allowed."""
-        if not self.rules.allow_unmanaged_references:
+        if not self.settings.allow_unmanaged_references:
             return False
         if isinstance(entry, Group) and is_built_in(entry.display_name):
             return False
-        claimants = self.cache.claimants(kind_of(entry), name_of(entry))
-        return self.ownership.is_unowned(entry) and not claimants
+        candidates = self.cache.active_by_lldap_name(kind_of(entry), name_of(entry))
+        return self.ownership.is_unowned(entry) and not candidates
 
 
 def is_finalized(membership: Resource) -> bool:

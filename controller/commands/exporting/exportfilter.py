@@ -6,23 +6,23 @@ from dataclasses import replace
 
 from controller.access.grants import Grant, Source, parse_record, stored_values
 from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_GROUP, MARK_ATTRIBUTE, Target, webui
-from controller.commands.terminal.words import counted, list_names, quoted
-from controller.commands.writing.declared import Declared
+from controller.commands.terminal.text import counted, list_names, quoted
 from controller.commands.writing.existing import Existing
+from controller.commands.writing.liveobjects import LiveObjects
 from controller.commands.writing.manifests import Content, Place
-from controller.commands.writing.report import Report, entry_words, group_words
-from controller.kubernetes.cache import attribute_claim
+from controller.commands.writing.report import Report, entry_label, group_label
+from controller.kubernetes.cache import attribute_index_key
 from controller.login.record import Stage, read_record
 from controller.ownership.adoption import last_owner
-from controller.ownership.binned import binned
 from controller.ownership.entries import Entry, kind_of, name_of
-from controller.ownership.mark import Mark, Origin, mark_of
+from controller.ownership.ownerattribute import Origin, OwnerAttribute, parse_owner
 from controller.ownership.ownerstate import OwnerState
+from controller.ownership.recyclestate import recycle_state
 from lldap import Directory, GroupWithMembers, User
 from lldap.names import BUILT_IN_GROUPS
 
 
-class Fitting:
+class ExportFilter:
     """Compares the selected part of lldap with the `whole` of it, and with the objects.
 
     With `undeclared`, what has an object already gets no manifest.
@@ -31,7 +31,7 @@ class Fitting:
     def __init__(
         self,
         whole: Directory,
-        declared: Declared,
+        live_objects: LiveObjects,
         place: Place,
         report: Report,
         existing: Existing,
@@ -39,7 +39,7 @@ class Fitting:
         undeclared: bool,
     ) -> None:
         self._whole = whole
-        self._declared = declared
+        self._live_objects = live_objects
         self._place = place
         self._report = report
         self._existing = existing
@@ -50,14 +50,14 @@ class Fitting:
         """Leave out the users that have objects. Such groups stay, for their other members."""
         entries: list[Entry] = [*selected.users, *selected.groups]
         found = [each for each in entries if self._is_declared(each)]
-        unreadable = [e for e in found if self._declared.state(e) is OwnerState.UNREADABLE]
+        unreadable = [e for e in found if self._live_objects.state(e) is OwnerState.UNREADABLE]
         for entry in unreadable:
             self._report_unreadable_owner(entry)
-        found = [e for e in found if self._declared.state(e) is not OwnerState.UNREADABLE]
+        found = [e for e in found if self._live_objects.state(e) is not OwnerState.UNREADABLE]
         elsewhere = sum(not self._existing.find_entry(each) for each in found)
-        if foreign := [e for e in found if self._declared.state(e) is OwnerState.OTHER_CLUSTER]:
+        if foreign := [e for e in found if self._live_objects.state(e) is OwnerState.OTHER_CLUSTER]:
             self._report.note(
-                f"another cluster owns {list_names(sorted(map(entry_words, foreign)))}, so objects "
+                f"another cluster owns {list_names(sorted(map(entry_label, foreign)))}, so objects "
                 "for them say Conflict here. After a rebuild, doctor names the id to set"
             )
         if not self._undeclared:
@@ -74,10 +74,10 @@ class Fitting:
                 "export --access-only with --user or --group writes it again"
             )
         for entry in found:
-            claimant = self._declared.claimant(kind_of(entry), name_of(entry))
-            if claimant and not isinstance(mark_of(entry.attributes), Mark):
+            candidate = self._live_objects.find_by_lldap_name(kind_of(entry), name_of(entry))
+            if candidate and not isinstance(parse_owner(entry.attributes), OwnerAttribute):
                 self._report.note(
-                    f"{entry_words(entry)} is left out, because {claimant.kind} {claimant.key} "
+                    f"{entry_label(entry)} is left out, because {candidate.kind} {candidate.key} "
                     "names it. That object has not adopted it, and its condition Ready says why"
                 )
         return replace(selected, users=[u for u in selected.users if not self._is_declared(u)])
@@ -89,26 +89,27 @@ class Fitting:
         else:
             steps = webui.clear_field("Groups", quoted(entry.display_name), MARK_ATTRIBUTE)
         why = (
-            f"its attribute {MARK_ATTRIBUTE} is {quoted(str(mark_of(entry.attributes)))}, which "
-            f"names no object. To correct that, {steps}"
+            f"its attribute {MARK_ATTRIBUTE} is {quoted(str(parse_owner(entry.attributes)))}, "
+            f"which names no object. To correct that, {steps}"
         )
         if self._undeclared:
-            self._report.left_out(entry_words(entry), f"{why}. Then run this command again")
+            self._report.left_out(entry_label(entry), f"{why}. Then run this command again")
         else:
-            self._report.note(f"the object for {entry_words(entry)} will say Conflict: {why}")
+            self._report.note(f"the object for {entry_label(entry)} will say Conflict: {why}")
 
     def _note_undeclared_members(self, selected: Directory) -> None:
         """Name the groups that people with a file here were given in lldap."""
         records = {
             user.id: parse_record(stored_values(user))
             for user in selected.users
-            if self._existing.find_entry(user) and isinstance(mark_of(user.attributes), Mark)
+            if self._existing.find_entry(user)
+            and isinstance(parse_owner(user.attributes), OwnerAttribute)
         }
         if added := sorted(
             f"{user} in {group.display_name}"
             for group in selected.groups
             for user in group.members & records.keys()
-            if not records[user].reasons_for(group)
+            if not records[user].grants_for(group)
         ):
             self._report.note(
                 f"members that were added in lldap, and stay undeclared: {list_names(added)}. To "
@@ -120,7 +121,7 @@ class Fitting:
         leavers = {
             user.id
             for user in selected.users
-            if last_owner(user) and not binned(user)
+            if last_owner(user) and not recycle_state(user)
             if not (self._is_declared(user) or self._existing.find_entry(user))
         }
         if leavers:
@@ -136,7 +137,7 @@ class Fitting:
 
     def fit(self, content: Content) -> Content:
         """Add to the content what the manifests must leave out, and what they must keep."""
-        directory, declared = self._with_own_attributes(content.directory), self._declared
+        directory, live_objects = self._with_own_attributes(content.directory), self._live_objects
         left_out = {name_of(g) for g in directory.groups if self._gets_no_manifest(g)}
         left_out |= self._included_elsewhere({name_of(g) for g in directory.groups} - left_out)
         omitted = set(self._omitted_memberships(directory, access_only=content.access_only))
@@ -150,18 +151,19 @@ class Fitting:
             groups_without_manifest=left_out,
             omitted_memberships=omitted,
             omitted_schemas={
-                claim
+                lldap_name
                 for target, names in (
                     (Target.USER, directory.schema.user),
                     (Target.GROUP, directory.schema.group),
                 )
-                for claim in (attribute_claim(target, name) for name in names)
-                if self._undeclared and declared.claimant(LLDAP_ATTRIBUTE_SCHEMA, claim)
+                for lldap_name in (attribute_index_key(target, name) for name in names)
+                if self._undeclared
+                and live_objects.find_by_lldap_name(LLDAP_ATTRIBUTE_SCHEMA, lldap_name)
             },
             allowed_namespaces=self._namespaces_in_use(directory, omitted),
-            declared=declared,
+            live_objects=live_objects,
             once_created={each.uuid for each in entries if _was_created(each)},
-            taken_names=declared.taken_names(self._place.namespace, everything),
+            taken_names=live_objects.taken_names(self._place.namespace, everything),
         )
 
     def _without_password(self, directory: Directory) -> set[str]:
@@ -190,7 +192,7 @@ class Fitting:
 
     def _is_declared(self, entry: Entry) -> bool:
         is_built_in = not isinstance(entry, User) and name_of(entry) in BUILT_IN_GROUPS
-        return not is_built_in and self._declared.has_object(entry)
+        return not is_built_in and self._live_objects.has_object(entry)
 
     def _gets_no_manifest(self, group: GroupWithMembers) -> bool:
         return self._undeclared and self._is_declared(group)
@@ -206,15 +208,15 @@ class Fitting:
             left_out = [m for m in members if self._has_own_object(users[m], group, copies=copies)]
             if left_out:
                 self._report.note(
-                    f"{group_words(group.display_name)} is not declared again for those who "
+                    f"{group_label(group.display_name)} is not declared again for those who "
                     f"have an LldapMembership for it: {list_names(left_out)}"
                 )
-            is_closed = self._gets_no_manifest(group) and not self._declared.admits(
+            is_closed = self._gets_no_manifest(group) and not self._live_objects.admits(
                 group, namespace
             )
             if is_closed and (refused := sorted({*members} - {*left_out})):
                 self._report.note(
-                    f"no manifest names {group_words(group.display_name)}, whose LldapGroup is not "
+                    f"no manifest names {group_label(group.display_name)}, whose LldapGroup is not "
                     f"known to allow the namespace {namespace}. These members stay in it, as added "
                     f"in lldap: {list_names(refused)}"
                 )
@@ -223,29 +225,29 @@ class Fitting:
 
     def _has_own_object(self, user: User, group: GroupWithMembers, *, copies: bool) -> bool:
         """Tell whether a membership is left to its LldapMembership, which `copies` would export."""
-        if self._declared.has_membership(user, group):
+        if self._live_objects.has_membership(user, group):
             return not copies
-        if not any(e.has_membership for e in parse_record(stored_values(user)).reasons_for(group)):
+        if not any(e.has_membership for e in parse_record(stored_values(user)).grants_for(group)):
             return False
         # Only lldap's record tells of the object. If all files are lost, it has to be written anew.
-        if self._existing.find_entry(user) or not (copies or self._declared.is_gone(user)):
+        if self._existing.find_entry(user) or not (copies or self._live_objects.is_gone(user)):
             return True
         self._report.note(
-            f"some LldapMemberships of {group_words(group.display_name)} cannot be read. If one "
+            f"some LldapMemberships of {group_label(group.display_name)} cannot be read. If one "
             "had expiresAt, the new manifests make that access permanent: check them"
         )
         return False
 
-    def _reasons(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
+    def _grants(self) -> Iterator[tuple[User, GroupWithMembers, Grant]]:
         """Yield each reason for which this operator keeps somebody in a group."""
         for user in self._whole.users:
-            for reason in parse_record(stored_values(user)).all_reasons():
+            for reason in parse_record(stored_values(user)).all_grants():
                 group = self._groups.get(reason.group_id)
                 is_member = group and group.uuid == reason.group_uuid and user.id in group.members
                 if (
                     group
                     and is_member
-                    and self._declared.is_recorded_here(reason, self._place.instance)
+                    and self._live_objects.is_recorded_here(reason, self._place.instance)
                 ):
                     yield user, group, reason
 
@@ -257,9 +259,9 @@ class Fitting:
         self, directory: Directory, omitted: set[tuple[str, str]]
     ) -> dict[str, set[str]]:
         """Return by group the namespaces whose members would leave if it did not allow them."""
-        moving_in = {user.id for user in directory.users if not self._declared.has_object(user)}
+        moving_in = {user.id for user in directory.users if not self._live_objects.has_object(user)}
         found: dict[str, set[str]] = defaultdict(set)
-        for user, group, reason in self._reasons():
+        for user, group, reason in self._grants():
             key = name_of(group)
             if reason.source is not Source.INCLUDE:
                 is_replaced = user.id in moving_in and (user.id, key) not in omitted
@@ -270,25 +272,29 @@ class Fitting:
                 if name_of(included) in BUILT_IN_GROUPS:
                     found[name_of(included)].add(reason.namespace)
                     found[key].add(self._place.virtual_namespace)
-                elif isinstance(mark := mark_of(included.attributes), Mark):
-                    found[key].add(mark.namespace)
+                elif isinstance(owner_attr := parse_owner(included.attributes), OwnerAttribute):
+                    found[key].add(owner_attr.namespace)
         return {key: namespaces - {""} for key, namespaces in found.items()}
 
     def _included_elsewhere(self, exported: set[str]) -> set[str]:
         """Return the groups whose members would lose another group if the namespace had them."""
         namespace, found = self._place.namespace, {}
-        for _, group, reason in self._reasons():
+        for _, group, reason in self._grants():
             included = self._included_by(reason)
             if included is None or name_of(included) not in exported - BUILT_IN_GROUPS:
                 continue
-            mark = mark_of(group.attributes)
-            is_closed = self._is_declared(group) and not self._declared.admits(group, namespace)
-            if isinstance(mark, Mark) and is_closed and not self._is_declared(included):
-                found[name_of(included)] = included, mark
-        for included, mark in found.values():
+            owner_attr = parse_owner(group.attributes)
+            is_closed = self._is_declared(group) and not self._live_objects.admits(group, namespace)
+            if (
+                isinstance(owner_attr, OwnerAttribute)
+                and is_closed
+                and not self._is_declared(included)
+            ):
+                found[name_of(included)] = included, owner_attr
+        for included, owner_attr in found.values():
             self._report.left_out(
-                group_words(included.display_name),
-                f"{LLDAP_GROUP.kind} {mark.key} includes it, and would lose its "
+                group_label(included.display_name),
+                f"{LLDAP_GROUP.kind} {owner_attr.key} includes it, and would lose its "
                 f"{counted(len(included.members), 'member')}: add {namespace} to "
                 "spec.allowedNamespaces of that object, then adopt the group",
             )

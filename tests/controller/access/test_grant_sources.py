@@ -191,7 +191,7 @@ def test_an_admin_whom_its_namespace_can_no_longer_remove_is_not_ready():
     bed = Bed()
     bed.user("carol", OWN, groups=["lldap_admin"])
     bed.run(3)
-    bed.start(rules={"virtual_group_namespace": "team-b"})
+    bed.start(settings={"virtual_group_namespace": "team-b"})
     bed.user("carol", OWN, groups=[])
     resync(bed)
     assert groups_of(bed, "carol") == {"lldap_admin"}
@@ -290,7 +290,7 @@ def test_an_account_of_another_namespace_gets_rights_only_after_an_invitation():
     resync(bed)
     assert groups_of(bed, "carol") == {"payroll", "wiki"}
     assert "another namespace" in bed.condition("LldapUser", "carol", "GroupsReady")["message"]
-    Directory(bed).set_mark("carol", "invite default team-a/carol")
+    Directory(bed).set_owner_attr("carol", "invite default team-a/carol")
     resync(bed)
     assert "lldap_admin" in groups_of(bed, "carol")
 

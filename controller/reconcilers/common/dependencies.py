@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from controller.configuration.rules import Rules
+from controller.configuration.settings import Settings
 from controller.dispatch.uninstall import UninstallGuard
 from controller.harness import StatusWriter
 from controller.kubernetes.cache import Cache
@@ -15,19 +15,19 @@ from controller.ownership.ratelimiter import DeletionRateLimiter
 from controller.ownership.signature import Signer
 from controller.process.clock import Clock
 from controller.reconcilers.common.directory import LiveDirectory
-from controller.reconcilers.common.publisher import Publisher
+from controller.reconcilers.common.telemetry import Telemetry
 from controller.watching.queues import Queues
 from lldap.passwords import Passwords
 
 
 @dataclass(frozen=True, kw_only=True)
-class SharedParts:
+class SharedDependencies:
     """Holds the clients, caches and settings that all reconcilers share.
 
     Only wiring code sees this value. A reconciler gets just the parts that it uses.
     """
 
-    rules: Rules
+    settings: Settings
     clock: Clock
     cache: Cache
     kube: Kube
@@ -42,4 +42,4 @@ class SharedParts:
     pending: PendingStatuses
     guard: UninstallGuard
     rate_limiter: DeletionRateLimiter
-    publisher: Publisher
+    telemetry: Telemetry

@@ -10,7 +10,7 @@ from lldap.names import user_key
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Rules:
+class Settings:
     """One instance's rules. `namespaces` is None when all are watched."""
 
     instance: str
@@ -69,21 +69,21 @@ class Rules:
         """Tell whether the operator sees the objects of the namespace."""
         return self.namespaces is None or namespace in self.namespaces
 
-    def answers_for(self, cluster: str, instance: str) -> bool:
+    def is_responsible_for(self, cluster: str, instance: str) -> bool:
         """Tell whether that is this operator, or its predecessor in a cluster that is gone."""
         is_here = cluster == self.cluster or cluster in self.dead_clusters
         return is_here and instance == self.instance
 
-    def hands_out_rights(self, namespace: str) -> bool:
+    def grants_privileges(self, namespace: str) -> bool:
         """Tell whether an LldapMembership in the namespace can make somebody an admin."""
         return namespace == self.virtual_group_namespace
 
     def may_write_privileged(self, namespace: str) -> bool:
         """Tell whether an object in the namespace may change a privileged account."""
-        return self.adoption is Adoption.ALWAYS or self.hands_out_rights(namespace)
+        return self.adoption is Adoption.ALWAYS or self.grants_privileges(namespace)
 
     def may_adopt(self, namespace: str, *, privileged: bool) -> bool:
         """Tell whether an object in the namespace may adopt an entry without an invitation."""
         if self.adoption is Adoption.IF_UNPRIVILEGED:
-            return not privileged or self.hands_out_rights(namespace)
+            return not privileged or self.grants_privileges(namespace)
         return self.adoption is Adoption.ALWAYS

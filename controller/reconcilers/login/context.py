@@ -2,7 +2,7 @@
 
 from typing import Protocol
 
-from controller.access.declarations import Declarations
+from controller.access.cacheview import CacheView
 from controller.api import SecretKey, UserSpec
 from controller.api.reasons import Reason
 from controller.harness import Resource
@@ -10,15 +10,15 @@ from controller.reconcilers.common.drift import Drift
 from lldap import User
 
 
-class LoginPass(Protocol):
-    """One reconcile of an LldapUser. UserPass implements it."""
+class LoginContext(Protocol):
+    """One reconcile of an LldapUser. UserContext implements it."""
 
     resource: Resource
     spec: UserSpec
-    claim: str
-    words: str
+    lldap_name: str
+    label: str
     drift: Drift
-    declarations: Declarations
+    cache_view: CacheView
     created: bool
 
     @property

@@ -68,9 +68,9 @@ def test_an_object_that_has_the_account_keeps_it_in_dry_run(bed):
     dry = {DRY_RUN_ANNOTATION: "true"}
     bed.user("eva", "team-a", annotations=dry)
     bed.settle()
-    Directory(bed).set_mark("eva", None)
+    Directory(bed).set_owner_attr("eva", None)
     bed.run(700)
     bed.user("eva", "team-b")
     bed.settle()
     assert bed.ready("LldapUser", "eva", "team-b") == ("False", "Conflict")
-    assert Directory(bed).mark("eva") is None
+    assert Directory(bed).owner_attr("eva") is None
