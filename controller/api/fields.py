@@ -88,6 +88,8 @@ class Field:
     nullable: bool = False
     default: str | bool | None = None
     immutable: str = ""
+    model_field: str = ""
+    """The field of `lldap.User` or `lldap.Group` that stores this value. Empty if there is none."""
 
     @property
     def default_word(self) -> str:
@@ -95,6 +97,11 @@ class Field:
         if isinstance(self.default, bool):
             return str(self.default).lower()
         return self.default or ""
+
+
+def model_fields(spec: Object) -> dict[str, str]:
+    """Map each spec field that lldap stores in a field of its own to that field's Python name."""
+    return {each.name: each.model_field for each in spec.fields if each.model_field}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

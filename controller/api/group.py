@@ -13,6 +13,7 @@ from controller.api.fields import (
     Rule,
     String,
     columns,
+    model_fields,
 )
 from controller.api.names import ALL_NAMESPACES, GROUP, RESERVED_GROUP_PREFIX
 from controller.api.shared import (
@@ -45,6 +46,7 @@ _GROUP_SPEC: Final = Object(
     fields=(
         Field(
             name="displayName",
+            model_field="display_name",
             type=LLDAP_NAME,
             required=True,
             description=(
@@ -130,6 +132,9 @@ _GROUP_SPEC: Final = Object(
         ),
     ),
 )
+
+GROUP_MODEL_FIELDS: Final = model_fields(_GROUP_SPEC)
+"""Maps the spec's displayName to its name in `lldap.Group` and `GroupSpec`."""
 
 LLDAP_GROUP: Final = Kind(
     kind="LldapGroup",

@@ -23,7 +23,7 @@ from controller.api.names import (
 )
 from controller.api.passwordsecret import password_secret_ref
 from controller.api.shared import parse_expiry
-from controller.api.user import LLDAP_USER
+from controller.api.user import LLDAP_USER, PROFILE_FIELDS
 
 Attributes = Mapping[str, tuple[str, ...]]  # by name in lower case, as lldap keeps it
 
@@ -67,9 +67,7 @@ class UserSpec:
         return cls(
             username=spec["username"],
             email=spec["email"],
-            display_name=spec.get("displayName"),
-            first_name=spec.get("firstName"),
-            last_name=spec.get("lastName"),
+            **{python: spec.get(name) for name, python in PROFILE_FIELDS.items()},
             attributes=_attributes(spec),
             groups=tuple(spec.get("groups", ())),
             password_policy=PasswordPolicy(spec["passwordPolicy"]),

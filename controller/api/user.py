@@ -15,6 +15,7 @@ from controller.api.fields import (
     Rule,
     String,
     columns,
+    model_fields,
 )
 from controller.api.names import (
     BINDING_ENTRIES,
@@ -113,6 +114,7 @@ _SPEC: Final = Object(
         ),
         Field(
             name="email",
+            model_field="email",
             type=String(max_length=255),
             required=True,
             description=(
@@ -122,6 +124,7 @@ _SPEC: Final = Object(
         ),
         Field(
             name="displayName",
+            model_field="display_name",
             type=_NAME,
             nullable=True,
             description=(
@@ -130,12 +133,14 @@ _SPEC: Final = Object(
         ),
         Field(
             name="firstName",
+            model_field="first_name",
             type=_NAME,
             nullable=True,
             description="The first name. If never set, the value in lldap is left alone.",
         ),
         Field(
             name="lastName",
+            model_field="last_name",
             type=_NAME,
             nullable=True,
             description="The last name. If never set, the value in lldap is left alone.",
@@ -424,6 +429,12 @@ _STATUS: Final = status(
     MANAGED,
     UNDONE_CHANGES,
 )
+
+USER_MODEL_FIELDS: Final = model_fields(_SPEC)
+"""Maps the spec's address and profile fields to their names in `lldap.User` and `UserSpec`."""
+
+PROFILE_FIELDS: Final = {name: each for name, each in USER_MODEL_FIELDS.items() if name != "email"}
+"""The same mapping without the address. These fields are optional and give no access."""
 
 LLDAP_USER: Final = Kind(
     kind="LldapUser",

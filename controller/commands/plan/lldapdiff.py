@@ -7,12 +7,12 @@ from typing import TypeVar
 from controller.access.grants import Source, parse_record, stored_values
 from controller.access.specs import has_disabled_address
 from controller.api.names import OPERATOR_ATTRIBUTES
+from controller.api.user import USER_MODEL_FIELDS
 from controller.commands.plan.result import Action, Entry, FieldChange, GroupChange
 from controller.commands.terminal.text import duration
 from controller.ownership.losses import describe_loss
 from controller.ownership.ownerattribute import OwnerAttribute, parse_owner
 from controller.ownership.recyclestate import recycle_state
-from controller.reconcilers.entry.context import USER_FIELDS
 from lldap import Group, Target, User
 from lldap.names import READ_ONLY_ATTRIBUTES
 from lldap.snapshot import Snapshot
@@ -85,7 +85,7 @@ def _user_entry(old: User | None, new: User, *, sets_password: bool) -> Entry:
     else:
         entry.steps = [*_owner_steps(old, new), *_attribute_steps(old, new, Target.USER)]
     hides_email = disabled or was_disabled or entry.action is Action.CREATE
-    for name, python in USER_FIELDS.items() if old else ():
+    for name, python in USER_MODEL_FIELDS.items() if old else ():
         was, now = getattr(old, python), getattr(new, python)
         if was != now and not (name == "email" and hides_email):
             entry.fields.append(FieldChange(name, was or None, now or None))

@@ -9,6 +9,7 @@ from typing import Final
 from controller.access.specs import group_name_of, named_groups, user_id_of
 from controller.api import LLDAP_MEMBERSHIP, LLDAP_USER, DeletionPolicy
 from controller.api.shared import parse_expiry
+from controller.api.user import PROFILE_FIELDS
 from controller.commands.plan.result import Entry, FieldChange
 from controller.harness import Object, Resource
 from controller.ownership.entries import is_reserved, lldap_name_of
@@ -21,7 +22,7 @@ _NEVER: Final = datetime.datetime.max.replace(tzinfo=datetime.UTC)
 _HARMLESS_STEPS: Final = re.compile(
     r"disable|remove attribute .*|set attribute (?!.*(?:key|pass|cert|otp|mail)).*"
 )
-_HARMLESS_FIELDS: Final = ("displayName", "firstName", "lastName", "expiresAt", "includeGroups")
+_HARMLESS_FIELDS: Final = (*PROFILE_FIELDS, "expiresAt", "includeGroups")
 _HOLDING_BACK: Final = ("paused", "dry-run")
 
 

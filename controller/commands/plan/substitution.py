@@ -6,6 +6,7 @@ A field with a variable keeps the value that the cluster has. A new object does 
 from typing import Any, Final
 
 from controller.api import INSTANCE_LABEL
+from controller.api.user import USER_MODEL_FIELDS
 from controller.commands.appliers.managers import entry_key
 from controller.commands.reading.files import mapping_in
 from controller.commands.reading.findings import FileObject
@@ -14,7 +15,7 @@ from controller.harness import Object, Resource
 
 # If the present value of one of these does not fit the text, the field changes whatever the
 # variable is. Nothing else depends on them, so the plan can show the text as the file has it.
-_FREE_TEXTS: Final = {"LldapUser": ("email", "displayName", "firstName", "lastName")}
+_FREE_TEXTS: Final = {"LldapUser": tuple(USER_MODEL_FIELDS)}
 _IDENTITY: Final = ("metadata.name", "metadata.namespace", f"metadata.labels.{INSTANCE_LABEL}")
 
 

@@ -9,6 +9,7 @@ import orjson
 
 from controller.api import LLDAP_USER, InvalidSpec, Kind
 from controller.api.specs import read_object
+from controller.api.user import PROFILE_FIELDS
 from controller.commands.terminal.text import quoted
 from controller.commands.writing.report import Report
 from controller.harness import Resource
@@ -125,7 +126,6 @@ def _scalar(value: object) -> str:
 
 # --- what the API server takes ------------------------------------------------------------------
 
-_OPTIONAL: Final = frozenset({"displayName", "firstName", "lastName"})  # of users
 # What to do about a field that an object cannot be without.
 _REQUIRED: Final = {
     "spec.username": "lldap cannot rename an account: make another one, or keep this one by hand",
@@ -171,7 +171,7 @@ def _dropped(kind: Kind, spec: dict[str, Any], path: str) -> str:
     if name == "attributes":  # without an index there are too many
         entry = spec[name].pop(-1 if index is None else int(index))
         return f"attribute {quoted(entry['name'])}"
-    if kind is not LLDAP_USER or name not in _OPTIONAL:
+    if kind is not LLDAP_USER or name not in PROFILE_FIELDS:
         return ""
     del spec[name]
     return str(name)

@@ -22,6 +22,7 @@ from controller.api import (
 )
 from controller.api import Target as ApiTarget
 from controller.api.names import ProfilePolicy
+from controller.api.user import PROFILE_FIELDS
 from controller.commands.terminal.text import quoted
 from controller.commands.writing import policies
 from controller.commands.writing.existing import Existing
@@ -392,11 +393,7 @@ def _group_spec(group: GroupWithMembers) -> dict[str, Any]:
 
 
 def _user_spec(user: User) -> dict[str, Any]:
-    names = {
-        "displayName": user.display_name,
-        "firstName": user.first_name,
-        "lastName": user.last_name,
-    }
+    names = {name: getattr(user, python) for name, python in PROFILE_FIELDS.items()}
     return {
         "username": user.id,
         "email": user.email,

@@ -15,13 +15,13 @@ from controller.api.names import (
     SUCCESSOR_ANNOTATION,
     ProfilePolicy,
 )
+from controller.api.user import PROFILE_FIELDS
 from controller.commands.reading.variables import is_substituted
 from controller.commands.writing.manifest import SECRET, Manifest
 from controller.commands.writing.manifests import PASSWORD_KEY, Content
 from controller.commands.writing.placeholders import keep_placeholders
 from controller.commands.writing.policies import NEVER_PRUNED, POLICY
 from controller.commands.writing.profile import (
-    NAMES,
     PROFILE_POLICY,
     is_convertible,
     without_profile,
@@ -108,7 +108,7 @@ class Merger:
             new = without_profile(new, self._editable)
             schemas = {name: each for name, each in schemas.items() if name not in self._editable}
         else:
-            for name in NAMES:
+            for name in PROFILE_FIELDS:
                 _set_field(spec, name, new.get(name))
         _merge_attributes(spec, new, schemas)
         has_secret = spec.get("passwordSecretRef") or spec.get("passwordPolicy") in GENERATING

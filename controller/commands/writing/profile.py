@@ -4,10 +4,10 @@ from collections.abc import Collection, Mapping
 from typing import Any, Final
 
 from controller.api import PasswordPolicy
+from controller.api.user import PROFILE_FIELDS
 from lldap import Schema
 from lldap.names import attribute_key
 
-NAMES: Final = ("displayName", "firstName", "lastName")
 PROFILE_POLICY: Final = "profilePolicy"
 
 
@@ -18,7 +18,7 @@ def editable_attributes(schema: Schema) -> frozenset[str]:
 
 def without_profile(spec: Mapping[str, Any], editable: Collection[str]) -> dict[str, Any]:
     """Return the spec without the names and the `editable` attributes. It need not be valid."""
-    rest = {key: value for key, value in spec.items() if key not in NAMES}
+    rest = {key: value for key, value in spec.items() if key not in PROFILE_FIELDS}
     if (entries := spec.get("attributes")) and isinstance(entries, list):
         rest["attributes"] = [
             each

@@ -5,10 +5,11 @@ from dataclasses import dataclass, field
 
 from controller.access.grants import GrantRecord
 from controller.access.verdict import Decision
+from controller.api.user import USER_MODEL_FIELDS
 from controller.harness import ReasonedError, Resource
 from controller.ownership.adoption import AdoptionState
 
-_SPEC_NAMES = {"display_name": "displayName", "first_name": "firstName", "last_name": "lastName"}
+_SPEC_NAMES = {python: name for name, python in USER_MODEL_FIELDS.items()}
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,10 @@ from typing import ClassVar, Generic, TypeVar
 
 from controller.access.cacheview import CacheView
 from controller.api import GroupSpec, PasswordPolicy, SecretKey, UserSpec
+from controller.api.group import GROUP_MODEL_FIELDS
 from controller.api.names import OPERATOR_ATTRIBUTES, ProfilePolicy
 from controller.api.reasons import Reason
+from controller.api.user import USER_MODEL_FIELDS
 from controller.harness import Resource, StatusWriter, fail
 from controller.harness.conditions import ready_of
 from controller.ownership.entries import Entry
@@ -23,14 +25,6 @@ from lldap.names import BUILT_IN_ATTRIBUTES
 RECONCILE_SECONDS = 30.0
 PASSWORD = "passwordSecretRef"  # noqa: S105 - in `managed`: the password is the object's business
 
-# Fields of a spec, and of lldap's users and groups in Python.
-GROUP_FIELDS = {"displayName": "display_name"}
-USER_FIELDS = {
-    "email": "email",
-    **GROUP_FIELDS,
-    "firstName": "first_name",
-    "lastName": "last_name",
-}
 _ATTRIBUTE = "attributes."  # tells an attribute from a field of its name; no name has a dot
 
 S = TypeVar("S", UserSpec, GroupSpec)
@@ -89,9 +83,9 @@ class EntryContext(Generic[S]):
     @property
     def spec_fields(self) -> frozenset[str]:
         """Fields and attributes that the object owns; what waits for its schema stays ours."""
-        spec_value = [name for name in self.fields if self._spec_value(name) is not None]
+        names = [name for name in self.fields if self._spec_value(name) is not None]
         waiting = self._managed(self.desired.missing) & (self.before or frozenset())
-        return waiting.union(spec_value, self._managed(self.desired.names)) - self.unmanaged_fields
+        return waiting.union(names, self._managed(self.desired.names)) - self.unmanaged_fields
 
     @property
     def unmanaged_fields(self) -> frozenset[str]:
@@ -179,7 +173,7 @@ class EntryContext(Generic[S]):
 class GroupContext(EntryContext[GroupSpec]):
     """One reconcile of a group."""
 
-    fields = GROUP_FIELDS
+    fields = GROUP_MODEL_FIELDS
     required_field = "displayName"
     built_in = BUILT_IN_ATTRIBUTES[Target.GROUP] | {*OPERATOR_ATTRIBUTES}
 
@@ -187,7 +181,7 @@ class GroupContext(EntryContext[GroupSpec]):
 class UserContext(EntryContext[UserSpec]):
     """One reconcile of a user."""
 
-    fields = USER_FIELDS
+    fields = USER_MODEL_FIELDS
     required_field = "email"
     built_in = (BUILT_IN_ATTRIBUTES[Target.USER] | {*OPERATOR_ATTRIBUTES}) - {"avatar"}
 

@@ -11,6 +11,7 @@ from controller.access.specs import disabled_address
 from controller.api import LLDAP_USER, PasswordPolicy, Target, UserSpec
 from controller.api.names import GROUPS_READY, PASSWORD_ATTRIBUTE
 from controller.api.reasons import Reason
+from controller.api.user import PROFILE_FIELDS
 from controller.harness import Outcome, ReasonedError, Resource, StaleObject, fail, remove_condition
 from controller.kubernetes.cache import pair
 from controller.login.record import GENERATING, PASSWORD_SHAPE, awaits_new_password
@@ -287,8 +288,14 @@ class UserReconciler:
             raise error
         spec = ctx.spec
         email = disabled_address(ctx.lldap_name) if ctx.disabled else spec.email
-        names = (spec.display_name or "", spec.first_name or "", spec.last_name or "")
-        return User(ctx.lldap_name, email, *names, "", "", ctx.desired.values)
+        return User(
+            id=ctx.lldap_name,
+            email=email,
+            **{name: getattr(spec, name) or "" for name in PROFILE_FIELDS.values()},
+            uuid="",
+            creation_date="",
+            attributes=ctx.desired.values,
+        )
 
     def create(self, ctx: UserContext, attributes: Mapping[str, tuple[str, ...]]) -> User:
         """Create the account in lldap, and put it into the cache."""
@@ -302,9 +309,7 @@ class UserReconciler:
         user = self.directory.client.create_user(
             desired.id,
             email=desired.email,
-            display_name=desired.display_name or None,
-            first_name=desired.first_name or None,
-            last_name=desired.last_name or None,
+            **{name: getattr(desired, name) or None for name in PROFILE_FIELDS.values()},
             attributes={**attributes, PASSWORD_ATTRIBUTE: (str(record),)},
         )
         self.directory.mirror.put_user(user)
