@@ -199,7 +199,8 @@ class AdoptionRules:
             )
         advice = "Delete one of the two objects"
         if foreign and owner_attr.instance == self._settings.instance:
-            advice = f"{rebuild_advice(owner_attr)}. If that cluster still runs, delete one of the two objects"
+            rebuild = rebuild_advice(owner_attr)
+            advice = f"{rebuild}. If that cluster still runs, delete one of the two objects"
         owner = self._ownership.owner(entry)
         if owner is not None and owner.deleting:
             advice = _WAIT_FOR_DELETION

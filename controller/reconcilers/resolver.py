@@ -1,5 +1,8 @@
 """The path that `controller.reconcilers.membership.resolver` had in 0.2.0."""
 
+from controller.access.cacheview import CacheView
+from controller.harness import Resource
+from controller.reconcilers.membership import resolver
 from controller.reconcilers.membership.resolver import (
     GroupCandidate,
     GroupNotFound,
@@ -8,9 +11,9 @@ from controller.reconcilers.membership.resolver import (
     UserCandidate,
     UserNotFound,
     allow_namespace_advice,
-    resolve,
     validate_membership_references,
 )
+from lldap import Group, User
 
 __all__ = [
     "GroupCandidate",
@@ -23,3 +26,10 @@ __all__ = [
     "resolve",
     "validate_membership_references",
 ]
+
+
+def resolve(
+    declared: CacheView, asker: Resource, user_name: str, group_name: str
+) -> tuple[User, Group]:
+    """Call `membership.resolver.resolve`, keeping the argument names that were released."""
+    return resolver.resolve(declared, asker, user_name, group_name)

@@ -151,7 +151,8 @@ class Inviter:
                 case OwnerAttribute():
                     self._owned += 1
                 case _:
-                    why = f"its {MARK_ATTRIBUTE} is {quoted(str(owner_attr))}: to invite {invitation.key}"
+                    value = quoted(str(owner_attr))
+                    why = f"its {MARK_ATTRIBUTE} is {value}: to invite {invitation.key}"
                     clear = webui.clear_field("Users or Groups", "it", MARK_ATTRIBUTE)
                     self._report.left_out(what, f"{why} instead, {clear}")
         except NotFound:

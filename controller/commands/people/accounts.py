@@ -101,7 +101,8 @@ class Accounts:
             isinstance(owner_attr, OwnerAttribute)
             and owner_attr.cluster != self._servers.cluster.value
         ):
-            return f"Cluster {owner_attr.cluster} owns it: run {command_line('doctor', instance=instance)}"
+            doctor = command_line("doctor", instance=instance)
+            return f"Cluster {owner_attr.cluster} owns it: run {doctor}"
         if state := recycle_state(account):
             return _advise_in_bin(account, state, locks=locks)
         if isinstance(owner_attr, OwnerAttribute) and flags["namespace"] not in {

@@ -114,7 +114,8 @@ def _why_none(user: Resource, status: PasswordStatus) -> str:
 
 def advise_reset(user: Resource, why: str) -> str:
     """Say why the account has no password to print, and name the command for a new one."""
-    return f"{lldap_name_of(user)} {why}. For a new password, run {command_for('reset-password', user)}"
+    reset = command_for("reset-password", user)
+    return f"{lldap_name_of(user)} {why}. For a new password, run {reset}"
 
 
 def _tested_password(servers: Servers, user: Resource) -> str:

@@ -21,13 +21,13 @@ class FormerGroupName(Blocked):
     """An LldapUser that names a group by its former name. Text shows one line for all of them."""
 
 
-def describe_rename(declared: CacheView, membership: Resource) -> str | None:
+def describe_rename(view: CacheView, membership: Resource) -> str | None:
     """Return what to do if the user is in the membership's group under a new name, else None."""
-    user = declared.mirror.user(user_id_of(membership))
+    user = view.mirror.user(user_id_of(membership))
     if user is None:
         return None
-    account, written = declared.account(user), group_key(group_name_of(membership))
-    for group in declared.groups(account.group_ids):
+    account, written = view.account(user), group_key(group_name_of(membership))
+    for group in view.groups(account.group_ids):
         if name_of(group) == written or recycle_state(group):
             continue
         for reason in account.record.grants_for(group):

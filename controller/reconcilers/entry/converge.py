@@ -101,7 +101,7 @@ class EntryReconciler:
     def converge(self, ctx: P, kind: EntryKind[P]) -> Outcome | None:
         """Change lldap to match the spec, and return what a step waits for, if anything.
 
-        The caller compares `task.live` with the spec afterwards. If the cache shows nothing to do,
+        The caller compares `ctx.live` with the spec afterwards. If the cache shows nothing to do,
         no call is made and no lock is taken.
         """
         ctx.live = self._look_up(ctx.resource)

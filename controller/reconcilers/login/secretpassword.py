@@ -109,7 +109,7 @@ class SecretPasswords:
     def register(self, ctx: LoginContext, secret: SecretPassword) -> None:
         """Set and prove the password. After an error it may or may not be set.
 
-        `task.user` is read between the two, so its date is that of the password that was proved.
+        `ctx.user` is read between the two, so its date is that of the password that was proved.
         """
         resource, events = ctx.resource, self.telemetry.events
         raise_if_protected(ctx.cache_view, resource.namespace, ctx.user)

@@ -1,7 +1,7 @@
 """The recycle bin, which keeps users and groups for a while after their objects were deleted.
 
-Its state is in lldap (see `controller.ownership.recyclestate`). `sweeper` acts when an entry's time has
-come, `lockout` ends its access, and `restoring` takes it out.
+Its state is in lldap (see `controller.ownership.recyclestate`). `sweeper` acts when an entry's
+time has come, `lockout` ends its access, and `restorer` takes it out.
 """
 
 import datetime

@@ -78,7 +78,8 @@ BEFORE_THE_LOCK_OUT = {
     "none yet": (facts(INITIAL, "due", CREATED), "due"),
     "none before an earlier lock-out": (facts(INITIAL, f"{REVOKED} was=none", SET), "none"),
     "none under an earlier release": (facts(INITIAL, None, None, owner_attr=OURS), "due"),
-    "one under an earlier release": (facts(INITIAL, None, None, owner_attr=OURS, status=PROVED), ""),
+    "one under an earlier release": (
+        facts(INITIAL, None, None, owner_attr=OURS, status=PROVED), ""),
     "an adopted one": (facts(INITIAL, None, None, owner_attr=ADOPTED), ""),
 }
 
@@ -115,7 +116,8 @@ LAST_RESETS = {
 
 NOTES = {
     "the person's own password": (facts(INITIAL, FIRST, LATER), ""),
-    "an adopted account": (facts(INITIAL, None, SET, owner_attr=ADOPTED), "It keeps its old password"),
+    "an adopted account": (
+        facts(INITIAL, None, SET, owner_attr=ADOPTED), "It keeps its old password"),
 }
 # fmt: on
 
