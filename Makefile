@@ -69,54 +69,54 @@ clean: ## remove what was built here
 ##@ Programs that some tests need
 
 envtest: ## etcd, kube-apiserver and kube-controller-manager, into the user's cache (needs Go; minutes); ONLY=
-	@$(PYTHON) -m tests.tools envtest $(ONLY:%=--only %)
+	@$(PYTHON) -m hack.tools envtest $(ONLY:%=--only %)
 
 tools: ## helm (by micromamba, conda or Go), promtool and libfaketime (by apt), into the user's cache
-	@$(PYTHON) -m tests.tools.helm; helm=$$?; $(PYTHON) -m tests.tools debian && exit $$helm
+	@$(PYTHON) -m hack.tools.helm; helm=$$?; $(PYTHON) -m hack.tools debian && exit $$helm
 
 lldap-server: ## the pinned release of lldap for Linux on amd64, from its makers, into LLDAP_SERVERS
-	@$(PYTHON) -m tests.tools.lldapserver
+	@$(PYTHON) -m hack.tools.lldapserver
 
-databases: ## Debian's PostgreSQL and MariaDB, for tests/reallldap with LLDAP_DATABASES (needs root)
+databases: ## Debian's PostgreSQL and MariaDB, for tests/e2e/reallldap with LLDAP_DATABASES (needs root)
 	@test -x /usr/sbin/mariadbd && ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends postgresql mariadb-server-core; }
 
 ##@ Tests with other software
 
 real-lldap: $(STAMP) ## the main cases on a real lldap, beside the embedded one; URL= (one to play with)
-	$(BIN)/python -m tests.reallldap $(URL)
+	$(BIN)/python -m tests.e2e.reallldap $(URL)
 
 linux-test: $(STAMP) ## the Linux guide with Debian's SSSD, nslcd and sshd, in namespaces (needs root, debootstrap, kubectl, LLDAP_SERVERS)
-	$(BIN)/python -m tests.linux logins
+	$(BIN)/python -m tests.e2e.linux logins
 
 applications-test: $(STAMP) ## the recipes with Gitea, Postfix and Dovecot (needs what linux-test needs, and micromamba)
-	$(BIN)/python -m tests.linux applications
+	$(BIN)/python -m tests.e2e.linux applications
 
 cluster-test: $(STAMP) ## the operator as Pods, from install to uninstall; CLUSTER= or KUBECONFIG=, USERS=, ONLY=readme (needs pipx)
-	$(BIN)/python -m tests.cluster
+	$(BIN)/python -m tests.e2e.cluster
 
 gitops-test: $(STAMP) ## the GitOps guide with a real Argo CD, and Flux if KUSTOMIZE_CONTROLLER= is its path, in a network namespace (needs Linux, micromamba, KUBEBUILDER_ASSETS, LLDAP_SERVERS); ONLY=
-	$(BIN)/python -m tests.tools.argocd
-	unshare --net --map-root-user $(BIN)/python -m tests.gitops $(ONLY)
+	$(BIN)/python -m hack.tools.argocd
+	unshare --net --map-root-user $(BIN)/python -m tests.e2e.gitops $(ONLY)
 
 machines: ## the demo on each Python that is promised, installed in each way, and the tests without root or .git; PYTHONS=, ONLY=3.14
-	@$(PYTHON) -m tests.machines $(ONLY)
+	@$(PYTHON) -m hack.machines $(ONLY)
 
 ##@ Long runs
 
 failover: $(STAMP) ## 200 forced failovers of two replicas, half an hour; COUNT=, SEED=
-	FAILOVERS=$(or $(COUNT),200) SEED=$(or $(SEED),7) $(BIN)/python -m pytest -s tests/failover
+	FAILOVERS=$(or $(COUNT),200) SEED=$(or $(SEED),7) $(BIN)/python -m pytest -s tests/fuzz/failover
 
 faults: $(STAMP) ## every fault at every outward call, hours; EVERY=9 OFFSET=4 takes every ninth plan, PLAN=file replays one
-	$(BIN)/python -m tests.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY) --offset $(or $(OFFSET),0),--objects 10000))
+	$(BIN)/python -m tests.fuzz.faults $(if $(PLAN),--plan $(PLAN),--save build/faults $(if $(EVERY),--every $(EVERY) --offset $(or $(OFFSET),0),--objects 10000))
 
 sequences: $(STAMP) ## random edits and histories of access, 1,000 of each; COUNT= (or STEPS=, 25 a sequence), SEED=, ONLY=access
-	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 --maxschedchunk 1 tests/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
+	PYTHONHASHSEED=0 SEQUENCES=$(or $(COUNT),$(if $(STEPS),$$((($(STEPS) + 24) / 25))),1000) $(BIN)/python -m pytest -n 2 --maxschedchunk 1 tests/fuzz/sequences$(ONLY:%=/test_%.py) $(if $(SEED),--hypothesis-seed=$(SEED))
 
 histories: $(STAMP) ## COUNT= histories of access from SEED=, listing all that fail; SHRINK=1 shortens those
-	$(BIN)/python -m tests.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
+	$(BIN)/python -m tests.fuzz.sequences.access --first $(or $(SEED),0) --count $(or $(COUNT),1000) $(if $(SHRINK),--shrink) --without $(WITHOUT)
 
 mutants: $(STAMP) ## small errors put into the product, an hour and more; PATHS=, MINUTES=, COUNT=, SEED=
-	$(BIN)/python -m tests.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) $(PATHS)
+	$(BIN)/python -m hack.mutants --count $(or $(COUNT),300) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) $(PATHS)
 
 ##@ Generated files
 
@@ -124,7 +124,7 @@ docs: $(STAMP) ## the site of docs/, strictly, into build/site
 	$(BIN)/mkdocs build --strict
 
 picture: $(STAMP) ## the README's terminal, from a run of its example (needs kubectl)
-	$(BIN)/python -m tests.docs.picture
+	$(BIN)/python -m hack.picture
 
 generate: $(STAMP) ## write again what the code can generate: CRDs, reference pages
 	$(BIN)/python -m controller.commands.generate
@@ -148,7 +148,7 @@ lock: $(UV) ## new versions of all dependencies
 VERSION = $(shell sed -n 's/^VERSION = "\(.*\)"/\1/p' controller/version.py)
 IMAGE = dist/lldap-operator-$(VERSION).tar
 BUILD_IMAGE = docker buildx build --platform linux/amd64,linux/arm64 --tag lldap-operator:$(VERSION) --output type=oci,dest=$(IMAGE) .
-HELM = helm=$$($(PYTHON) -m tests.tools.helm) && "$$helm"
+HELM = helm=$$($(PYTHON) -m hack.tools.helm) && "$$helm"
 CHECKSUMS = cd dist && sha256sum *.* > SHA256SUMS
 
 release: $(STAMP) ## what a release consists of, into dist/: wheel, image, raw manifests, chart, schemas, notes, checksums
@@ -170,7 +170,7 @@ DOWNLOADS = $(if $(GITHUB_REPOSITORY),$(GITHUB_SERVER_URL)/$(GITHUB_REPOSITORY)/
 check-publish: check-target check-released ## whether REGISTRY= and TAG= fit and all new names are recorded, before anything is built
 
 check-released: $(STAMP)
-	@$(BIN)/python -m tests.released --check
+	@$(BIN)/python -m tests.compat.released --check
 
 check-target:
 	@printf %s "$$REGISTRY" | grep -Eqx '([A-Za-z0-9-]+([.][A-Za-z0-9-]+)+|localhost|[A-Za-z0-9-]+:[0-9]+)(:[0-9]+)?(/[A-Za-z0-9][A-Za-z0-9._-]*)*/?' || { echo "REGISTRY must be HOST/PATH, such as registry.example.org/team, not \"$$REGISTRY\": see docs/releases.md" >&2; exit 2; }
@@ -230,7 +230,7 @@ bench-full: $(BENCH)/.set-up ## every scenario, also with 10,000 and 50,000 obje
 	$(BENCH)/bin/python -m benchmarks full
 
 size: $(STAMP) ## lines of code of the sandbox, which is to be smaller than the product
-	$(BIN)/python -m tests.sandbox.figures
+	$(BIN)/python -m hack.sandbox_figures
 
 sandbox: $(STAMP) ## the same, how soon the sandbox is there, and 10,000 users in it
-	$(BIN)/python -m tests.sandbox.figures --speed
+	$(BIN)/python -m hack.sandbox_figures --speed

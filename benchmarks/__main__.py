@@ -43,7 +43,7 @@ def main() -> None:
     failed = []
     if arguments.plan != PAGE:
         for marker in ROOT.glob("*/__init__.py"):  # or the first contestant would pay for it
-            if marker.parent.name != "tests":
+            if marker.parent.name not in {"tests", "hack"}:
                 compileall.compile_dir(marker.parent, quiet=1)
         failed = measure(_plan(arguments), file)
     kept = Kept.read(file) if file.exists() else Kept({}, [])

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
-from tests.released.commits import COMMITS, LAST_VERSION
+from tests.compat.released.commits import COMMITS, LAST_VERSION
 
 COMMIT = COMMITS[LAST_VERSION]
 NAME = f"version {LAST_VERSION.removesuffix('.0')}"

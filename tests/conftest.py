@@ -27,7 +27,7 @@ pytest_plugins = [
     "tests.support.envtest",
     "tests.support.policies",
     "tests.support.installed",
-    "tests.upgrade.releases",
+    "tests.compat.upgrade.releases",
 ]
 
 

@@ -26,8 +26,8 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         if: matrix.stage == 'servers' || matrix.stage == 'manual'
         with:
-          go-version-file: tests/tools/modules/kubernetes/go.mod
-          cache-dependency-path: tests/tools/modules/*/go.sum
+          go-version-file: hack/tools/modules/kubernetes/go.mod
+          cache-dependency-path: hack/tools/modules/*/go.sum
       - run: make lldap-server
       - run: .ci/run "$STAGE"
   # This job has not run yet, so a release does not wait for it.

@@ -7,11 +7,11 @@ import pytest
 import yaml
 
 from controller.telemetry.metrics import Metrics
+from hack.tools.cache import promtool
 from tests.support.envtest import ROOT
 from tests.support.helm import render
 from tests.support.kustomize import build, one
 from tests.support.promql import DASHBOARD, alerts, panels, rule_file, uses
-from tests.tools.cache import promtool
 
 RUNBOOKS = ROOT / "docs" / "run" / "runbooks"
 CASES = ROOT / "tests" / "data" / "promtool" / "alerts.yaml"

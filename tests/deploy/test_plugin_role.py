@@ -10,8 +10,8 @@ import yaml
 from controller.process.clock import SystemClock
 from sandbox.lldap.http import LldapServer
 from sandbox.lldap.server import Lldap
-from tests.cluster.plugin import BIND_ROLES, person
 from tests.controller.commands.plugin.installs import forwarding, secret, write_kubectl
+from tests.e2e.cluster.plugin import BIND_ROLES, person
 from tests.support.bed import ADMIN_PASSWORD
 from tests.support.cluster import new_cluster
 from tests.support.commandline import run_cli

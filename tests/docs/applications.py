@@ -6,7 +6,7 @@ from tempfile import TemporaryDirectory
 
 from sansldap.asn1 import ASN1Tag, ASN1Writer, TagClass
 
-from tests.reallldap.ldap import BASE, Ldap
+from tests.e2e.reallldap.ldap import BASE, Ldap
 from tests.support.bed import Bed
 from tests.support.commandline import run_on
 from tests.support.docpages import DOCS, blocks

@@ -12,9 +12,9 @@ import yaml
 
 from controller.api.names import OPERATOR_ATTRIBUTES
 from tests.docs.applications import Application
-from tests.reallldap.__main__ import real_bed
-from tests.reallldap.bed import LldapAdmin
-from tests.reallldap.servers import VERSIONS, running_lldap
+from tests.e2e.reallldap.__main__ import real_bed
+from tests.e2e.reallldap.bed import LldapAdmin
+from tests.e2e.reallldap.servers import VERSIONS, running_lldap
 from tests.support.bed import Bed
 from tests.support.docpages import DOCS, blocks
 from tests.support.docsetups import ONE_ADMIN, own_password, reconciler_settings

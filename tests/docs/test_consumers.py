@@ -13,10 +13,10 @@ from tests.docs.applications import (
     guide_block,
     manifests_of_authelia,
 )
-from tests.reallldap.__main__ import real_bed
-from tests.reallldap.bed import LldapAdmin
-from tests.reallldap.ldap import BASE, binds
-from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.e2e.reallldap.__main__ import real_bed
+from tests.e2e.reallldap.bed import LldapAdmin
+from tests.e2e.reallldap.ldap import BASE, binds
+from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.docpages import DOCS, ROOT, pages
 from tests.support.docsetups import install
 from tests.support.lldap_session import log_in

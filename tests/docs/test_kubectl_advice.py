@@ -1,6 +1,6 @@
 """A change that we advise with kubectl outlasts Argo CD and Flux, or its page says how it can.
 
-tests/gitops shows what the two tools undo.
+tests/e2e/gitops shows what the two tools undo.
 """
 
 import ast
@@ -9,7 +9,7 @@ import re
 import pytest
 
 from controller.commands.table import COMMANDS
-from tests.gitops.guide import GUIDE
+from tests.e2e.gitops.guide import GUIDE
 from tests.support.docpages import ROOT, pages
 
 KEEP = "--field-manager=flux-client-side-apply"

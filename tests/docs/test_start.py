@@ -7,11 +7,11 @@ import re
 import pytest
 import yaml
 
+from hack.picture import PICTURE, SHOWN
 from lldap.opaque import Argon2
 from sandbox.lldap.server import Lldap
 from tests.docs.applications import GUIDE, guide_block, manifests_of_authelia
 from tests.docs.household import START, authelia_values, household
-from tests.docs.picture import PICTURE, SHOWN
 from tests.docs.reader import Reader
 from tests.docs.sections import ADD, ADOPT, BACK_OUT, QUICK_START, REMOVE
 from tests.support.bed import ADMIN_PASSWORD, Bed

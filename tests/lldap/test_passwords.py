@@ -242,7 +242,7 @@ def test_a_password_registered_in_the_wrong_version_is_not_one_that_works(
     assert not bed.passwords.is_misregistered("alice", b"other")
 
 
-# Ending sessions; tests/reallldap/test_tokens.py shows what becomes of the tokens
+# Ending sessions; tests/e2e/reallldap/test_tokens.py shows what becomes of the tokens
 
 
 def test_the_operators_own_sessions_are_never_ended():

@@ -6,7 +6,7 @@ import pytest
 
 from lldap import HttpTransport, Session, SystemClock
 from lldap.serverkey import ServerKey
-from tests.reallldap.servers import VERSIONS, LldapProcess, needs_servers
+from tests.e2e.reallldap.servers import VERSIONS, LldapProcess, needs_servers
 
 pytestmark = [pytest.mark.slow, needs_servers]
 

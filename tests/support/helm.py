@@ -6,8 +6,8 @@ import tempfile
 import pytest
 import yaml
 
+from hack.tools.helm import find
 from tests.support.kustomize import DEPLOY
-from tests.tools.helm import find
 
 CHART = DEPLOY / "chart"
 HELM = find()

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_USER
+from hack.tools import gomodules
 from sandbox.apiserver.app import ApiServer
 from sandbox.apiserver.authorization import ADMIN, Authenticator, Authorizer, Rule, User
 from sandbox.apiserver.transport import InProcessTransport
@@ -19,7 +20,6 @@ from sandbox.demo import manifests
 from tests.support.bed import Bed
 from tests.support.envtest import APPLY, Api, Key, admin_of, collection, manifest, wait_until
 from tests.support.realbed import CRDS, RealBed
-from tests.tools import gomodules
 
 OWN_NAMESPACE = "lldap-system"
 RBAC = "rbac.authorization.k8s.io"

@@ -7,9 +7,9 @@ def stage_of(item):
     needs_api_server = item.get_closest_marker("envtest")
     if not (needs_api_server or item.get_closest_marker("slow")):
         return "quick"
-    if item.nodeid.startswith("tests/docs/"):
+    if item.nodeid.startswith("tests/docs/") and not item.nodeid.startswith("tests/docs/advice/"):
         return "manual"
-    folders = ("tests/sequences/", "tests/faults/", "tests/upgrade/")
+    folders = ("tests/fuzz/sequences/", "tests/fuzz/faults/", "tests/compat/upgrade/")
     if item.nodeid.startswith(folders) and not needs_api_server:
         return "random"
     return "servers"

@@ -6,11 +6,11 @@ import pytest
 
 from controller.api.names import RESET_PASSWORD_ANNOTATION
 from controller.login.record import PasswordRecord, ResetResult, Stage, is_same_date
+from tests.compat.upgrade.releases import upgrade
 from tests.controller.login.facts import SET, facts
 from tests.support.accounts import can_log_in, registrations, status, with_password
 from tests.support.bed import Bed
 from tests.support.directory import Directory
-from tests.upgrade.releases import upgrade
 
 HERS = "a password of her own"
 

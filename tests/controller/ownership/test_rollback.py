@@ -2,9 +2,9 @@
 
 import pytest
 
+from tests.compat.upgrade.releases import upgrade
 from tests.support.bed import Bed
 from tests.support.directory import Directory
-from tests.upgrade.releases import upgrade
 
 pytestmark = pytest.mark.slow
 

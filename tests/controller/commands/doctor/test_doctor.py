@@ -21,8 +21,8 @@ from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
 from sandbox.lldap.transport import InProcessTransport
 from tests.controller.commands.doctor.ward import ADMISSION
+from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.informers.rawserver import RawServer
-from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.certificates import Authority
 from tests.support.commandline import run_cli, run_on

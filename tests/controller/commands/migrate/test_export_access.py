@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.reallldap.__main__ import real_bed
-from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.e2e.reallldap.__main__ import real_bed
+from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import Bed
 from tests.support.household import fill_lldap
 from tests.support.manifestfiles import validate

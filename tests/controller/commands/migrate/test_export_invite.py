@@ -7,9 +7,9 @@ from controller.commands.migrate import commands
 from controller.configuration.values import Adoption
 from lldap import AttributeSchema, AttributeType, Target
 from tests.controller.commands.migrate.served import exported, invite, peopled
-from tests.reallldap.__main__ import real_bed
-from tests.reallldap.bed import LldapAdmin
-from tests.reallldap.servers import VERSIONS, needs_servers, running_lldap
+from tests.e2e.reallldap.__main__ import real_bed
+from tests.e2e.reallldap.bed import LldapAdmin
+from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.support.bed import CLUSTER
 from tests.support.directory import owner_attr
 from tests.support.migration import VIRTUAL, apply_text, client_of, printed_kinds

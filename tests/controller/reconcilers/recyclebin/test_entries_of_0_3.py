@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.compat.upgrade.releases import upgrade
 from tests.controller.reconcilers.recyclebin.helpers import (
     CONFLICT,
     DELAY,
@@ -17,7 +18,6 @@ from tests.controller.reconcilers.recyclebin.helpers import (
 from tests.support import accounts
 from tests.support.access import generate, groups_of, password_in
 from tests.support.directory import Directory
-from tests.upgrade.releases import upgrade
 
 pytestmark = pytest.mark.slow
 

@@ -1,0 +1,81 @@
+"""Whatever a release offered is still there."""
+
+from fnmatch import fnmatchcase
+
+import pytest
+
+from tests.compat.released import python_api
+from tests.compat.released.__main__ import PARTS, check, released
+from tests.support.docpages import ROOT
+
+EXCEPTIONS = {
+    "python": [
+        # Inner parts of this operator that lay beside the harness. No handler imported them.
+        "controller.harness.brake:*",
+        "controller.harness.gate:*",
+        "controller.harness.guard:*",
+        "controller.harness.kindcontroller:*",
+        "controller.harness.locks:*",
+        "controller.harness.reconcilelog:*",
+        "controller.harness.explain:GateEffect*",
+        "controller.harness.explain:effect_on_gate(*",
+        "controller.harness.explain:Row(*, gate=,*",
+        "controller.harness.explain:Row.gate",
+        # Both are called as before: a class that is a function, an attribute that is a method.
+        "controller.harness.handler:fail.*",
+        "informers:Registration.wake",
+    ],
+    # docs/run/upgrade.md says what to do about these.
+    "manifests": [
+        "* NetworkPolicy/lldap-operator /spec/egress/*",
+        "* NetworkPolicy/lldap-operator /spec/policyTypes/1",
+        "*/securityContext/fsGroup",
+        "deploy/operator */securityContext/runAsUser",
+        "deploy/operator */securityContext/runAsGroup",
+        "*/secret/defaultMode",
+    ],
+}
+
+
+@pytest.mark.parametrize(
+    "part", [pytest.param(p, marks=pytest.mark.slow if p == "served" else ()) for p in PARTS]
+)
+def test_nothing_that_was_released_is_lost(part, monkeypatch):
+    monkeypatch.chdir(ROOT)
+    lines, patterns = released(part), EXCEPTIONS.get(part, [])
+    assert lines
+    kept = filter(python_api.is_kept, lines) if part == "python" else PARTS[part]()
+    lost = lines.difference(kept)
+    excepted = {each: {line for line in lost if fnmatchcase(line, each)} for each in patterns}
+    missing = sorted(lost.difference(*excepted.values()))
+    assert not missing, "\n".join(missing)
+    assert [each for each in patterns if not excepted[each]] == [], "no longer an exception"
+
+
+@pytest.mark.parametrize(
+    ("line", "is_kept"),
+    [
+        ("Queue.add(self, key, priority=, *, overtake=)", True),
+        ("Queue.add(self, key)", True),
+        ("Item.key", True),
+        ("Stack()", False),
+        ("Queue.push(self, key)", False),
+        ("Queue.size", False),
+        ("Queue.idle", False),
+        ("Queue.shutting_down(self)", False),
+        ("Queue.add(self)", False),
+        ("Queue.add(self, key=)", False),
+        ("Queue.add(self, item)", False),
+        ("Queue.add(self, priority, key)", False),
+        ("Queue.add(self, key, priority=, overtake=)", False),
+        ("Queue.add(self, key, *, front=)", False),
+    ],
+)
+def test_each_kind_of_loss_is_seen(line, is_kept):
+    assert python_api.is_kept(f"workqueue:{line}") is is_kept
+
+
+def test_a_name_that_is_not_recorded_stops_a_release():
+    check({"python": lambda: released("python")})
+    with pytest.raises(SystemExit, match="workqueue:Stack"):
+        check({"python": lambda: ["workqueue:Stack()"]})

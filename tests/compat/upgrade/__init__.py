@@ -1,0 +1,3 @@
+import pytest
+
+pytest.register_assert_rewrite("tests.compat.upgrade.features", "tests.compat.upgrade.state")

@@ -1,0 +1,109 @@
+"""Runs a release's own code, taken from Git, on the same API server and lldap as today's code."""
+
+import functools
+import importlib.util
+import shutil
+import subprocess
+import sys
+from contextlib import contextmanager
+
+import pytest
+import yaml
+
+from tests.compat.released.commits import COMMITS
+from tests.support.bed import ROOT
+
+PRODUCT = ("controller", "informers", "lldap", "workqueue")
+# These start the product or raise its errors, so they must be the release's too.
+GLUE = (
+    "tests.support.bed",
+    "tests.support.beds",
+    "sandbox.apiserver.transport",
+    "sandbox.lldap.transport",
+)
+NO_HISTORY = "needs .git with the commits of the releases"
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+
+
+@pytest.fixture(scope="session")
+def running(tmp_path_factory):
+    """`with running("0.4.0", bed, **rules) as old` lets that release work on the bed's servers."""
+
+    @functools.cache
+    def release(version):
+        return _check_out(COMMITS[version], tmp_path_factory.mktemp("release"))
+
+    return lambda version, bed, **rules: release(version).running(bed, rules)
+
+
+def _check_out(commit, folder):
+    if not ((ROOT / ".git").exists() and shutil.which("git")):
+        pytest.skip(NO_HISTORY)
+    paths = [*PRODUCT, "deploy/crds", *(f"{name.replace('.', '/')}.py" for name in GLUE)]
+    command = ["git", "archive", commit, *paths]
+    archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
+    if archive.returncode:
+        pytest.skip(NO_HISTORY)
+    subprocess.run(["tar", "-x"], cwd=folder, input=archive.stdout, check=True)
+    return Release(folder)
+
+
+class Release:
+    """An older tree, whose modules are in `sys.modules` only while it runs."""
+
+    def __init__(self, folder):
+        self._folder, self._modules = folder, {}
+
+    @contextmanager
+    def running(self, bed, rules):
+        """Install its CRDs in a bed, and yield its operator there."""
+        install_definitions(bed, self._folder)
+        present = _unload()
+        sys.modules.update(self._modules)
+        try:
+            with pytest.MonkeyPatch.context() as patch:
+                patch.syspath_prepend(self._folder)
+                self._load_glue()
+                old = sys.modules["tests.support.beds"].BesideBed(bed, "operator", **rules)
+                assert sys.modules[type(old.operator).__module__].__file__.startswith(
+                    str(self._folder)
+                )
+                yield old
+        finally:
+            self._modules = _unload()
+            sys.modules.update(present)
+
+    def _load_glue(self):
+        for name in (*GLUE[2:], *GLUE[:2]):
+            if name not in sys.modules:
+                path = self._folder / f"{name.replace('.', '/')}.py"
+                spec = importlib.util.spec_from_file_location(name, path)
+                sys.modules[name] = importlib.util.module_from_spec(spec)
+                spec.loader.exec_module(sys.modules[name])
+
+
+def _unload():
+    names = [n for n in sys.modules if n.partition(".")[0] in PRODUCT or n in GLUE]
+    return {name: sys.modules.pop(name) for name in names}
+
+
+def install_definitions(bed, tree):
+    for path in sorted((tree / "deploy/crds").glob("*.yaml")):
+        document = yaml.load(path.read_text(), Loader=yaml.CSafeLoader)
+        if document.get("kind") == "CustomResourceDefinition":
+            address = f"{CRDS}/{document['metadata']['name']}"
+            version = bed.admin.get(address)["metadata"]["resourceVersion"]
+            document["metadata"]["resourceVersion"] = version
+            bed.admin.put(address, document)
+
+
+def upgrade(bed, **rules):
+    install_definitions(bed, ROOT)
+    bed.start(settings=rules)
+    work(bed)
+
+
+def work(bed):
+    """Give the operator time for its minutes of grace and a resync."""
+    bed.run(5)
+    bed.run(840, step=70)

@@ -1,0 +1,71 @@
+"""What a release stored with all its features in use works after an upgrade and a rollback."""
+
+import pytest
+
+from tests.compat.released.commits import versions_since
+from tests.compat.upgrade.features import GUARDS, HELD, features_of, name_in_the_bin, stored_by
+from tests.compat.upgrade.releases import upgrade, work
+from tests.compat.upgrade.state import (
+    assert_at_rest,
+    assert_unchanged,
+    members,
+    stored,
+    stored_but_members,
+)
+from tests.support.oneadmin import held
+
+pytestmark = pytest.mark.slow
+
+CASES = [
+    (version, last)
+    for version in versions_since("0.2.0")
+    for last in ("upgrade", "rollback", "second upgrade")
+    # 0.3.0 restores fewer members of a group, as test_special_cases.py shows.
+    if (version, last) != ("0.3.0", "rollback")
+]
+
+
+def upgrade_for_the_first_time(bed, version, rules):
+    """Nothing changes, except what is named here."""
+    before, expected = stored_but_members(bed), members(bed)
+    bed.clear_logs()
+    upgrade(bed, **rules)
+    match version:
+        case "0.2.0":  # Today's rules would take members out of these two groups.
+            warned = {name for name, kind, _, _ in bed.events.seen if kind == "Warning"}
+            assert {"LldapGroup admins-too", "LldapGroup payroll"} <= warned
+        case "0.3.0":  # It left the members in a group that is in the recycle bin.
+            assert expected.pop(name_in_the_bin(bed)) == {"first", "guest"}
+        case "0.4.0":
+            assert bed.mutations() == ["updateUser"], "only the disabled account gets its note"
+        case "0.5.0":
+            assert held(bed) == set(HELD)
+        case _:
+            assert (held(bed), bed.mutations()) == (set(HELD), [])
+    assert_unchanged(before, stored_but_members(bed))
+    assert members(bed) == expected
+
+
+def assert_all_work(bed, features):
+    assert_at_rest(bed)
+    for feature in reversed(features):
+        feature.assert_works(bed)
+
+
+@pytest.mark.parametrize(("version", "last"), CASES)
+def test_all_that_a_release_stored_is_unchanged_and_works(running, version, last):
+    bed, features = stored_by(running, version), features_of(version)
+    old_rules = features[-1].rules
+    rules = GUARDS if version == "0.4.0" else old_rules  # That upgrade brings the guards.
+    upgrade_for_the_first_time(bed, version, rules)
+    before = stored(bed)
+    if last != "upgrade":
+        with running(version, bed, **old_rules) as old:
+            work(old)
+            assert_unchanged(before, stored(old))
+            if last == "rollback":
+                assert_all_work(old, features)
+                return
+        upgrade(bed, **rules)
+        assert_unchanged(before, stored(bed))
+    assert_all_work(bed, features)

@@ -1,0 +1,107 @@
+"""Steps for advice about the operator's Deployment, which needs a real API server.
+
+No kubelet runs, so the shell's stand-ins answer `kubectl logs` and `kubectl exec`.
+"""
+
+import os
+import re
+import shutil
+from contextlib import contextmanager
+
+from controller.commands.servers import Servers
+from sandbox.lldap.http import LldapServer
+from tests.docs.advice.steps import allow_secrets
+from tests.support.bed import ADMIN_PASSWORD
+from tests.support.commandline import settings_of
+from tests.support.docnodes import DEPLOYMENT, HOME, POD, PODS
+from tests.support.docshell import POD_SETTINGS
+from tests.support.envtest import wait_until
+from tests.support.kubectl import MERGE
+from tests.support.kustomize import DEPLOY
+
+LOG = "the last words of the Pod"
+CLUSTER_ROLE = f"/apis/rbac.authorization.k8s.io/v1/clusterroles/{HOME}"
+
+
+def install(plane):
+    """Apply the raw manifest. Its Pod never starts, and nor does that of lldap."""
+    plane.kubectl("apply", "--server-side", "-f", str(DEPLOY / "install-one-admin.yaml"))
+    keys = f"--from-literal=password={ADMIN_PASSWORD}", f"--from-literal=hash-key={'k' * 32}"
+    plane.kubectl("-n", HOME, "create", "secret", "generic", HOME, *keys)
+    plane.make_namespace("lldap")
+    plane.kubectl("-n", "lldap", "create", "service", "clusterip", "lldap", "--tcp=17170")
+    with plane.api() as api:
+        pod = api.call("GET", DEPLOYMENT).body["spec"]["template"]
+        pod["metadata"]["name"] = POD
+        assert api.call("POST", PODS, pod).ok
+    plane.kubectl("-n", "lldap", "create", "serviceaccount", "default")
+    plane.kubectl("-n", "lldap", "run", "lldap", "--image=lldap", "--labels=app=lldap")
+
+
+@contextmanager
+def connected(admin, plane):
+    """Let the admin's plugin find the operator on that server."""
+    shutil.copy(plane.write_kubeconfig(plane.admin), admin.kubeconfig)
+    folder = admin.kubeconfig.parent
+    environ = {"KUBECONFIG": str(admin.kubeconfig), "PATH": os.environ["PATH"], "HOME": str(folder)}
+    with LldapServer(admin.bed.lldap) as lldap, plane.api() as admin.api:
+        admin.flags = {"operator_namespace": HOME, "lldap_url": lldap.url}
+        admin.flags["lldap_admin_username"] = "admin"
+        admin.new_servers = lambda flags: Servers(flags | admin.flags, environ, admin.bed.clock)
+        admin.is_served = True
+        admin.write(folder / POD / "log", LOG)
+        in_the_pod = settings_of(admin.bed) | {"LLDAP_URL": lldap.url}
+        admin.write(folder / POD_SETTINGS, " ".join(map("=".join, in_the_pod.items())))
+        yield
+
+
+def replicas(wanted, ready):
+    def step(admin):
+        counts = {"replicas": wanted, "readyReplicas": ready}
+        body = {"spec": {"replicas": wanted}, "status": counts}
+        for path in (DEPLOYMENT, f"{DEPLOYMENT}/status"):
+            assert admin.api.call("PATCH", path, body, content_type=MERGE).ok
+
+    return step
+
+
+def use_port_forward(admin):
+    admin.flags.clear()
+
+
+def paste_setting(admin):
+    name, value = re.search(r'`(LLDAP_CLUSTER_ID): "(.*?)"`', admin.said).groups()
+    path = f"/api/v1/namespaces/{HOME}/configmaps/{HOME}-config"
+    assert admin.api.call("PATCH", path, {"data": {name: value}}, content_type=MERGE).ok
+
+
+def may_create_secrets(admin):
+    """Return whether the real API server lets the operator's service account create Secrets."""
+    spec = {
+        "user": f"system:serviceaccount:{HOME}:{HOME}",
+        "resourceAttributes": {"verb": "create", "resource": "secrets", "namespace": "people"},
+    }
+    path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
+    return admin.api.call("POST", path, {"spec": spec}).body["status"]["allowed"]
+
+
+def remove_secrets_permission(admin):
+    """Remove the rule for writing Secrets from the ClusterRole. install.yaml has no such rule."""
+    role = admin.api.call("GET", CLUSTER_ROLE).body
+    role["rules"] = [
+        rule
+        for rule in role["rules"]
+        if rule["resources"] != ["secrets"] or "create" not in rule["verbs"]
+    ]
+    assert admin.api.call("PUT", CLUSTER_ROLE, role).ok
+    wait_until(lambda: not may_create_secrets(admin), "the permission is gone")
+
+
+def copy_secrets_permission(admin):
+    """Let the bed's operator write Secrets once the real API server allows that."""
+    wait_until(lambda: may_create_secrets(admin), "the permission is granted")
+    allow_secrets(admin)
+
+
+def is_restarted(admin, _):
+    return "restartedAt" in str(admin.api.call("GET", DEPLOYMENT).body["spec"]["template"])

@@ -1,0 +1,460 @@
+"""One row for each situation in which a message advises a kubectl command."""
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from controller.api import LLDAP_ATTRIBUTE_SCHEMA, LLDAP_USER
+from controller.configuration.values import Adoption
+from tests.docs.advice import deployment
+from tests.docs.advice.steps import (
+    LLDAP_FAILS,
+    LLDAP_IS_DOWN,
+    PROXY_FAILS,
+    WITHOUT_DATES,
+    allow_secrets,
+    apply,
+    back_up,
+    change_key,
+    choose_password,
+    cluster,
+    delete,
+    delete_crd,
+    doctor,
+    edit,
+    edit_file,
+    enable_during_an_apply,
+    event,
+    forbid_lists_of_the_cluster,
+    forbid_secrets,
+    hand_to_flux,
+    has_members,
+    imitate_flux,
+    install_policy_against_secrets,
+    install_warning,
+    interrupt_first_password,
+    is_gone,
+    is_out,
+    is_ready,
+    is_unharmed,
+    keeps_logins,
+    last_output,
+    move_to_other_instance,
+    output,
+    prints_password,
+    rebuild,
+    remove_file,
+    rename_folder,
+    reset_too_slowly,
+    restart,
+    restore,
+    run,
+    settings,
+    shows,
+    status,
+    stop_for_a_year,
+    stop_operator,
+    sync_with_flux,
+    unreachable_cluster,
+    wait,
+    web_ui,
+    write,
+    write_chart,
+)
+from tests.support.oneadmin import GROUP, PAST_THE_DELAY, USER
+
+
+class Row(NamedTuple):
+    place: str
+    """A name that places.py gives."""
+    given: Sequence[Callable]
+    message: Callable
+    complaint: str
+    """Words of the message. They have to go, unless the command only reads."""
+    outcome: Callable
+    changes: Sequence[str] = ()
+    """The accounts and groups that change in lldap."""
+    first: Sequence[Callable] = ()
+    """What the message says to do before the command."""
+    then: Sequence[Callable] = ()
+    """What it says to do afterwards, or what the next apply does anyway."""
+    code: int = 0
+    choice: int = 0
+    """Which command to take, if the place gives several."""
+    name: str = ""
+    """What the reader puts for NAME."""
+
+
+BOB, THREE = ["bob"], ["bob", "carol", "dave"]
+ODD = "-it's $HOME; * & more"
+DISABLE, RESET = run("disable bob"), run("reset-password bob")
+DISABLED_IN_FILE = [run("disable bob --output accounts"), apply]
+RETAINED = [edit(deletionPolicy="Retain"), delete("bob"), remove_file]
+IN_BIN = [delete("bob"), wait(PAST_THE_DELAY)]
+HELD = [delete(*THREE), wait(PAST_THE_DELAY)]
+RESET_UNDONE = [back_up, RESET, restore]
+ENABLED_AGAIN = [DISABLE, run("enable bob")]
+FAY = cluster("user", "fay", passwordPolicy="GenerateOnce")
+APP = cluster("user", "app", "auth", passwordPolicy="Generate", groups=[])
+CHESS = cluster("group", "chess")
+CHESS_IN_BIN = [
+    CHESS,
+    web_ui("add", "bob", "chess"),
+    cluster("delete", GROUP, "chess"),
+    wait(PAST_THE_DELAY),
+]
+TENANT = cluster("user", "tom", "team-b")
+RETAINED_TENANT = [
+    web_ui("make_user", "tom"),
+    cluster("user", "tom", "team-b", email="tom@by-hand.example"),
+    cluster("delete", USER, "tom", "team-b"),
+]
+ADMIN_FROM_OLD_CLUSTER = [
+    cluster("user", "tom", "team-b", deletionPolicy="Retain"),
+    cluster("delete", USER, "tom", "team-b"),
+    rebuild(cluster="second"),
+    cluster("merge", GROUP, "default--lldap-admin", {"spec": {"allowedNamespaces": ["team-b"]}}),
+]
+NAMESAKE_OF_BINNED_GROUP = [
+    TENANT,
+    cluster("group", "chess", "team-b"),
+    web_ui("add", "tom", "chess"),
+    cluster("delete", GROUP, "chess", "team-b"),
+    wait(PAST_THE_DELAY),
+    web_ui("make_group", "chess", "erin"),
+    cluster("group", "chess", "team-b"),
+]
+UNWATCHED = [TENANT, restart(namespaces=("people",)), settings(WATCH_NAMESPACES="people")]
+KUSTOMIZATION = "accounts/kustomization.yaml"
+RESOURCES = "resources: [people/users/bob.yaml, people/groups/family.yaml]\n"
+PATCHES = "patches: [{target: {name: bob}, patch: '- {op: remove, path: /spec/groups}'}]"
+FLUX = f"""apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {{name: people}}
+spec: {{path: ./accounts, {PATCHES}}}
+"""
+LISTS_HELD = shows(r"(?s)user/bob .*can still log in.*--confirm-all")
+NAMES_OUTAGE = shows(r"WRONG +lldap")
+NAMES_PROXY = shows("WRONG .*in front of lldap")
+
+# fmt: off
+REPAIRS = [
+    # Passwords
+    Row("login/verdict _how_to_get_password reset", [], status(),
+        "keeps its old password", prints_password(), BOB),
+    Row("login/verdict _how_to_get_password reset",
+        [RESET, cluster("delete", "Secret", "bob-password")], status(),
+        "first password is gone", prints_password(), BOB),
+    Row("login/verdict _how_to_get_password reset", [RESET, choose_password, change_key], status(),
+        "private key of lldap has changed", prints_password(), BOB),
+    Row("login/verdict how_to_generate reset",
+        [edit(passwordPolicy="Manage", passwordSecretRef={"name": "none"})], status(),
+        "does not exist", prints_password(), BOB, first=[edit(passwordPolicy="GenerateOnce")]),
+    Row("login/resets describe_result reset", RESET_UNDONE, status(),
+        "may work again", prints_password(), BOB),
+    Row("login/resets describe_result reset 2",
+        [cluster("annotate", USER, "bob", "reset-password-at", each) for each in "121"], status(),
+        "has reset nothing", prints_password(), BOB),
+    Row("login/amendments _not_set_notice reset",
+        [WITHOUT_DATES, restart(), forbid_secrets, FAY, wait(130), allow_secrets],
+        event("PasswordNotSet"), "could not be set in time", prints_password("fay"), ["fay"]),
+    Row("login/firstpassword _give_up reset", [interrupt_first_password], event("PasswordNotSet"),
+        "was interrupted", prints_password("fay"), ["fay"]),
+    Row("login/firstsecret _delete reset",
+        [RESET, cluster("secret", "bob-password", "my own idea")],
+        event("SecretEdited"), "sets no password", prints_password(), BOB),
+    Row("people/generatedpassword advise_reset reset-password", [RESET, choose_password],
+        output("password bob"), "has another password", prints_password(), BOB),
+    Row("people/generatedpassword describe_policy reset-password", [edit(passwordPolicy="Ignore")],
+        output("password bob"), "passwordPolicy Ignore", prints_password(), BOB, first=[apply]),
+    Row("people/enable _print_password reset-password",
+        [cluster("secret", "own", "from my Secret"),
+         edit(passwordPolicy="InitialOnly", passwordSecretRef={"name": "own"}), *ENABLED_AGAIN],
+        last_output, "If it needs a password", prints_password(), BOB),
+    Row("doctor/undone _report_restore reset-password", RESET_UNDONE, doctor,
+        "a reset was undone", prints_password(), BOB),
+
+    # Leaving
+    Row("policy remaining-login disable",
+        [install_warning, edit(deletionPolicy="Retain"),
+         run("kubectl -n people delete lldapuser bob --wait=false")],
+        last_output, "still be able to log in", is_out(), BOB, then=[apply]),
+    Row("user/deletion warn_of_remaining_access disable",
+        [edit(deletionPolicy=None), delete("bob"), remove_file], event("Retained"),
+        "can still log in", is_out(), BOB, then=[apply]),
+    Row("user/deletion warn_of_remaining_access disable", RETAINED_TENANT, event("Retained"),
+        "tom was adopted", is_out("tom"), ["tom"], then=[apply]),
+    Row("doctor/owners check_owners disable", RETAINED, doctor,
+        "can still log in: bob", is_out(), BOB, then=[apply]),
+    Row("doctor/owners check_owners disable", [*RETAINED, delete("alice")], doctor,
+        "lldap_admin), bob", is_out(), BOB, name="bob"),
+    Row("doctor/owners check_owners disable",
+        [*RETAINED_TENANT, web_ui("add", "tom", "family"),
+         restart(adoption=Adoption.IF_UNPRIVILEGED)], doctor,
+        "can still log in: tom", is_out("tom"), ["tom"], then=[apply]),
+    Row("doctor/owners check_owners disable",
+        [run("create application app -n auth --output accounts"), apply,
+         cluster("delete", USER, "svc-app", "auth")], doctor,
+        "can still log in: svc-app", has_members("lldap_strict_readonly"), ["svc-app"],
+        then=[apply]),
+    Row("doctor/logins _check_passwords disable", ENABLED_AGAIN, doctor,
+        "only a new first password", is_out(), BOB, then=[apply]),
+    Row("doctor/undone _report_restore disable", [back_up, web_ui("delete_user", "bob"), restore],
+        doctor, "can log in again", is_out(), BOB, then=[apply]),
+    Row("doctor/undone _report_restore disable",
+        [back_up, *IN_BIN, remove_file, run("purge --user bob"), run("disable dave"), restore],
+        doctor, "log in again: bob", is_out(), BOB, then=[apply]),
+    Row("commands/deletions _run disable", [edit(deletionPolicy="Retain"), *HELD],
+        output("deletions"), "but retained", is_out(), BOB),
+    Row("people/accounts advise_without_object disable", [], output("disable erin"),
+        "no LldapUser", is_out("erin"), ["erin"], then=[apply]),
+    Row("people/disable _adopt_in_trusted_namespace disable",
+        [web_ui("add", "erin", "lldap_admin")], output("disable erin -n auth --output accounts"),
+        "cannot disable the account", is_out("erin"), ["erin"], then=[apply]),
+    Row("people/disable write disable", [], output("disable bob"),
+        "into its file too", is_out(), then=[apply]),
+    Row("appliers/applied how_to_settle folder", [DISABLE], doctor,
+        "no applied file", is_out(), then=[apply]),
+    Row("appliers/applied how_to_settle folder",
+        [DISABLE, rebuild(), apply], output("plan accounts"),
+        "an earlier object", is_out(), then=[apply]),
+    Row("people/users require_active annotate", [cluster("annotate", USER, "bob", "paused")],
+        output("disable bob"), "does nothing", is_out(), BOB),
+
+    # Returning
+    Row("appliers/applied how_to_settle folder", [DISABLE], output("plan accounts"),
+        "stays disabled", prints_password(), BOB, then=[apply], choice=1),
+    Row("user/status _describe_lock_out enable", DISABLED_IN_FILE, status(),
+        "is disabled", prints_password(), BOB, then=[apply]),
+    Row("user/status _describe_lock_out enable", [DISABLE, rebuild(), apply], status(),
+        "an earlier object", prints_password(), BOB, then=[apply]),
+    Row("common/drift advise_on_reopened_account enable",
+        [*DISABLED_IN_FILE, lambda admin: admin.bed.lldap.set_password("bob", "set by an admin")],
+        doctor, "To let bob back in", prints_password(), BOB, then=[apply]),
+    Row("people/generatedpassword require_enabled enable", DISABLED_IN_FILE, output("password bob"),
+        "is disabled", prints_password(), BOB, then=[apply]),
+    Row("people/enable _enable enable", [*DISABLED_IN_FILE, run("enable bob")], last_output,
+        "disables it again", prints_password(), then=[apply]),
+    Row("people/enable _settle_file enable",
+        [DISABLE, remove_file, run("enable bob --output accounts", 1)], last_output,
+        "was not enabled", prints_password(), BOB),
+    Row("people/enable _settle_file enable 2",
+        [hand_to_flux, run("disable bob --output accounts"), sync_with_flux], output("enable bob"),
+        "may still apply", is_ready(), BOB, then=[sync_with_flux], code=1),
+    Row("people/enable _is_enabled enable", [*DISABLED_IN_FILE, enable_during_an_apply],
+        last_output, "was set again", prints_password(), BOB, then=[apply]),
+    Row("user/vanished deleted_in_lldap_error recreate",
+        [web_ui("delete_user", "bob"), web_ui("delete_user", "dave")], status(),
+        "was deleted in lldap", has_members("family", "bob", "carol"), BOB),
+
+    # Adopting
+    Row("create/live describe_namesakes adopt", [],
+        output("create user erin --email e@example.org --output accounts"),
+        "lldap has the user", is_ready("erin"), ["erin", "club"], then=[apply]),
+    Row("create/live describe_namesakes adopt", [rename_folder],
+        output("create group club --output 'my files'"),
+        "lldap has the group", has_members("club", "erin")),
+    Row("people/accounts advise_without_object adopt", RETAINED, output("password bob"),
+        "no LldapUser", is_unharmed, BOB, then=[apply]),
+    Row("doctor/owners check_owners adopt",
+        [web_ui("make_user", each, "lldap_admin") for each in ("tom", "uma")], doctor,
+        "no object for", is_ready("uma"), ["tom", "uma"], then=[apply]),
+    Row("doctor/recyclebin check_deletion_policies adopt",
+        [edit_file("  deletionPolicy: Delete\n", ""), apply], doctor,
+        "these have none", is_unharmed, then=[apply]),
+    Row("exporting/consequences _note_profiles export",
+        [edit_file("profilePolicy: InitialOnly", "displayName: bob's name"), apply],
+        output("adopt --dry-run --output accounts"), "will undo", is_unharmed, then=[apply]),
+    Row("ownership/adoption with_invitation invite",
+        [web_ui("make_group", ODD, "erin"),
+         cluster("apply", GROUP, "odd", {"displayName": ODD}, "team-b")],
+        status("odd", GROUP, "team-b"), "has no owner", is_ready("odd", GROUP, "team-b"), [ODD]),
+    Row("ownership/adoption with_invitation invite",
+        NAMESAKE_OF_BINNED_GROUP, status("chess", GROUP, "team-b"),
+        "The recycle bin has the former group", is_ready("chess", GROUP, "team-b"), ["chess"]),
+    Row("ownership/adoption with_invitation invite",
+        [web_ui("set_owner_attr", "erin", "invite default users/erin"), cluster("user", "erin")],
+        status("erin"), "is kept for", is_ready("erin"), ["erin"]),
+    Row("ownership/adoption with_invitation invite",
+        [web_ui("add", "erin", "family"),
+         web_ui("set_owner_attr", "erin", "created cluster-1 default team-a/erin gone"),
+         cluster("user", "erin", "team-b")], status("erin", USER, "team-b"),
+        "does not allow adopting", is_ready("erin", USER, "team-b"), ["erin"]),
+    Row("ownership/adoption with_invitation invite",
+        [*ADMIN_FROM_OLD_CLUSTER, cluster("user", "tom", "team-b", groups=["lldap_admin"])],
+        status("tom", USER, "team-b", "GroupsReady"),
+        "not granted", has_members("lldap_admin", "admin", "alice", "tom"), ["tom"]),
+    Row("ownership/adoption with_invitation invite",
+        [*ADMIN_FROM_OLD_CLUSTER, TENANT, cluster("membership", "tom", "lldap_admin", "team-b")],
+        status("tom-lldap-admin", "LldapMembership", "team-b"),
+        "built-in groups", has_members("lldap_admin", "admin", "alice", "tom"), ["tom"]),
+
+    # The recycle bin
+    *(Row("checks/marks how_to_restore adopt", [*IN_BIN, remove_file], output(line),
+          "in the recycle bin", is_ready(), BOB, then=[apply])
+      for line in ("enable bob", "recreate bob", "reset-password bob", "export --user bob",
+                   "create user bob --email b@example.org")),
+    Row("commands/deletions _list deletions", HELD, output("deletions"),
+        "can still log in", is_out(*THREE), THREE),
+    Row("people/accounts _advise_in_bin deletions", HELD, output("disable bob"),
+        "is held", is_out(), BOB),
+    Row("doctor/recyclebin check_recycle_bin purge", [*CHESS_IN_BIN, *IN_BIN], doctor,
+        "user bob of", is_gone, BOB),
+    Row("doctor/recyclebin check_recycle_bin purge", [delete("dave"), *IN_BIN], doctor,
+        "bob of people/bob", is_gone, BOB, name="bob"),
+    Row("commands/purge _refusal purge", [*IN_BIN, settings(LLDAP_INSTANCE="b")],
+        output("purge --user bob"), "nothing was deleted", is_gone, BOB),
+    Row("ownership/returning other_person_error purge", [*IN_BIN, cluster("user", "bob")], status(),
+        "another e-mail address", is_ready(), BOB),
+    Row("ownership/returning in_bin_error purge", [*IN_BIN, cluster("user", "bob", "team-b")],
+        status("bob", USER, "team-b"), "For a new person", is_ready("bob", USER, "team-b"), BOB),
+    Row("recyclebin/recyclebin postpone purge", [*IN_BIN, stop_for_a_year],
+        event("DeletionPostponed"), "after its former time", is_gone, BOB),
+    Row("recyclebin/restoring _describe_restore purge", [*CHESS_IN_BIN, CHESS], event("Restored"),
+        "was restored", has_members("chess"), ["chess", "bob"],
+        first=[cluster("delete", GROUP, "chess")], then=[CHESS]),
+
+    # Releasing
+    Row("common/handler _wait_if_down release",
+        [TENANT, LLDAP_IS_DOWN, cluster("delete_namespace", "team-b")], event("LldapUnavailable"),
+        "lldap ran in it", shows("team-b/tom released"), code=1),
+    Row("doctor/objects _deletions_waiting_for_lldap release",
+        [TENANT, LLDAP_IS_DOWN, cluster("delete_namespace", "team-b")], doctor,
+        "lldap ran in it", shows("team-b/tom released"), code=1),
+    Row("doctor/owners check_invitations release",
+        [web_ui("set_owner_attr", "erin", "invite default people/erin"),
+         web_ui("set_group_mark", "club", "invite default team-b/club")], doctor,
+        "adopt user erin", is_ready(), ["erin"]),
+    Row("doctor/objects _finalizers release", UNWATCHED, doctor,
+        "have our finalizer", shows("team-b/tom released"), ["tom"]),
+    Row("doctor/objects _unwatched_owners release", [*UNWATCHED, forbid_lists_of_the_cluster],
+        doctor, "still owns accounts", shows("team-b/tom released"), ["tom"]),
+    Row("dispatch/instances held_error release", [move_to_other_instance], status(),
+        "has not released", is_ready(), BOB),
+    Row("ownership/adoption _owned_error moved",
+        [move_to_other_instance, cluster("forge", USER, "bob", None), restart()], status(),
+        "is still owned by", is_ready(), BOB),
+    Row("doctor/cluster _definition release", [stop_operator, delete_crd(LLDAP_USER)], doctor,
+        "is being deleted", keeps_logins, ["alice", *THREE, "family"]),
+
+    # The cluster
+    Row("doctor/cluster _definition apply", [delete_crd(LLDAP_ATTRIBUTE_SCHEMA)], doctor,
+        "CRD is not installed", is_ready()),
+    Row("doctor/cluster _policy apply", [], doctor, "binding, is not installed", is_ready()),
+    Row("doctor/cluster _namespace create",
+        [cluster("delete_namespace", "people"), wait(PAST_THE_DELAY)], doctor,
+        "and is gone", keeps_logins, ["alice", *THREE, "family"], then=[apply]),
+    Row("doctor/objects _former_namespace delete", [restart(virtual_group_namespace="apps")],
+        doctor, "it was people before", has_members("lldap_admin", "admin", "alice")),
+    Row("plan/staging _warn_of_missing_namespaces create",
+        [run("create group chess -n new --output accounts")], output("plan accounts"),
+        "does not exist", is_ready("chess", GROUP, "new"), ["chess"], then=[apply]),
+    Row("kubernetes/kubeconfig _read config", [unreachable_cluster(current="")], output("access"),
+        "no current context", shows("Switched"), name="home"),
+]
+
+READS = [
+    Row("login/verdict _judge_generated_password password",
+        [edit(passwordSecretRef={"name": "login", "key": "other"}), RESET], status(),
+        "first password", prints_password()),
+    Row("login/verdict _judge_generated_password password",
+        [web_ui("add", "bob", "club"), *ENABLED_AGAIN], status(),
+        "it left club", prints_password()),
+    Row("doctor/logins _check_lost_secrets password", [APP, rebuild(), apply, APP], doctor,
+        "their Secret was lost", prints_password("app")),
+    Row("doctor/logins _check_passwords password", ENABLED_AGAIN, doctor,
+        "only a new first password", prints_password()),
+    Row("people/reset _withdraw password", [reset_too_slowly], last_output,
+        "was withdrawn", prints_password()),
+    Row("login/generatedsecrets _refused_error create", [install_policy_against_secrets, FAY],
+        status("fay"), "may not write", shows("Policy 'no-secrets'"), code=1),
+    Row("login/generatedsecrets _refused_error create", [forbid_secrets, FAY], status("fay"),
+        "needs permission", shows("created .server dry run")),
+
+    Row("recyclebin/recyclebin warn_of_hold deletions", HELD, event("DeletionHeld"),
+        "bob can still log in", LISTS_HELD),
+    Row("doctor/recyclebin check_recycle_bin deletions", HELD, doctor,
+        "held deletions", LISTS_HELD),
+    Row("ownership/binned describe_delay deletions",
+        [*HELD, cluster("user", "tom", email="bob@by-hand.example")], status("tom"),
+        "keeps its e-mail address", LISTS_HELD),
+    Row("plan/planning _simulate deletions", [],
+        output("plan --prune accounts/people/groups accounts/people/users/alice.yaml"),
+        "held accounts", LISTS_HELD, first=HELD),
+    Row("commands/purge run doctor", IN_BIN, output("purge --user bobby"),
+        "not in the recycle bin", shows("recycle bin: user bob"), code=1),
+    Row("people/accounts advise_without_object doctor", [rebuild(cluster="second")],
+        output("disable bob"), "owns it", shows("LLDAP_CLUSTER_ID=cluster-1"), code=1),
+    Row("ownership/returning rebuild_advice doctor", [rebuild(cluster="second"), apply], status(),
+        "replaces that one", shows("LLDAP_CLUSTER_ID=cluster-1"), code=1),
+    Row("ownership/returning rebuild_advice doctor",
+        [rebuild(cluster="interim"), apply, FAY, restart(cluster="cluster-1")], status("fay"),
+        "cluster interim", shows("ID=interim and LLDAP_DEAD_CLUSTERS=cluster-1"), code=1),
+
+    Row("dispatch/errors _unreachable doctor", [LLDAP_IS_DOWN, FAY, wait(100)], status("fay"),
+        "Check that lldap runs", NAMES_OUTAGE, code=1),
+    Row("dispatch/errors _unusable doctor", [LLDAP_FAILS, FAY, wait(100)], status("fay"),
+        "no usable answer", shows("WRONG .*HTTP 5xx"), code=1),
+    Row("access/command run_access doctor", [LLDAP_IS_DOWN], output("access"),
+        "cannot be read", NAMES_OUTAGE, code=1),
+    Row("plan/command _explain_failed_read doctor", [LLDAP_IS_DOWN], output("plan accounts"),
+        "cannot be read", NAMES_OUTAGE, code=1),
+    Row("people/users _describe_unknown doctor", [LLDAP_IS_DOWN], output("disable erin"),
+        "cannot be read", NAMES_OUTAGE, code=1),
+    Row("commands/refusals _report version", [unreachable_cluster()], output("password bob"),
+        "cluster failed", shows("server .* was refused"), code=1),
+    Row("plugin/reader _explain version", [unreachable_cluster()], output("access"),
+        "cannot be read", shows("server .* was refused"), code=1),
+    Row("kubernetes/kubeconfig _read config 2", [unreachable_cluster()],
+        output("access --context hoem"), "has no context", shows(r"\* +home")),
+    Row("configuration/config require_own_namespace get",
+        [settings(LLDAP_VIRTUAL_GROUP_NAMESPACE="")], output("export"),
+        "is not set", shows("people +default--lldap-admin")),
+    Row("plan/staging _doubt_selector get", [hand_to_flux],
+        output("plan accounts --prune -l kustomize.toolkit.fluxcd.io/name=poeple"),
+        "--selector matches", shows("bob .*fluxcd.io/name=people")),
+
+    Row("reading/loading _ask_for_build kubectl", [write(KUSTOMIZATION, RESOURCES + PATCHES)],
+        output("validate accounts"), "is not checked", shows("2 objects")),
+    Row("reading/loading _ask_for_build flux",
+        [imitate_flux, write(KUSTOMIZATION, RESOURCES), write("flux.yaml", FLUX)],
+        output("validate flux.yaml accounts"), "is not checked", shows("2 objects"), name="people"),
+    Row("reading/loading _ask_for_helm helm", [write_chart], output("validate chart"),
+        "are not checked", shows("2 objects, 0 mistakes")),
+    Row("reading/kustomize build_kustomization pipe_from",
+        [write(KUSTOMIZATION, "resources: [lost.yaml]")], output("validate -k accounts"),
+        "to see why", shows("lost.yaml: no such file"), code=1),
+]
+
+REPAIRS_OF_THE_DEPLOYMENT = [
+    Row("doctor/deployment check_deployment scale", [deployment.replicas(0, 0)], doctor,
+        "is scaled to 0", shows("scaled")),
+    Row("cluster/installers _place rollout", [*IN_BIN, deployment.replicas(1, 1)],
+        output("purge --user bob --dry-run"), "is another cluster", deployment.is_restarted,
+        first=[deployment.paste_setting]),
+    Row("api/passwordsecret module apply",
+        [deployment.remove_secrets_permission, forbid_secrets, FAY], status("fay"),
+        "needs permission", is_ready("fay"), ["fay"], then=[deployment.copy_secrets_permission]),
+]
+
+READS_OF_THE_DEPLOYMENT = [
+    Row("doctor/deployment check_deployment get", [deployment.replicas(1, 0)], doctor,
+        "no Pod that is ready", shows("lldap-operator-0 .*Pending")),
+    Row("doctor/deployment check_deployment logs", [deployment.replicas(1, 0)], doctor,
+        "no Pod that is ready", shows(deployment.LOG)),
+    Row("doctor/deployment check_deployment exec", [deployment.replicas(1, 1)], doctor,
+        "has not read lldap's", NAMES_PROXY, first=[PROXY_FAILS], code=1),
+    Row("plugin/portforward _connect get", [deployment.use_port_forward], output("access"),
+        "port-forward failed", shows("lldap .*Pending")),
+]
+
+# A command line, words of its refusal, and the command line of somebody who follows them.
+BOBS_FILE = "accounts/people/users/bob.yaml"
+USAGE_ERRORS = [
+    ("disable bob --output bob.yaml", "Name a folder", "disable bob --output accounts"),
+    ("adopt --output yaml", "write ./yaml", "adopt --output ./yaml"),
+    ("adopt --output json", "Leave it out", "adopt"),
+    ("adopt --add-policies", "folder or file", f"adopt --add-policies --output {BOBS_FILE}"),
+    *((f"{line} --output {BOBS_FILE}", "give --output a folder", f"{line} --output accounts")
+      for line in ("adopt", "export --access-only", "create group chess")),
+]
+# fmt: on

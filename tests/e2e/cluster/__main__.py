@@ -1,0 +1,473 @@
+"""`make cluster-test`: the operator as Pods on a real cluster, from its install to its end.
+
+CLUSTER names a folder with the programs that make a cluster on this machine; else KUBECONFIG leads
+to an empty one that has these tags of the image lldap-operator already: VERSION, the commits of the
+six releases, and ldap-utils for any image with ldapsearch. The test needs pipx, and with CLUSTER
+also docker-registry and skopeo.
+
+ONLY=readme runs only the README's route, from install.yaml to a login and a failover. That route
+needs only the image tag VERSION, and no pipx, docker-registry or skopeo.
+"""
+
+import os
+import secrets
+import sys
+import tempfile
+import time
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+
+import yaml
+
+from controller.api import KINDS
+from controller.api.names import RECONCILE_AT_ANNOTATION
+from tests.compat.released.commits import COMMITS, FIRST_COMMIT, LAST_VERSION, versions_since
+from tests.e2e.cluster.chores import Chores
+from tests.e2e.cluster.installation import BASE_DN, IMAGE, LDAP_URL, NAME, Installation
+from tests.e2e.cluster.place import Lldap, OwnCluster, Place, run, wait
+from tests.e2e.cluster.plugin import TEAM, PluginCases
+from tests.e2e.cluster.population import (
+    APPS,
+    PEOPLE,
+    Population,
+    group,
+    manifest,
+    person,
+    program,
+    user,
+)
+from tests.e2e.cluster.start import FirstSteps
+from tests.support.docpages import DOCS, blocks
+
+FIRST_RELEASE, SECOND_RELEASE = FIRST_COMMIT, COMMITS["0.1.0"]
+THIRD_RELEASE, LAST_RELEASE = COMMITS["0.2.0"], COMMITS[LAST_VERSION]
+SHARED = "security"
+NAMESPACES = (NAME, SHARED, PEOPLE, APPS, TEAM, "auth", "lldap")
+AUTHELIA, DEPLOYMENT = (
+    next(block.text for block in blocks(DOCS / "guides/applications.md") if word in block.text)
+    for word in ("users_filter", "containers:")
+)
+LDAP_UTILS = "RUN apt-get update && apt-get install -y --no-install-recommends ldap-utils"
+SEARCH = (
+    'ldapsearch -x -LLL -H "$@ADDRESS" -D "$@USER" -y "$@PASSWORD_FILE" -b "ou=people,$@BASE_DN"'
+).replace("@", "AUTHELIA_AUTHENTICATION_BACKEND_LDAP_")
+GENERATED = {"generatedPasswords": {"enabled": True, "ldapUrl": LDAP_URL, "baseDn": BASE_DN}}
+BIN = ("LLDAP_RECYCLE_BIN_SECONDS=7d",)
+BINNED = person("binned", groups=["binned"])
+
+
+class Walk:
+    """One cluster from nothing to nothing; each step says what was seen."""
+
+    def __init__(self, place, count):
+        self.place = place
+        self.count = count
+        self.password = secrets.token_hex(16)
+        self.lldap = Lldap(place, self.password)
+        self.people = Population(place, self.lldap)
+        self.operator = Installation(place)
+        self.shared = Installation(place, SHARED)
+        self.plugin = PluginCases(place, self.lldap, self.people, self.operator)
+        self.chores = Chores(place, self.lldap, self.people, self.plugin.laptop)
+        self.first_steps = FirstSteps(place)
+        self.was_empty = False
+        self.uuid_in_the_bin = ""
+
+    @contextmanager
+    def checkout(self, commit):
+        """The files of a release, whose image the cluster then has."""
+        with tempfile.TemporaryDirectory() as folder:
+            run("sh", "-ec", f"git archive {commit} | tar -x -C '{folder}'")
+            self.place.build(folder, commit)
+            yield Path(folder)
+
+    def start(self):
+        said = self.place.start()
+        found = self.place.kubectl("get", "--ignore-not-found", "-o", "name", "ns", *NAMESPACES)
+        found = [*found.split(), *self.operator.cluster_objects()]
+        assert not found, f"use an empty cluster: the test would delete {found}"
+        self.was_empty = True
+        return said
+
+    def create_lldap_secret(self):
+        server = Installation(self.place, "lldap", "lldap")
+        keys = ("jwt-secret", "key-seed", "postgres-password")
+        server.create_secret("admin-password", self.password, *keys)
+        server.wait_rolled_out()
+
+    def first_release(self):
+        """Installed by a plain `kubectl apply`."""
+        for name in (PEOPLE, APPS):
+            self.place.kubectl("create", "namespace", name)
+        with self.checkout(FIRST_RELEASE) as source:
+            for part in ("crds", "all-in-one"):
+                text = self.place.kubectl("kustomize", str(source / "deploy" / part))
+                text = text.replace(f"{NAME}:0.1.0", f"{NAME}:{FIRST_RELEASE}")
+                self.place.kubectl("apply", "-f", "-", text=text)
+        self.operator.create_secret("password", self.password, "hash-key")
+        self.create_lldap_secret()
+        self.operator.wait_rolled_out()
+        self.people.declare(
+            *(each for number in range(20) for each in person(f"first{number}")),
+            group("staff"),
+            manifest("LldapMembership", "first-staff", userName="first0", groupName="staff"),
+        )
+        return "20 people, a group"
+
+    def upgrade_first(self):
+        with self.people.access_stays() as kept:
+            self.place.apply("-f", "dist/install.yaml")
+            self.place.apply("-k", "deploy/lldap")
+            Installation(self.place, "lldap", "lldap").wait_rolled_out()
+            self.operator.wait_rolled_out()
+            self.operator.doctor()
+            self.operator.kustomize()
+            seen = self.people.exercise("upgraded")
+        pod = self.place.get("-n", NAME, self.operator.deployment)["spec"]["template"]["spec"]
+        assert pod["containers"][0]["image"] == IMAGE
+        assert "runAsUser" not in pod["securityContext"], "what was left out is still there"
+        assert self.lldap.login("first0", "password of first0")
+        return f"{kept}; {seen}"
+
+    def image(self):
+        """What is in the image that runs."""
+        for name in ("pip", "pytest"):
+            said = self.operator.execute("/usr/local/bin/python", "-m", name, check=False)
+            assert not said, f"{name} is in the image"
+        programs = self.operator.execute("sh", "-c", "which cc gcc make", check=False)
+        assert not programs, programs
+        return self.operator.doctor()
+
+    def application(self):
+        """`create application` and the guide's settings, with ldapsearch as Authelia."""
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "Dockerfile").write_text(f"ARG PYTHON\nFROM $PYTHON\n{LDAP_UTILS}\n")
+            self.place.build(folder, "ldap-utils")
+        self.place.kubectl("create", "namespace", "auth")
+        options = "-n auth --group lldap_password_manager --output accounts"
+        self.plugin.laptop.expect(f"create application authelia {options}")
+        self.plugin.laptop.run("kubectl apply --server-side -R -f accounts")
+        self.plugin.laptop.expect("password svc-authelia")
+        self.people.wait_for_groups({"svc-authelia": ["lldap_password_manager"]})
+        spec = yaml.safe_load(DEPLOYMENT)["spec"]["template"]["spec"]
+        spec["containers"][0] |= {"image": f"{NAME}:ldap-utils", "command": ["sleep", "infinity"]}
+        spec["terminationGracePeriodSeconds"] = 1
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "authelia"}, "spec": spec}
+        self.place.apply("-n", "auth", "-f", "-", text=yaml.safe_dump(pod))
+        in_auth = partial(self.place.kubectl, "--namespace=auth")
+        in_auth("wait", "--for=condition=Ready", "--timeout=120s", "pod/authelia")
+        query = yaml.safe_load(AUTHELIA)["authentication_backend"]["ldap"]["users_filter"]
+        query = query.format(username_attribute="uid", mail_attribute="mail", input="first0")
+        said = in_auth("exec", "authelia", "--", "sh", "-c", f"{SEARCH} '{query}' uid")
+        assert f"dn: uid=first0,ou=people,{BASE_DN}" in said, said
+        return "a Pod in auth binds with Authelia's settings and finds a person"
+
+    def groups(self):
+        self.people.add_team("exact")
+        self.lldap.add_member("first1", "exact")
+        self.place.kubectl("annotate", "-n", PEOPLE, "llg/exact", f"{RECONCILE_AT_ANNOTATION}=1")
+        taken = self.people.wait_for_groups({"first1": [], "exact-app": ["exact"]})
+        self.people.declare(group("exact", exactMembers=True))
+        self.people.wait_for_groups({"exact": ["exact"], "exact-app": []})
+        self.people.revoke_and_delete("exact-app")
+        return f"a member added in lldap is out after {taken:.0f} s; so is an unlisted namespace"
+
+    def any_user(self):
+        """As OpenShift has it: a user of the namespace's own, in the group 0."""
+        ids = '{"runAsUser":1000680000,"runAsGroup":0,"fsGroup":1000680000}'
+        patch = f'{{"spec":{{"template":{{"spec":{{"securityContext":{ids}}}}}}}}}'
+        self.operator.kubectl("patch", self.operator.deployment, f"--patch={patch}")
+        self.operator.wait_rolled_out()
+        seen = self.people.exercise("openshift")
+        self.operator.kubectl("rollout", "undo", self.operator.deployment)
+        self.operator.wait_rolled_out()
+        return seen
+
+    def hand_over(self):
+        said = []
+        for how in ("deleted", "killed"):
+            holder, leader = self.operator.holder(), self.operator.leader()
+            if how == "deleted":
+                self.operator.kubectl("delete", "pod", leader, "--wait=false")
+            elif isinstance(self.place, OwnCluster):
+                self.place.kill(leader)
+            else:
+                break
+            started = time.monotonic()
+            self.operator.holder(but=holder)
+            taken = time.monotonic() - started
+            # A killed container starts again in its Pod, and may be first at the Lease.
+            who = "the same" if self.operator.leader() == leader else "another"
+            said.append(f"{how}: {who} Pod after {taken:.1f} s")
+            self.people.exercise(how)
+            self.operator.wait_rolled_out()
+        return ", ".join(said)
+
+    def many(self):
+        started = time.monotonic()
+        crowd = (person(f"many{number}", groups=["many"]) for number in range(self.count))
+        self.people.declare(group("many", exactMembers=True), *(o for two in crowd for o in two))
+        taken = time.monotonic() - started
+        return f"{self.count} with password and group in {taken:.0f} s; {self.operator.usage()}"
+
+    def api_server(self):
+        if not isinstance(self.place, OwnCluster):
+            return "not tried: needs CLUSTER"
+        with self.people.access_stays(), self.people.nothing_is_written():
+            self.place.stop_api_server()
+            time.sleep(30)  # longer than a Lease
+            self.place.start_api_server()
+            ready = ("get", "--raw=/readyz")
+            wait(lambda: self.place.kubectl(*ready, check=False) == "ok", "the server")
+            seen = self.people.exercise("restarted")
+            self.operator.wait_rolled_out()
+        return f"30 s away; no object written again; {seen}"
+
+    def uninstall(self):
+        with self.people.access_stays() as kept:
+            self.operator.uninstall()
+        return kept
+
+    def third_release(self):
+        with self.checkout(THIRD_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{THIRD_RELEASE}")
+        self.people.add_team("recent")
+        self.people.declare(
+            group("recent-outer", includeGroups=["recent"]),
+            *person("recent-own", passwordPolicy="InitialOnly"),
+            *person("recent-gone", disabled=True),
+        )
+        self.people.wait_for_groups({"recent": ["recent", "recent-outer"]})
+        return "a shared and an included group, three password policies, a disabled user"
+
+    def last_release(self):
+        """Upgraded release by release, and then a person and a group go to the recycle bin."""
+        for release in map(COMMITS.get, versions_since("0.3.0")):
+            with self.people.access_stays(), self.checkout(release) as source:
+                self.operator.kustomize(source=source, image=f"{NAME}:{release}", settings=BIN)
+        self.people.declare(group("binned"), *BINNED, user("first", passwordPolicy="GenerateOnce"))
+        self.lldap.add_member("first2", "binned")
+        self.uuid_in_the_bin = self.lldap.content()["binned"].uuid
+        self.place.kubectl("delete", "-n", PEOPLE, "lldapuser/binned", "lldapgroup/binned")
+        wait(lambda: not self.lldap.login("binned", "password of binned"), "a lock-out")
+        wait(lambda: "binned" not in self.lldap.content()["first2"].groups, "a renamed group")
+        return "a first password; an account and a group in the recycle bin"
+
+    def upgrade_last(self):
+        with self.people.access_stays(but="first2") as kept:
+            self.operator.kustomize(settings=BIN)
+            self.people.wait_for_groups({"first2": []})
+        with self.people.access_stays(), self.checkout(LAST_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{LAST_RELEASE}", settings=BIN)
+            self.people.declare(*person("rolled-back"))
+            assert self.lldap.login("rolled-back", "password of rolled-back")
+        self.operator.kustomize(settings=BIN)
+        self.people.declare(group("binned"), *BINNED)
+        self.people.wait_for_groups({"first2": ["binned"]})
+        assert self.lldap.content()["binned"].uuid == self.uuid_in_the_bin
+        assert self.lldap.login("binned", "password of binned")
+        self.operator.kustomize()
+        seen = f"rolled back and upgraded again, the bin restores; {self.people.exercise('newest')}"
+        logins = [
+            bool(self.lldap.login(name, f"password of {name}"))
+            for name in ("recent", "recent-own", "recent-gone")
+        ]
+        assert logins == [True, True, False]
+        said = self.operator.execute(NAME, "access", "--user=recent")
+        assert "includes recent" in said, said
+        self.people.revoke_and_delete("recent-app")
+        self.uninstall()
+        return f"{kept}; {seen}, also what the old version made; access runs in the Pod"
+
+    def second_release(self):
+        with self.checkout(SECOND_RELEASE) as source:
+            self.operator.kustomize(source=source, image=f"{NAME}:{SECOND_RELEASE}")
+        self.people.declare(
+            group("old", exactMembers=True),
+            group("open"),
+            *person("old", groups=["old", "open"]),
+            program("old-leaver", PEOPLE, groups=["old", "open"]),
+            program("old-reader", NAME, groups=["lldap_strict_readonly"]),
+        )
+        assert self.secret_owners()
+        return "spec.groups, exactMembers, two generated Secrets with owner references"
+
+    def secret_owners(self):
+        return self.place.kubectl("get", "secrets", "-A", "-o", "jsonpath={..ownerReferences}")
+
+    def upgrade_second(self):
+        with self.people.access_stays() as kept:
+            self.operator.kustomize()
+            wait(lambda: not self.secret_owners(), "Secrets without owner references")
+            seen = self.people.exercise("migrated")
+        assert self.lldap.login("old", "password of old")
+        self.people.revoke_and_delete("old-leaver", PEOPLE)
+        return f"{kept}; {seen}, also what the old version made"
+
+    def keep_objects(self):
+        with self.people.access_stays() as kept, self.people.nothing_is_written():
+            self.operator.delete_operator()
+            self.operator.kustomize()
+            self.people.exercise("again")
+        return f"{kept}; no object written again"
+
+    def one_namespace(self):
+        """The operator's rights are narrowed, and a namespace goes without its accounts."""
+        account = f"--as=system:serviceaccount:{NAME}:{NAME}"
+        reads = ("auth", "can-i", "get", "secrets", account, "-n", PEOPLE)
+        with self.people.access_stays(lost_secrets=["first"]) as kept:
+            self.operator.kustomize("operator-namespaced")
+            assert self.place.kubectl(*reads, check=False).strip() == "no"
+            said = self.operator.execute(NAME, "doctor")
+            assert f"unknown namespace {PEOPLE}" in said, said
+            for name in (PEOPLE, APPS):
+                self.place.apply("-n", name, "-k", "deploy/watched-namespace")
+                self.operator.execute(NAME, "release", f"--namespace={name}")
+            self.place.kubectl("delete", "namespace", PEOPLE, "--timeout=180s")
+            self.place.kubectl("delete", "-n", APPS, "lldap", "--all", "--timeout=60s")
+        self.place.kubectl("create", "namespace", PEOPLE)
+        return f"{kept}; {self.operator.doctor()}"
+
+    def uninstall_backwards(self):
+        self.operator.kustomize()
+        self.people.revoke_and_delete("old-reader", NAME)
+        self.people.add_team("backwards")
+        with self.people.access_stays() as kept:
+            self.operator.uninstall_backwards()
+        return kept
+
+    def neighbours(self):
+        """The shared namespace, and what is not the operator's in it."""
+        names = (f"namespace/{SHARED}", "configmap/neighbour", f"secret/{NAME}")
+        return self.place.get("-n", SHARED, *names)
+
+    def shared_overlay(self):
+        self.place.kubectl("create", "namespace", SHARED)
+        self.shared.kubectl("create", "configmap", "neighbour")
+        self.shared.create_secret("password", self.password, "hash-key")
+        before = self.neighbours()
+        self.shared.kustomize()
+        seen = f"{self.people.exercise('overlay')}; {self.shared.doctor()}"
+        with self.people.access_stays():
+            self.shared.uninstall()
+        assert self.neighbours() == before
+        return f"{seen}; uninstalled, the namespace as it was"
+
+    def helm_install(self):
+        self.shared.helm_upgrade()
+        self.people.declare(group("chart", exactMembers=True), *person("chart", groups=["chart"]))
+        assert self.lldap.login("chart", "password of chart")
+        return f"two values, in a shared namespace; {self.shared.doctor()}"
+
+    def helm_upgrade(self):
+        with self.people.access_stays():
+            self.shared.helm_upgrade(**GENERATED, watchNamespaces=[PEOPLE, APPS])
+            seen = self.people.exercise("helm")
+        return f"to generated passwords and two namespaces; {seen}; {self.shared.doctor()}"
+
+    def helm_second_instance(self):
+        second = Installation(self.place, SHARED, f"{NAME}-team")
+        off = {part: {"enabled": False} for part in ("crds", "policies", "userRoles")}
+        with self.people.access_stays():
+            second.helm_upgrade(**GENERATED, **off, instance="team", replicaCount=1)
+            seen = f"{self.people.exercise('team', instance='team')}; {second.doctor()}"
+            seen += f"; {self.plugin.several_operators('team')}"
+            second.helm("uninstall")
+        return seen
+
+    def helm_uninstall(self):
+        before = self.neighbours()
+        with self.people.access_stays() as kept, self.people.nothing_is_written():
+            self.shared.helm("uninstall")
+            wait(lambda: not self.shared.pods(), "the operator is gone")
+        left = {name.partition("/")[2] for name in self.shared.cluster_objects()}
+        assert left == {kind.crd_name for kind in KINDS}, left
+        assert self.neighbours() == before
+        assert self.lldap.content()["svc-authelia"].groups == ["lldap_password_manager"]
+        return f"CRDs, objects, namespace, {kept}"
+
+    def close(self):
+        """Take away all that the test brought, wherever it ended."""
+        try:
+            if self.was_empty:
+                self.shared.delete_operator()
+                self.operator.uninstall_backwards()
+                self.place.kubectl("delete", "--ignore-not-found", "namespace", *NAMESPACES)
+                self.place.free_volume()
+        finally:
+            self.first_steps.close()
+            self.plugin.laptop.close()
+            self.place.close()
+        return "the cluster is as it was"
+
+
+def row(name, step):
+    """One row of the table: what was done, how it ended, what was seen."""
+    started = time.monotonic()
+    try:
+        result, said = "ok", step()
+    except Exception as error:  # noqa: BLE001 - the table says it
+        result, said = "FAILED", f"{type(error).__name__}: {error}"
+    found = name, f"{result} {time.monotonic() - started:4.0f} s", said
+    sys.stderr.write(f"{' | '.join(found)}\n")
+    return found
+
+
+def main():
+    only = os.environ.get("ONLY", "")
+    if only not in {"", "readme"}:
+        sys.exit(f"ONLY={only} is not supported: use ONLY=readme, or leave it out to run all steps")
+    folder = os.environ.get("CLUSTER")
+    place = OwnCluster(Path(folder).resolve()) if folder else Place(os.environ["KUBECONFIG"])
+    test = Walk(place, int(os.environ.get("USERS") or 600))
+    rows = []
+    readme_route = [("make release", test.start), ("the README", test.first_steps.readme)]
+    all_steps = [
+        *readme_route,
+        ("quick start", test.first_steps.quick_start),
+        ("three installers", test.first_steps.installers),
+        ("start page and rebuild", test.first_steps.start_page),
+        ("standby during a hold", test.first_steps.standby),
+        ("publish and install", test.first_steps.release_notes),
+        (f"install {FIRST_RELEASE}", test.first_release),
+        (f"upgrade from {FIRST_RELEASE}", test.upgrade_first),
+        ("what the image holds", test.image),
+        ("connect an application", test.application),
+        ("exact and shared group", test.groups),
+        ("kubectl lldap", test.plugin.every_command),
+        ("plugin's permissions", test.plugin.permissions),
+        ("joining to leaving", test.chores.as_admin),
+        ("a help desk", test.chores.as_help_desk),
+        ("look-alike operator", test.plugin.look_alike),
+        ("any user id", test.any_user),
+        ("hand-over", test.hand_over),
+        ("many people", test.many),
+        ("API server restarts", test.api_server),
+        ("uninstall", test.uninstall),
+        (f"install {THIRD_RELEASE}", test.third_release),
+        (f"upgrade to {LAST_RELEASE}", test.last_release),
+        (f"upgrade from {LAST_RELEASE}", test.upgrade_last),
+        (f"install {SECOND_RELEASE}", test.second_release),
+        (f"upgrade from {SECOND_RELEASE}", test.upgrade_second),
+        ("keep the objects", test.keep_objects),
+        ("a namespace goes", test.one_namespace),
+        ("operator deleted first", test.uninstall_backwards),
+        ("a shared namespace", test.shared_overlay),
+        ("helm install", test.helm_install),
+        ("helm upgrade", test.helm_upgrade),
+        ("helm, second instance", test.helm_second_instance),
+        ("helm uninstall", test.helm_uninstall),
+    ]
+    for name, step in readme_route if only else all_steps:
+        rows.append(row(name, step))
+        if rows[-1][1].startswith("FAILED"):
+            break
+    rows.append(row("clean up", test.close))
+    for name, result, said in [("step", "result", "seen"), *rows]:
+        sys.stdout.write(f"| {name:22} | {result:13} | {said}\n")
+    return 0 if all(result.startswith("ok") for _, result, _ in rows) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,146 @@
+"""An operator in a namespace: installed, looked at and uninstalled as the manual says."""
+
+import json
+import os
+import re
+import secrets
+import tempfile
+from pathlib import Path
+
+import yaml
+
+from controller.version import VERSION
+from hack.tools import helm
+from tests.e2e.cluster.place import run, wait
+from tests.support.docpages import DOCS, ROOT, blocks
+
+NAME = "lldap-operator"
+IMAGE = f"{NAME}:{VERSION}"
+LDAP_URL, BASE_DN = "ldap://lldap.lldap.svc:3890", "dc=example,dc=org"
+DELETE_KINDS, DELETE_OPERATOR, DELETE_ROLES, FREE_OBJECTS = (
+    block.text.strip() for block in blocks(DOCS / "run/uninstall.md") if block.language == "sh"
+)
+
+
+def check_doctor(said):
+    """Only the test's own doings may need attention: a member added by hand, and accounts left."""
+    own = r"undone changes|accounts whose object was deleted"
+    count = len(re.findall(rf"^ACTION +({own})", said, re.MULTILINE))
+    summary = f"{count} findings? needs? attention" if count else "nothing is wrong"
+    assert re.search(f"^{summary}$", said, re.MULTILINE), said
+    assert not re.search(r"\b403\b", said), said
+    return "doctor finds no fault"
+
+
+class Installation:
+    """`name` is that of the Deployment, and of the Helm release if there is one."""
+
+    def __init__(self, place, namespace=NAME, name=NAME):
+        self._place = place
+        self.namespace = namespace
+        self._name = name
+        self.deployment = f"deployment/{name}"
+
+    def kubectl(self, *arguments, **options):
+        return self._place.kubectl(f"--namespace={self.namespace}", *arguments, **options)
+
+    def create_secret(self, password_key, password, *random_keys):
+        data = {password_key: password} | {key: secrets.token_hex(32) for key in random_keys}
+        body = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": self._name}}
+        self.kubectl("create", "-f", "-", text=json.dumps({**body, "stringData": data}))
+
+    def kustomize(self, folder="operator", source=ROOT, image=IMAGE, settings=()):
+        """Apply an overlay with generated passwords, and wait for its Pods."""
+        components = ["generated-passwords"]
+        if self.namespace != NAME:
+            components.append("existing-namespace")
+        generator = {
+            "name": f"{NAME}-config",
+            "namespace": NAME,
+            "behavior": "merge",
+            "literals": [f"LLDAP_LDAP_URL={LDAP_URL}", f"LLDAP_BASE_DN={BASE_DN}", *settings],
+        }
+        with tempfile.TemporaryDirectory() as overlay:
+            deploy = os.path.relpath(source / "deploy", overlay)
+            kustomization = {
+                "namespace": self.namespace,
+                "resources": [f"{deploy}/{each}" for each in ("policies", "user-roles", folder)],
+                "components": [f"{deploy}/components/{each}" for each in components],
+                "images": [{"name": NAME, "newTag": image.partition(":")[2]}],
+                "configMapGenerator": [generator],
+            }
+            Path(overlay, "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
+            self._place.apply("-k", str(source / "deploy" / "crds"))
+            self._place.apply("-k", overlay)
+        self.wait_rolled_out()
+
+    def helm(self, command, *arguments, text=None):
+        where = (f"--kubeconfig={self._place.kubeconfig}", f"--namespace={self.namespace}")
+        run(helm.find(), command, self._name, *where, "--wait", *arguments, text=text)
+
+    def helm_upgrade(self, **values):
+        """Install or upgrade the packaged chart, and wait for its Pods."""
+        values["lldap"] = {"url": "http://lldap.lldap.svc:17170", "existingSecret": NAME}
+        chart = f"dist/{NAME}-{VERSION}.tgz"
+        self.helm("upgrade", chart, "--install", "--values=-", text=yaml.safe_dump(values))
+        self.wait_rolled_out()
+
+    def pods(self):
+        return [each["metadata"] for each in self._place.get("-n", self.namespace, "pods")["items"]]
+
+    def wait_rolled_out(self):
+        self.kubectl("rollout", "status", "--timeout=300s", self.deployment)
+        wait(lambda: not any("deletionTimestamp" in pod for pod in self.pods()), "old Pods end")
+
+    def execute(self, *command, check=True):
+        return self.kubectl("exec", self.deployment, "--", *command, check=check).strip()
+
+    def doctor(self):
+        return check_doctor(self.execute(NAME, "doctor"))
+
+    def holder(self, but=""):
+        """The process that holds the Lease, when it is another than `but`."""
+        seen = []
+
+        def has_changed():
+            lease = self._place.get("-n", self.namespace, f"lease/{NAME}-default")
+            seen.append(lease["spec"].get("holderIdentity", ""))
+            return seen[-1] not in {"", but}
+
+        wait(has_changed, f"a leader other than {but!r}")
+        return seen[-1]
+
+    def leader(self):
+        """The Pod that holds the Lease."""
+        return self.holder().partition("_")[0]
+
+    def usage(self):
+        """Memory and CPU time of the leader since its start."""
+        inside = ("exec", self.leader(), "--", "cat")
+        status = self.kubectl(*inside, "/proc/1/status").split()
+        peak = int(status[status.index("VmHWM:") + 1]) / 1024
+        ticks = self.kubectl(*inside, "/proc/1/stat").rpartition(")")[2].split()[11:13]
+        return f"peak {peak:.0f} MiB, {sum(map(int, ticks)) / 100:.0f} s of CPU"
+
+    def delete_operator(self):
+        self._place.shell(DELETE_OPERATOR.replace(f"-n {NAME}", f"-n {self.namespace}"))
+        wait(lambda: not self.pods(), "the operator is gone")
+
+    def uninstall(self):
+        self._place.shell(f"{DELETE_KINDS} --timeout=600s")
+        self.delete_operator()
+        self._place.shell(DELETE_ROLES)
+        wait(lambda: not self.cluster_objects(), f"an end of {self.cluster_objects()}")
+
+    def uninstall_backwards(self):
+        """The operator goes first, and nobody is left to take the finalizers off."""
+        self.delete_operator()
+        self._place.shell(DELETE_ROLES)
+        self._place.shell(f"{DELETE_KINDS} --wait=false", check=False)
+        self._place.shell(FREE_OBJECTS, check=False)  # a kind without objects is gone at once
+        wait(lambda: not self.cluster_objects(), f"an end of {self.cluster_objects()}")
+
+    def cluster_objects(self):
+        """What there is of any operator outside of namespaces."""
+        kinds = "crds,clusterroles,clusterrolebindings,validatingadmissionpolicies"
+        return [each for each in self.kubectl("get", kinds, "-o", "name").split() if NAME in each]

@@ -1,0 +1,212 @@
+"""`make gitops-test`: plays the GitOps guide with real Argo CD, Flux, API server and lldap.
+
+Arguments name Argo CD's cases to play, or `flux`. KUSTOMIZE_CONTROLLER is the path of Flux's
+program. No Pod runs: the operator is a process with the chart's settings and service account.
+Each tool gets a cluster of its own, and begins with the start page.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, contextmanager
+from functools import partial
+from pathlib import Path
+from types import SimpleNamespace
+
+from controller.api import KINDS
+from controller.process.clock import SystemClock
+from hack.tools import gomodules
+from hack.tools.argocd import VERSION
+from sandbox.controlplane import ASSETS_VARIABLE
+from tests.e2e.gitops import argocd, flux
+from tests.e2e.gitops.argocd import Application
+from tests.e2e.gitops.cases import CASES, DELAY_SECONDS
+from tests.e2e.gitops.repository import SECONDS
+from tests.e2e.gitops.startpage import Admin
+from tests.e2e.gitops.team import Team
+from tests.e2e.reallldap.bed import RealLldap
+from tests.e2e.reallldap.servers import VERSIONS, running_lldap
+from tests.support.cluster import Cluster
+from tests.support.kustomize import DEPLOY, KUBECTL, ROOT
+from tests.support.live import Replica
+from tests.support.network import remove_proxy_variables
+
+NAME = "lldap-operator"
+LLDAP = "0.6.3"
+LOGS = ROOT / "build" / "gitops-test"
+
+
+def main(names):
+    """Print a table of the cases. Return 0 if all passed, or else 1 or what is missing."""
+    assets = Path(os.environ.get(ASSETS_VARIABLE, "no assets"))
+    manager = gomodules.find("kube-controller-manager", assets)
+    if not (manager and KUBECTL and (assets / "kube-apiserver").exists() and LLDAP in VERSIONS):
+        return f"needs kubectl, {ASSETS_VARIABLE} (make envtest) and lldap {LLDAP} in LLDAP_SERVERS"
+    cases = {case.__name__: case for case in CASES}
+    if unknown := set(names) - {*cases, "flux"}:
+        return f"no case {', '.join(sorted(unknown))}; there are flux, {', '.join(cases)}"
+    program = os.environ.get(flux.VARIABLE, "")
+    if (program or "flux" in names) and not shutil.which(program):
+        return f"{flux.VARIABLE} must be the path of Flux's kustomize-controller"
+    if Path("/proc/self/net/route").read_text().splitlines()[1:]:
+        return "Argo CD listens on all addresses: use make gitops-test, which isolates it"
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    remove_proxy_variables()
+
+    passed, site = [], partial(after_the_start_page, assets, manager)
+    if program and (not names or "flux" in names):
+        passed += play_flux(site, program)
+    if chosen := [case for name, case in cases.items() if not names or name in names]:
+        passed += play_argo_cd(site, chosen)
+    if not program:
+        say(f"\nFlux was NOT tested: set {flux.VARIABLE} to the path of kustomize-controller")
+    return 0 if all(passed) else 1
+
+
+def after_the_start_page(assets, manager, stack, tool, new_app):
+    """Return servers that end with `stack`, and an admin who has moved in with kubectl."""
+    folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="gitops-")))
+    stack.callback(keep_logs, folder)
+    cluster = stack.enter_context(Cluster(assets, start_seconds=SECONDS))
+    cluster.install(ROOT / "tests" / "data" / "gitops")
+    url, _ = stack.enter_context(running_lldap(LLDAP))
+    api = stack.enter_context(cluster.api())
+    kubeconfig = shutil.copy(cluster.write_kubeconfig(cluster.admin), folder / "admin")
+    lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
+    admin = Admin(new_app(api, folder / "people"), lldap, url, folder, kubeconfig)
+    admin.install()
+    cluster.start_garbage_collector(manager)
+    start = partial(running_operator, cluster, api, folder, url)
+    with start("helm"):
+        admin.move_in()
+    say(f"\n{tool}, lldap {LLDAP}, deletion delay {DELAY_SECONDS} s\n")
+    say("| case | result | seen |\n|---|---|---|")
+    return SimpleNamespace(
+        folder=folder,
+        cluster=cluster,
+        url=url,
+        api=api,
+        kubeconfig=kubeconfig,
+        admin=admin,
+        start=start,
+    )
+
+
+def play_flux(new_site, program):
+    with ExitStack() as stack:
+        site = new_site(stack, "Flux", partial(flux.Kustomization, stack))
+        flux.start(stack, site.cluster, site.folder, program)
+        with site.start("flux"):
+            return [play_in_order(site.admin.steps_with_flux())]
+
+
+def play_argo_cd(new_site, cases):
+    with ExitStack() as stack:
+        site = new_site(stack, f"Argo CD {VERSION}", partial(Application, sample="people"))
+        cluster, folder = site.cluster, site.folder
+        argocd.start(stack, cluster, folder)
+        site.admin.type(f"helm uninstall {NAME} -n {NAME}")
+        operator = install_the_operator(site.api, folder)
+
+        def play(case):
+            name = case.__name__.replace("_", "-")
+            with cluster.api() as own, closing(RealLldap(site.url, SystemClock())) as lldap:
+                return case(Team(own, lldap, folder / name, site.kubeconfig))
+
+        with site.start("argocd"):
+            passed = [play_in_order(site.admin.steps_with_argo_cd())]
+        # These cases run side by side, so their single deletions would add up to a mass deletion.
+        stack.enter_context(site.start("cases", LLDAP_MASS_DELETION_THRESHOLD="0"))
+        # Most of a case is waiting for the deletion delay.
+        with ThreadPoolExecutor(max_workers=4) as pool:
+            passed += pool.map(lambda case: row(case.__name__, partial(play, case)), cases)
+        passed.append(row("delete_the_operator", partial(delete_the_operator, cluster, operator)))
+    return passed
+
+
+def play_in_order(steps):
+    """Stop at the first step that fails, because each builds on the one before."""
+    return all(row(step.__name__, step) for step in steps)
+
+
+def install_the_operator(api, folder):
+    operator = Application(api, folder / NAME, "operator")
+    operator.copy(DEPLOY, "deploy")
+    operator.commit()
+    operator.wait_synced(health=None)
+    return operator
+
+
+@contextmanager
+def running_operator(cluster, api, folder, url, name, **changed):
+    settings = api.call("GET", f"/api/v1/namespaces/{NAME}/configmaps/{NAME}-config").body["data"]
+    here = {
+        "KUBECONFIG": str(cluster.write_kubeconfig(cluster.account(NAME, NAME))),
+        "LLDAP_URL": url,
+        "LLDAP_ADMIN_USERNAME": "admin",
+        "LLDAP_DELETION_DELAY_SECONDS": str(DELAY_SECONDS),
+        "LEASE_SECONDS": "60",
+        "RENEW_SECONDS": "50",
+        "RETRY_SECONDS": "5",
+        "CALL_SECONDS": "30",
+    }
+    replica = Replica("operator", folder / f"operator-{name}", settings | here | changed)
+    replica.log = folder / f"operator-{name}.log"
+    try:
+        replica.start()
+        replica.wait_working(SECONDS)
+        yield
+        replica.stop()
+    finally:
+        replica.kill()
+
+
+def delete_the_operator(cluster, chart):
+    """Delete the Application of the chart, and one of the raw manifests."""
+    raw = Application(chart.api, chart.folder.with_name("raw-manifests"), "operator")
+    raw.copy(DEPLOY, "deploy")
+    raw.manifest["spec"]["source"]["path"] = "deploy/second-instance"
+    del raw.manifest["spec"]["source"]["helm"]
+    raw.commit()
+    raw.wait_synced(health=None)
+    cluster.kubectl("-n", f"{NAME}-team", "create", "secret", "generic", NAME)
+    for application, namespace in ((raw, f"{NAME}-team"), (chart, NAME)):
+        application.delete_with_its_resources()
+        path = f"/api/v1/namespaces/{namespace}"
+        assert not chart.api.call("GET", f"{path}/serviceaccounts").body["items"]
+        assert chart.api.call("GET", path).body["status"]["phase"] == "Active"
+        assert chart.api.call("GET", f"{path}/secrets/{NAME}").ok
+    for kind in KINDS:
+        path = f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{kind.crd_name}"
+        assert "deletionTimestamp" not in chart.api.call("GET", path).body["metadata"]
+    return "chart and raw manifests: the namespace, the Secret and the CRDs stay"
+
+
+def row(name, case):
+    """Play a case, print its row, and return whether it passed."""
+    try:
+        result, seen = "passed", case()
+    except Exception:  # noqa: BLE001  the other cases go on
+        traceback.print_exc()
+        result, seen = "FAILED", f"logs are in {LOGS.relative_to(ROOT)}"
+    say(f"| {name.replace('_', ' ')} | {result} | {seen} |")
+    return result == "passed"
+
+
+def keep_logs(folder):
+    LOGS.mkdir(parents=True, exist_ok=True)
+    for log in folder.glob("*.log"):
+        shutil.copy(log, LOGS)
+
+
+def say(text):
+    sys.stdout.write(f"{text}\n")
+    sys.stdout.flush()
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

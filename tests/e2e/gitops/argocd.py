@@ -1,0 +1,154 @@
+"""Runs Argo CD's controller and repo server as processes, and drives Applications through Git."""
+
+import itertools
+import json
+import os
+import secrets
+import subprocess
+
+import yaml
+
+from hack.tools.argocd import PROGRAMS
+from sandbox.controlplane import free_ports
+from tests.e2e.gitops.repository import Repository, wait
+from tests.support.cluster import documents
+from tests.support.envtest import APPLY, MERGE
+from tests.support.kustomize import DEPLOY
+
+SAMPLES = DEPLOY / "gitops" / "argocd"
+APPLICATIONS = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications"
+PROJECT = {
+    "apiVersion": "argoproj.io/v1alpha1",
+    "kind": "AppProject",
+    "metadata": {"name": "default", "namespace": "argocd"},
+    "spec": {
+        "sourceRepos": ["*"],
+        "destinations": [{"server": "*", "namespace": "*"}],
+        "clusterResourceWhitelist": [{"group": "*", "kind": "*"}],
+    },
+}
+
+
+def start(stack, cluster, folder):
+    """Start Argo CD with the shipped health checks. Its processes end with `stack`."""
+    cluster.make_namespace("argocd")
+    secret = {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {
+            "name": "argocd-secret",
+            "namespace": "argocd",
+            "labels": {"app.kubernetes.io/part-of": "argocd"},
+        },
+        "stringData": {"server.secretkey": secrets.token_hex(16)},
+    }
+    settings = [secret, PROJECT, *documents(SAMPLES / "argocd-cm.yaml")]
+    cluster.kubectl("apply", "-f", "-", text=yaml.safe_dump_all(settings))
+
+    kubeconfig = json.loads(cluster.write_kubeconfig(cluster.admin).read_text())
+    kubeconfig["contexts"][0]["context"]["namespace"] = "argocd"
+    (folder / "kubeconfig").write_text(json.dumps(kubeconfig))
+    environ = {
+        "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
+        "HOME": str(folder),
+        "TMPDIR": str(folder),
+        "KUBECONFIG": str(folder / "kubeconfig"),
+        "ARGOCD_FAKE_IN_CLUSTER": "true",
+        "ARGOCD_GPG_ENABLED": "false",
+        "ARGOCD_ASK_PASS_SOCK": str(folder / "ask-pass"),
+    }
+    for name in ("TLS_DATA_PATH", "SSH_DATA_PATH", "PLUGINSOCKFILEPATH"):
+        (folder / name).mkdir()
+        environ[f"ARGOCD_{name}"] = str(folder / name)
+
+    def run(name, program, *flags):
+        with (folder / f"{name}.log").open("wb") as log:
+            process = subprocess.Popen(
+                [PROGRAMS / program, *flags],
+                env=environ | {"ARGOCD_BINARY_NAME": name},
+                cwd=folder,
+                stdout=log,
+                stderr=log,
+            )
+        stack.callback(process.wait)
+        stack.callback(process.kill)
+
+    redis_port, repo_port = free_ports(2)
+    redis = f"--redis=127.0.0.1:{redis_port}"
+    run("redis", "redis-server", "--port", str(redis_port), "--bind", "127.0.0.1", "--save", "")
+    run("argocd-repo-server", "argocd", redis, f"--port={repo_port}", "--disable-tls")
+    run(
+        "argocd-application-controller",
+        "argocd",
+        redis,
+        f"--repo-server=127.0.0.1:{repo_port}",
+        "--repo-server-plaintext",
+        "--persist-resource-health",
+    )
+
+
+class Application(Repository):
+    """One of the shipped Applications, with a Git repository of its own in `folder`."""
+
+    def __init__(self, api, folder, sample):
+        super().__init__(api, folder)
+        (self.manifest,) = documents(SAMPLES / f"{sample}.yaml")
+        self.manifest["metadata"]["name"] = self.name
+        self.manifest["spec"]["source"]["repoURL"] = folder.as_uri()
+        self._path = f"{APPLICATIONS}/{self.name}"
+
+    def refresh(self):
+        if not self.api.call("GET", self._path).ok:
+            options = {"content_type": APPLY, "fieldManager": "person", "fieldValidation": "Strict"}
+            answer = self.api.call("PATCH", self._path, self.manifest, **options)
+            assert answer.ok, answer.body
+        self._merge({"annotations": {"argocd.argoproj.io/refresh": "normal"}})
+
+    def delete_with_its_resources(self):
+        self._merge({"finalizers": ["resources-finalizer.argocd.argoproj.io"]})
+        assert self.api.call("DELETE", self._path).ok
+        wait(lambda: self.api.call("GET", self._path).status, 404)
+
+    def status(self):
+        return self.api.call("GET", self._path).body.get("status", {})
+
+    def wait_synced(self, health="Healthy", sync="Synced"):
+        """Wait until Argo CD has compared the last commit, is not syncing, and says so.
+
+        With `health` None, any health will do: no Pod runs here.
+        """
+        head = self._git("rev-parse", "HEAD")
+        looks = itertools.count(1)
+
+        def look():
+            if next(looks) % 30 == 0:
+                self.refresh()  # Argo CD does this itself only every few minutes
+            status = self.status()
+            seen = (
+                status.get("sync", {}).get("revision"),
+                status.get("sync", {}).get("status"),
+                status.get("operationState", {}).get("phase"),
+                health and status.get("health", {}).get("status"),
+            )
+            return seen == (head, sync, "Succeeded", health) or (seen, self._complaints(status))
+
+        wait(look)
+
+    def verdicts(self):
+        """Return the health of each resource by its name, with the reason in its message."""
+        return {
+            each["name"]: (health["status"], health.get("message", "").partition(":")[0])
+            for each in self.status().get("resources", [])
+            if (health := each.get("health"))
+        }
+
+    def _complaints(self, status):
+        unhealthy = [
+            (each["name"], each["health"].get("message"))
+            for each in status.get("resources", [])
+            if each.get("health", {}).get("status", "Healthy") != "Healthy"
+        ]
+        return status.get("conditions"), status.get("operationState", {}).get("message"), unhealthy
+
+    def _merge(self, metadata):
+        assert self.api.call("PATCH", self._path, {"metadata": metadata}, content_type=MERGE).ok

@@ -1,0 +1,173 @@
+"""Who can log in over SSH on a machine that follows the Linux guide. Run by `make linux-test`."""
+
+import time
+
+import pytest
+
+from tests.e2e.linux.admin import NEWEST_RELEASE, Admin
+from tests.e2e.linux.machine import HOST, SECONDS
+from tests.e2e.linux.manual import LINUX_GUIDE, paste
+from tests.e2e.linux.sshd import DAEMONS, Sshd
+from tests.e2e.reallldap.servers import VERSIONS
+from tests.support import accounts, oneadmin
+from tests.support.certificates import Authority
+from tests.support.envtest import wait_until
+
+CACHE_SECONDS = {"sssd": 61, "nslcd": 0}
+
+
+@pytest.fixture
+def version():
+    return NEWEST_RELEASE
+
+
+@pytest.fixture
+def admin(stack, tmp_path, machine, version):
+    """The admin has followed the guide in the cluster, and given lldap a certificate."""
+    authority = Authority("home")
+    authority.issue(tmp_path / "tls.crt", tmp_path / "tls.key", host=HOST)
+    machine.write("/etc/ssl/certs/ca-certificates.crt", authority.pem.decode())
+    lines = paste(LINUX_GUIDE, "LLDAP_LDAPS").replace("/certs", str(tmp_path)).splitlines()
+    ldaps = dict(line.removeprefix("LLDAP_").split("=") for line in lines)
+    admin = Admin(stack, tmp_path, version, **ldaps)
+    name, value = paste(LINUX_GUIDE, "LLDAP_GROUP_OBJECT_CLASSES").split("=")
+    oneadmin.restart(admin.bed, **{name: value})
+    # The guide says to skip this command, because `family` was adopted.
+    admin.reader.shell.replacements[paste(LINUX_GUIDE, "kubectl lldap create group")] = ""
+    admin.reader.go(LINUX_GUIDE, stop="## 3. Configure the machine")
+    return admin
+
+
+@pytest.fixture(params=DAEMONS)
+def sshd(request, machine, admin):
+    sshd = Sshd(machine, request.param)
+    sshd.configure(admin.password("svc-nas"))
+    return sshd
+
+
+@pytest.fixture
+def give_key(admin, machine, sshd):
+    """Return a function that gives a person the guide's attributes, with one new SSH key."""
+
+    def give(user, key, number="5002"):
+        public_key = machine.new_key(key)
+        attributes = accounts.attributes(
+            uidnumber=[number],
+            gidnumber=["5000"],
+            homedirectory=[f"/home/{user}"],
+            loginshell=["/bin/bash"],
+            sshpublickey=[public_key],
+        )
+        admin.edit(user, attributes=attributes)
+        if sshd.service == "nslcd":
+            line = f"mkdir -p .ssh && echo {public_key} > .ssh/authorized_keys && echo saved"
+            assert sshd.with_password(user, admin.password(user), line) == "saved"
+
+    return give
+
+
+@pytest.fixture
+def password(admin, sshd, give_key):
+    """carol has joined `family` and `admins`, and has logged in with her laptop's key."""
+    admin.bed.group("admins", "people", attributes=accounts.attributes(gidnumber=["6000"]))
+    password = admin.create_user("carol", "carol@example.org", "family,admins")
+    give_key("carol", "laptop")
+    assert sshd.with_key("carol", "laptop", "id -G") == "5000 6000"
+    return password
+
+
+def test_a_life_from_joining_to_a_newcomer_with_the_same_name(
+    admin, machine, sshd, give_key, password
+):
+    assert sshd.with_password("carol", password, "echo hers > diary; pwd") == "/home/carol"
+    # SSSD trusts its cache more while the person has a session.
+    session, process_id = sshd.open_session("carol", "laptop")
+
+    admin.edit("carol", email="c@example.org", groups=["family"])
+    give_key("carol", "desktop")
+    time.sleep(CACHE_SECONDS[sshd.service])
+    assert not sshd.with_key("carol", "laptop"), "the removed key still works"
+    assert sshd.with_key("carol", "desktop", "id -G") == "5000"
+
+    for leave, come_back in ((admin.disable, admin.enable), (admin.move_to_bin, admin.restore)):
+        leave("carol")
+        assert not sshd.with_key("carol", "desktop")
+        assert not sshd.with_password("carol", password)
+        password = come_back("carol")
+        assert sshd.with_key("carol", "desktop", "cat diary") == "hers"
+        assert sshd.with_password("carol", password)
+
+    admin.disable("carol")
+    admin.create_user("cleo", "c@example.org")
+    give_key("cleo", "cleo", "5003")
+    assert sshd.with_key("cleo", "cleo", "pwd; ls") == "/home/cleo"
+    assert sshd.with_password("c@example.org", admin.password("cleo")) != "5002"
+    assert not sshd.with_key("carol", "desktop")
+
+    assert session.poll() is None
+    machine.run(f"kill {process_id}")
+    session.wait(SECONDS)
+    machine.run("mv /home/carol /root/former-carol")
+    if sshd.service == "sssd":
+        machine.run(paste(LINUX_GUIDE, "sss_cache"))
+    admin.purge("carol")
+    admin.create_user("carol", "another.carol@example.org")
+    give_key("carol", "newcomer")
+    assert not sshd.with_key("carol", "desktop")
+    assert sshd.with_key("carol", "newcomer", "pwd; ls") == "/home/carol"
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_only_an_enabled_member_logs_in_and_gets_no_group_from_the_bin(
+    admin, machine, sshd, password
+):
+    lines = paste(LINUX_GUIDE, "$ getent passwd mia").splitlines()
+    for line, output in zip(lines[::2], lines[1::2], strict=True):
+        assert machine.run(line.removeprefix("$ ")) == f"{output}\n"
+    assert sshd.with_password("carol", password)
+    assert not sshd.with_password("carol", "another password")
+    by_address = sshd.with_password("carol@example.org", password)
+    assert by_address == {"sssd": "5002", "nslcd": ""}[sshd.service]
+
+    for closed, opened in (
+        ({"disabled": True}, {"disabled": False}),
+        ({"expiresAt": "2001-01-01"}, {"expiresAt": "2101-01-01"}),
+        ({"groups": []}, {"groups": ["family"]}),
+    ):
+        admin.edit("carol", **closed)
+        assert not sshd.with_key("carol", "laptop"), closed
+        admin.edit("carol", **opened)
+        assert sshd.with_key("carol", "laptop"), opened
+
+    admin.bed.delete("LldapGroup", "admins", "people")
+    oneadmin.wait(admin.bed, oneadmin.PAST_THE_DELAY)
+    assert "admins" in oneadmin.in_bin(admin.bed)
+    # SSSD asks lldap again at a login, but not more often than every few seconds.
+    wait_until(lambda: sshd.with_key("carol", "laptop", "id -G") == "5000", "she loses it", 60)
+    assert machine.run("id -G carol") == "5000\n"
+
+
+@pytest.mark.usefixtures("password")
+def test_requiring_the_primary_group_instead_lets_a_disabled_person_in(admin, machine, sshd):
+    machine.write("/etc/ssh/sshd_config.d/groups.conf", "AllowGroups family\n")
+    sshd.configure(admin.password("svc-nas"), access_rule=False)
+    admin.disable("carol")
+    assert sshd.with_key("carol", "laptop")
+
+
+@pytest.mark.usefixtures("password")
+def test_without_lldap_or_its_rotated_password_only_sssd_admits_a_leaver(admin, sshd):
+    rotated = admin.rotate("nas")
+    admin.disable("carol")
+    admin.lldap.stop()
+    assert bool(sshd.with_key("carol", "laptop")) == (sshd.service == "sssd")
+    admin.lldap.restart()
+    sshd.restart_service()
+    if sshd.service == "sssd":
+        wait_until(lambda: sshd.with_key("carol", "laptop"), "SSSD answers from its cache", SECONDS)
+    else:
+        assert not sshd.with_key("carol", "laptop")
+
+    sshd.configure(rotated)
+    assert not sshd.with_key("carol", "laptop")
+    assert sshd.with_password("carol", admin.enable("carol"))

@@ -1,0 +1,11 @@
+"""The lldap of the tests that are marked with `on_real_servers`."""
+
+import pytest
+
+from tests.e2e.reallldap.servers import running_lldap
+
+
+@pytest.fixture(scope="module")
+def real_server(request):
+    with running_lldap(request.param) as (url, _):
+        yield url

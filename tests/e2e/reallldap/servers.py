@@ -1,0 +1,132 @@
+"""Real lldap servers on loopback: the programs `lldap-VERSION` in the folder LLDAP_SERVERS.
+
+Each of VERSIONS runs on SQLite. LLDAP_DATABASES="postgresql mariadb" adds the newest release on
+each of these databases to SERVERS, under a name such as "0.6.3+mariadb".
+"""
+
+import os
+import shutil
+import subprocess
+import tempfile
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+import requests
+
+from sandbox.controlplane import free_ports
+from tests.e2e.reallldap.databases import DATABASES
+from tests.e2e.reallldap.ldap import BASE
+from tests.support.envtest import wait_until
+from tests.support.lldap_session import ADMIN_PASSWORD
+
+FOLDER = Path(os.environ.get("LLDAP_SERVERS") or "no servers").absolute()
+VERSIONS = [program.name.removeprefix("lldap-") for program in sorted(FOLDER.glob("lldap-*"))]
+SERVERS = VERSIONS + [
+    f"{newest}+{database}"
+    for newest in [each for each in VERSIONS if each[0].isdigit()][-1:]
+    for database in os.environ.get("LLDAP_DATABASES", "").split()
+    if database != "sqlite"
+]
+WITH_EXACT_DATES = set()
+"""The URLs of the running servers whose database keeps fractions of a second."""
+needs_servers = pytest.mark.skipif(not VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)")
+
+
+class LldapProcess:
+    """One of SERVERS with an empty database. Both end with `stack`."""
+
+    def __init__(self, name, stack, **settings):
+        self.version, _, database = name.partition("+")
+        http_port, self.ldap_port = free_ports(2)
+        self.url = f"http://127.0.0.1:{http_port}"
+        if database != "mariadb":
+            WITH_EXACT_DATES.add(self.url)
+            stack.callback(WITH_EXACT_DATES.discard, self.url)
+        self._folder = _new_folder(stack)
+        self._settings = {
+            "HTTP_HOST": "127.0.0.1",
+            "HTTP_PORT": http_port,
+            "LDAP_HOST": "127.0.0.1",
+            "LDAP_PORT": self.ldap_port,
+            "LDAP_BASE_DN": BASE,
+            "LDAP_USER_PASS": ADMIN_PASSWORD,
+            "JWT_SECRET": "the secret for the tokens of a test",
+            "KEY_SEED": "the key seed of a test",
+            "KEY_FILE": "",
+            "ASSETS_PATH": self._folder,
+            "DATABASE_URL": stack.enter_context(DATABASES[database or "sqlite"](self._folder)),
+            **settings,
+        }
+        self._running = stack.enter_context(ExitStack())
+        self.restart()
+
+    @property
+    def database_url(self):
+        return self._settings["DATABASE_URL"]
+
+    def stop(self):
+        self._running.close()
+
+    def restart(self, **settings):
+        """The settings last until the next restart."""
+        self.stop()
+        server = self._start(**settings)
+        wait_until(lambda: server.poll() is not None or answers(self.url), "lldap answers", 120)
+        assert server.poll() is None, f"lldap {self.version} did not start"
+
+    def change_key(self, **settings):
+        """Give lldap another key seed, by default as its own error message advises."""
+        self._settings["KEY_SEED"] += " and one more"
+        advised = {"FORCE_UPDATE_PRIVATE_KEY": "true", "FORCE_LDAP_USER_PASS_RESET": "true"}
+        self.run_once(**settings or advised)
+
+    def run_once(self, **settings):
+        """Run lldap with settings that make it exit, and start it again without them."""
+        self.stop()
+        self._start(**settings).wait(120)
+        self.restart()
+
+    def _start(self, **settings):
+        environ = {f"LLDAP_{key}": str(value) for key, value in (self._settings | settings).items()}
+        # Each login fills 50 MiB for Argon2, which is a quarter cheaper with large pages.
+        environ["GLIBC_TUNABLES"] = "glibc.malloc.hugetlb=1"
+        command = [FOLDER / f"lldap-{self.version}", "run", "--config-file", "lldap_config.toml"]
+        server = subprocess.Popen(command, stdout=subprocess.DEVNULL, cwd=self._folder, env=environ)
+        self._running.enter_context(server)
+        self._running.callback(server.kill)  # An orderly end waits for open connections.
+        return server
+
+
+def _new_folder(stack):
+    """Make a folder with the files that lldap needs to start, in memory if that has room."""
+    memory = Path("/dev/shm")
+    has_room = memory.is_dir() and shutil.disk_usage(memory).free > 2**28
+    temporary = tempfile.TemporaryDirectory(dir=memory if has_room else None)
+    folder = Path(stack.enter_context(temporary))
+    folder.chmod(0o711)  # A database server may run as another user.
+    for name in ("static", "pkg"):
+        (folder / name).mkdir()
+    (folder / "lldap_config.toml").touch()
+    (folder / "index.html").write_text("<html></html>")
+    return folder
+
+
+@contextmanager
+def running_lldap(name, **settings):
+    """Run one of SERVERS, and yield its URL and its LDAP port."""
+    with ExitStack() as stack:
+        server = LldapProcess(name, stack, **settings)
+        yield server.url, server.ldap_port
+
+
+def answers(url):
+    try:
+        return requests.get(f"{url}/health", timeout=1).ok
+    except (requests.ConnectionError, requests.Timeout):
+        return False
+
+
+def on_real_servers(test):
+    each = pytest.mark.parametrize("real_server", SERVERS, indirect=True)
+    return pytest.mark.slow(needs_servers(each(test)))

@@ -1,0 +1,365 @@
+"""Access begins and ends as applications see it: by LDAP binds, memberOf searches and old tokens.
+
+The tests of one lldap share an installation, so each has names of its own.
+"""
+
+import csv
+import datetime
+import time
+from contextlib import ExitStack, closing
+
+import pytest
+
+from controller.api import GROUP as API_GROUP
+from tests.e2e.reallldap.installation import Installation
+from tests.e2e.reallldap.ldap import Ldap
+from tests.e2e.reallldap.people import FIRST, GROUP, MEMBERSHIP, OWN, USER, login, person
+from tests.e2e.reallldap.servers import SERVERS, needs_servers
+from tests.support.envtest import wait_until
+from tests.support.installed import OWN_NAMESPACE
+from tests.support.lldap_session import log_in
+
+pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
+
+ADMINS, READERS = "default--lldap-admin", "default--lldap-strict-readonly"
+RESET = "reset-password-at"
+PROMISED_SECONDS = 5.0
+
+
+@pytest.fixture(scope="module", params=SERVERS or ["none"])
+def site(request, installed_plane, tmp_path_factory):
+    with ExitStack() as stack:
+        site = Installation(stack, installed_plane, request.param, tmp_path_factory.mktemp("site"))
+        site.wait(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE)
+        site.edit(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=[site.home])
+        group(site, "staff")
+        yield site
+
+
+def group(site, name, namespace="", **spec):
+    site.group(name, namespace, **spec)
+    site.wait(GROUP, name, namespace=namespace)
+
+
+def expire(site, kind, name, moment):
+    text = datetime.datetime.fromtimestamp(moment, datetime.UTC).isoformat()
+    site.merge(kind, name, {"spec": {"expiresAt": text}})
+
+
+@pytest.mark.parametrize("policy", ["Manage", "Generate", "InitialOnly", "Ignore"])
+def test_a_disabled_account_has_no_way_in_until_it_is_enabled(site, policy):
+    name = policy.lower()
+    password = person(site, name, "staff", "lldap_admin", policy=policy)
+    site.by_hand.make_group(f"{name}-club", name)
+    session = log_in(site.lldap, name, password)
+    (uuid,) = site.ldap.attribute(name, "entryUUID")
+    assert (session.rights(), len(site.ldap.attribute(name, "memberOf"))) == ("admin", 3)
+
+    site.edit(USER, name, "Disabled", disabled=True)
+    assert (site.binds(name, password), session.rights()) == (False, "none")
+    assert site.ldap.attribute(name, "memberOf") == set()
+    assert site.ldap.attribute(name, "mail").pop().endswith(".invalid")
+    wait_until(lambda: site.notes(name, "GroupsLost"), "the event")
+    assert site.notes(name, "GroupsLost")[0].endswith(f": {name}-club")
+
+    site.edit(USER, name, disabled=None)
+    assert site.binds(name, password) is (policy == "Manage")
+    assert site.binds(name, site.password_in(name)) is (policy in {"Manage", "Generate"})
+    assert name in site.ldap.members("staff") - site.ldap.members(f"{name}-club")
+    assert site.ldap.attribute(name, "mail") == {f"{name}@example.org"}
+    assert (site.ldap.attribute(name, "entryUUID"), session.rights()) == ({uuid}, "none")
+
+
+@pytest.mark.parametrize("kind", [USER, MEMBERSHIP])
+def test_access_ends_within_five_seconds_and_a_later_time_gives_it_back(site, kind):
+    name = kind.lower()
+    person(site, name)
+    site.membership(name, "lldap_admin", name=name)
+    site.wait(MEMBERSHIP, name)
+    session = log_in(site.lldap, name, FIRST)
+    assert session.rights() == "admin"
+
+    expire(site, kind, name, moment := time.time() + 3)
+    wait_until(lambda: name not in site.ldap.members("lldap_admin"), "the group is left")
+    assert time.time() >= moment
+    wait_until(lambda: session.rights() == "none", "the session ends")
+    assert time.time() - moment <= PROMISED_SECONDS
+    assert site.binds(name, FIRST) is (kind == MEMBERSHIP)
+    site.wait(kind, name, "Expired")
+
+    site.edit(kind, name, expiresAt="2999-01-01")
+    site.wait(MEMBERSHIP, name)
+    assert site.binds(name, FIRST)
+    assert name in site.ldap.members("lldap_admin")
+
+
+def test_members_of_included_groups_are_found_by_member_of(site):
+    group(site, "family")
+    group(site, "media", includeGroups=["family"], exactMembers=True)
+    group(site, "wiki", "team-b", includeGroups=["media"], allowedNamespaces=[site.home])
+    person(site, "child", "family")
+    person(site, "parent", "family", "media")
+    assert site.ldap.members("media") == site.ldap.members("wiki") == {"child", "parent"}
+
+    site.edit(GROUP, "family", "IncludeCycle", includeGroups=["media"])
+    site.edit(USER, "child", groups=[])
+    assert site.ldap.attribute("child", "memberOf") == set()
+
+    site.edit(GROUP, "family", includeGroups=None)
+    site.edit(USER, "parent", groups=["media"])
+    assert (site.ldap.members("family"), site.ldap.members("wiki")) == (set(), {"parent"})
+    site.edit(GROUP, "wiki", namespace="team-b", includeGroups=None)
+    assert site.ldap.members("wiki") == set()
+
+
+def test_the_access_command_lists_what_applications_find_and_why(site):
+    group(site, "coders")
+    group(site, "oncall")
+    group(site, "docs", includeGroups=["coders"])
+    person(site, "reviewed", "coders", policy="Generate")
+    site.membership("reviewed", "oncall", expiresAt="2999-01-31")
+    site.wait(MEMBERSHIP, "reviewed-oncall")
+    site.by_hand.make_group("book-club", "reviewed")
+
+    code, output = site.command("access", "--user=reviewed", "--output=csv")
+    rows = {row["group"]: row for row in csv.DictReader(output.splitlines())}
+    assert code == 0
+    assert {name: row["reasons"] for name, row in rows.items()} == {
+        "coders": "spec.groups of team-a/reviewed",
+        "oncall": "LldapMembership team-a/reviewed-oncall",
+        "docs": "includes coders",
+        "book-club": "added in lldap",
+    }
+    assert rows["oncall"]["until"].startswith("2999-01-31")
+    assert {f"cn={name}" for name in rows} == {
+        dn.partition(",")[0] for dn in site.ldap.attribute("reviewed", "memberOf")
+    }
+    code, output = site.command("access", "--user=reviewd")
+    assert (code, "reviewed" in output) == (1, True)
+
+
+def test_an_application_searches_only_while_its_namespace_is_allowed(site):
+    def admins_found():
+        with closing(Ldap(site.ldap_port)) as ldap:
+            assert ldap.bind("app", site.password_in("app", "team-b"))
+            return ldap.members("lldap_admin")
+
+    secret = {"passwordPolicy": "Generate", "passwordSecretRef": {"name": "app"}}
+    site.user("app", "team-b", groups=["lldap_strict_readonly"], **secret)
+    site.wait(USER, "app", namespace="team-b")
+    assert admins_found() == set()
+
+    site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=["team-b"])
+    wait_until(lambda: site.ldap.members("lldap_strict_readonly") == {"app"}, "it joins")
+    session = log_in(site.lldap, "app", site.password_in("app", "team-b"))
+    assert "admin" in admins_found()
+
+    site.edit(GROUP, READERS, "BuiltIn", OWN_NAMESPACE, allowedNamespaces=None)
+    assert admins_found() == set()
+    wait_until(lambda: session.rights() == "none", "the session ends")
+
+
+@pytest.mark.parametrize("password", [FIRST, "a second password"])
+def test_a_demoted_admin_is_logged_out_also_if_the_password_changes_with_it(site, password):
+    name = password.split()[1]
+    session = log_in(site.lldap, name, person(site, name, "lldap_admin"))
+    assert session.rights() == "admin"
+    site.secret(f"{name}-next", password)
+    site.edit(USER, name, groups=[], passwordSecretRef={"name": f"{name}-next"})
+    assert (session.rights(), site.binds(name, password)) == ("none", True)
+    assert name not in site.ldap.members("lldap_admin")
+
+
+@pytest.mark.parametrize("name", ["deleted", "demoted-first"])
+def test_a_deleted_admin_is_logged_out_though_the_password_was_unknown(site, name):
+    session = log_in(site.lldap, name, person(site, name, "lldap_admin", policy="Ignore"))
+    if name == "demoted-first":
+        site.edit(USER, name, groups=[])
+        wait_until(lambda: site.notes(name, "SessionsRemain"), "the Warning")
+    assert session.rights() == "admin"
+    site.delete(USER, name, cascade="foreground")
+    wait_until(lambda: not site.exists(USER, name), "the object goes")
+    assert (session.rights(), site.binds(name, OWN)) == ("none", False)
+    assert site.ldap.attribute(name, "uid") == set()
+
+
+@pytest.mark.parametrize("name", ["restart", "failover"])
+def test_what_expired_meanwhile_comes_before_all_other_work(site, name):
+    """With one worker, the log shows the order of the work."""
+    session = log_in(site.lldap, name, person(site, name, "staff"))
+    site.operator.kill()
+    if name == "failover":
+        leader = site.start("leader", LEADER_ELECT="true")
+        leader.wait_working()
+        site.operator = site.start(name, LEADER_ELECT="true", WORKERS="1")
+        leader.kill()
+    others = [f"before-{name}-{number}" for number in range(5)]
+    for each in others:
+        site.group(each)
+    expire(site, USER, name, moment := time.time() + 1)
+    wait_until(lambda: time.time() > moment, "it expires")
+    assert name in site.ldap.members("staff")
+    if name == "restart":
+        site.operator = site.start(name, WORKERS="1")
+
+    site.wait(USER, name, "Expired")
+    assert (site.binds(name, FIRST), session.rights()) == (False, "none")
+    assert name not in site.ldap.members("staff")
+    for each in others:
+        site.wait(GROUP, each)
+    log = site.operator.text()
+    assert log.index(f"{USER} team-a/{name}: reason") < log.index(f"{GROUP} team-a/before-{name}")
+
+
+# --- a status says only what is so ---------------------------------------------------------------
+
+
+def test_a_password_that_was_set_in_the_second_of_the_creation_is_revoked_too(site, monkeypatch):
+    """MariaDB keeps whole seconds, so there the account looks as if it had never had a password."""
+
+    handle = site.lldap.handle
+
+    def create_again(method, path, *rest):
+        """The slow part of setting a password is done before the account is created."""
+        if path.endswith("/register/finish"):
+            site.by_hand.delete_user("hasty")
+            site.by_hand.make_user("hasty")
+        return handle(method, path, *rest)
+
+    def is_made_in_one_second():
+        site.by_hand.make_user("hasty")
+        with monkeypatch.context() as patch:
+            patch.setattr(site.lldap, "handle", create_again)
+            site.set_password("hasty", OWN)
+        values = site.by_hand.ask('{user(userId: "hasty") {attributes {name value}}}')["user"]
+        dates = ("creation_date", "password_modified_date")
+        return len({a["value"][0][:19] for a in values["attributes"] if a["name"] in dates}) == 1
+
+    wait_until(is_made_in_one_second, "both dates are in one second", 120)
+    assert site.binds("hasty", OWN)
+    site.user("hasty", disabled=True, **login("hasty", "InitialOnly"))
+    site.wait(USER, "hasty", "Disabled")
+    assert not site.binds("hasty", OWN)
+    assert "cannot log in" not in site.message(USER, "hasty")
+
+
+def test_initial_only_sets_the_first_password_after_ignore_or_says_that_it_has_not(site):
+    site.user("late")
+    site.wait(USER, "late")
+    site.secret("late", FIRST)
+    site.edit(USER, "late", **login("late", "InitialOnly"))
+    if site.server.version == "0.6.2":  # It does not tell whether somebody has set one meanwhile.
+        assert not site.binds("late", FIRST)
+        assert "lldap reset-password late" in site.message(USER, "late")
+        site.annotate(USER, "late", RESET, "1")
+        wait_until(lambda: site.binds("late", FIRST), "the reset")
+    assert site.binds("late", FIRST)
+
+
+def test_ready_names_the_groups_that_a_user_is_not_in(site):
+    group(site, "closed", "team-b")
+    site.user("outside", groups=["closed", "absent"])
+    site.wait(USER, "outside")
+    message = site.message(USER, "outside")
+    assert site.ldap.attribute("outside", "memberOf") == set()
+    assert ("closed" in message, "absent" in message) == (True, True)
+    assert "as declared" not in message
+
+
+def test_an_adopted_account_becomes_an_admin_only_after_its_password_is_replaced(site):
+    site.by_hand.make_user("inherited")
+    site.set_password("inherited", OWN)
+    site.user("inherited", groups=["lldap_admin"], **login("inherited", "Manage"))
+    site.wait(USER, "inherited", "SecretNotFound")
+    site.membership("inherited", "staff")
+    site.wait(MEMBERSHIP, "inherited-staff", "DependencyNotReady")
+    assert site.binds("inherited", OWN)
+    assert site.ldap.attribute("inherited", "memberOf") == set()
+
+    site.secret("inherited", FIRST)
+    wait_until(lambda: "inherited" in site.ldap.members("lldap_admin"), "it joins")
+    assert not site.binds("inherited", OWN)
+    site.wait(MEMBERSHIP, "inherited-staff")
+
+
+def test_a_dry_run_names_an_admin_that_was_added_since_the_last_resync(site):
+    site.by_hand.make_user("intruder")
+    site.by_hand.add("intruder", 1)
+    preview = {"annotations": {f"{API_GROUP}/dry-run": "true"}}
+    site.merge(GROUP, ADMINS, {"metadata": preview, "spec": {"exactMembers": True}}, OWN_NAMESPACE)
+    try:
+        site.wait(GROUP, ADMINS, "DryRun", OWN_NAMESPACE)
+        assert "take intruder out of lldap_admin" in site.message(GROUP, ADMINS, OWN_NAMESPACE)
+        assert "intruder" in site.ldap.members("lldap_admin")
+    finally:
+        site.edit(GROUP, ADMINS, "DryRun", OWN_NAMESPACE, exactMembers=None)
+        site.annotate(GROUP, ADMINS, "dry-run", None, OWN_NAMESPACE)
+        site.wait(GROUP, ADMINS, "BuiltIn", OWN_NAMESPACE)
+
+
+# --- first passwords and the recycle bin ---------------------------------------------------------
+
+
+def password_state(site, name):
+    return site.get(USER, name)["status"]["passwordState"]
+
+
+def test_a_generated_first_password_is_forgotten_once_changed_and_a_reset_makes_another(site):
+    first = person(site, "newcomer", "staff", policy="GenerateOnce")
+    assert password_state(site, "newcomer") == "Initial"
+    time.sleep(1)  # MariaDB tells changes apart by whole seconds.
+    site.set_password("newcomer", OWN)
+    site.annotate(USER, "newcomer", "reconcile-at", "1")
+    wait_until(lambda: not site.exists("Secret", "newcomer"), "the Secret is deleted")
+    wait_until(lambda: password_state(site, "newcomer") == "Changed", "the status says so")
+    session = log_in(site.lldap, "newcomer", OWN)
+
+    site.annotate(USER, "newcomer", RESET, "1")
+    wait_until(lambda: password_state(site, "newcomer") == "Initial", "the reset")
+    second = site.password_in("newcomer")
+    assert [site.binds("newcomer", each) for each in (first, OWN, second)] == [False, False, True]
+    assert session.rights() == "none"
+
+
+def test_a_reset_sets_the_secret_of_initial_only_once_more(site):
+    person(site, "forgetful", policy="InitialOnly")
+    site.annotate(USER, "forgetful", RESET, "1")
+    wait_until(lambda: site.binds("forgetful", FIRST), "the reset")
+    assert not site.binds("forgetful", OWN)
+
+
+def test_the_recycle_bin_locks_out_gives_back_and_deletes_in_the_end(site):
+    def apply():
+        group(site, "crew")
+        person(site, "binned", "crew", policy="Generate")
+
+    def delete():
+        for kind, name in ((USER, "binned"), (GROUP, "crew")):
+            site.delete(kind, name)
+        wait_until(
+            lambda: not site.exists(USER, "binned") and not site.exists(GROUP, "crew"),
+            "the objects go",
+        )
+
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="7d"):
+        apply()
+        site.by_hand.make_group("choir", "binned")
+        uuids, password = site.by_hand.identities(), site.password_in("binned")
+        delete()
+        wait_until(lambda: not site.ldap.attribute("binned", "memberOf"), "it leaves its groups")
+        wait_until(lambda: not site.binds("binned", password), "the lock-out")
+        wait_until(lambda: "group crew" not in site.by_hand.identities(), "the group is renamed")
+        site.user("binned", "team-b")
+        site.wait(USER, "binned", "Conflict", "team-b")
+        site.delete(USER, "binned", "team-b")
+
+        apply()
+        assert site.by_hand.identities() == uuids
+        assert site.ldap.members("choir") == {"binned"}
+        assert not site.binds("binned", password)
+
+    with site.configured(LLDAP_RECYCLE_BIN_SECONDS="3"):
+        delete()
+        gone = {uuids["binned"], uuids["group crew"]}
+        wait_until(lambda: gone.isdisjoint(site.by_hand.identities().values()), "the bin is empty")
+        wait_until(lambda: not site.exists("Secret", "binned"), "the Secret is deleted")

@@ -1,0 +1,60 @@
+"""Lists and ids on real databases, where lldap answers with less or other than was asked for."""
+
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+
+import pytest
+
+from lldap import Client, Credentials, HttpTransport, Session, SystemClock
+from tests.e2e.reallldap.__main__ import real_bed
+from tests.e2e.reallldap.bed import LldapAdmin
+from tests.e2e.reallldap.servers import SERVERS, needs_servers, running_lldap
+from tests.support.lldap_session import ADMIN_PASSWORD
+
+pytestmark = [needs_servers, pytest.mark.slow]
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_no_user_lacks_an_attribute_while_others_are_created(server):
+    done = threading.Event()
+
+    def create(client, prefix):
+        for number in range(100):
+            if done.wait(0.01):
+                return
+            client.create_user(f"{prefix}{number}", f"{prefix}{number}@a.test", first_name="New")
+
+    with (
+        running_lldap(server) as (url, _),
+        closing(HttpTransport(url, clock=SystemClock())) as transport,
+        ThreadPoolExecutor() as pool,
+    ):
+        own = Credentials("admin", ADMIN_PASSWORD)
+        client = Client(Session(transport, lambda: own, clock=SystemClock(), call_seconds=60.0))
+        client.create_user("zoe", "zoe@a.test", first_name="Zoe")
+        creating = [pool.submit(create, client, prefix) for prefix in "bcd"]
+        lists = [client.read_directory().users for _ in range(60)]
+        done.set()
+        for each in creating:
+            each.result()
+    assert len(lists[-1]) > len(lists[0])
+    assert {user.first_name for users in lists for user in users if user.id == "zoe"} == {"Zoe"}
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_an_id_that_differs_by_an_accent_never_touches_the_other_account(server):
+    with running_lldap(server) as (url, _), real_bed(url, None) as bed:
+        bed.user("first", username="josé", firstName="José")
+        bed.settle()
+        bed.user("second", username="jose", firstName="Jose")
+        bed.settle()
+        expected = ("False", "Conflict") if server.endswith("+mariadb") else ("True", "Verified")
+        assert bed.ready("LldapUser", "second") == expected
+        bed.delete("LldapUser", "second")
+        bed.settle()
+        assert not bed.exists("LldapUser", "second")
+        users = LldapAdmin(bed).ask("{users {id firstName}}")["users"]
+        assert [each for each in users if each["id"] != "admin"] == [
+            {"id": "josé", "firstName": "José"}
+        ]

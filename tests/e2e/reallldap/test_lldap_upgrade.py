@@ -1,0 +1,58 @@
+"""lldap 0.6.3 migrates a database of 0.6.2, and gives every password the date of that moment."""
+
+import base64
+from contextlib import ExitStack
+
+import pytest
+
+from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
+from tests.e2e.reallldap.servers import SERVERS, VERSIONS, LldapProcess
+from tests.support.accounts import FIRST, can_log_in, reference, registrations, resync, status
+from tests.support.lldap_session import log_in
+
+pytestmark = [
+    pytest.mark.skipif(
+        not {"0.6.2", "0.6.3"} <= set(VERSIONS), reason="needs real lldap servers (LLDAP_SERVERS)"
+    ),
+    pytest.mark.slow,
+]
+
+OWN = "a password of his own"
+
+
+def generated(bed, name):
+    return base64.b64decode(bed.get("Secret", f"{name}-password")["data"]["password"])
+
+
+@pytest.mark.parametrize("newer", [each for each in SERVERS if each.startswith("0.6.3")])
+def test_an_upgrade_changes_no_password_and_calls_none_changed(newer, monkeypatch):
+    with ExitStack() as stack:
+        server = LldapProcess(newer.replace("0.6.3", "0.6.2"), stack)
+        monkeypatch.setattr(RealLldapBed, "url", server.url)
+        bed = RealLldapBed()
+        stack.callback(hang_up, bed)
+        bed.secret("pw", FIRST)
+        bed.user("initial", passwordPolicy="InitialOnly", passwordSecretRef=reference())
+        bed.user("waiting", passwordPolicy="InitialOnly", passwordSecretRef=reference("late"))
+        bed.user("ignored")
+        for name in ("once", "changed"):
+            bed.user(name, passwordPolicy="GenerateOnce")
+        bed.run(3)
+        first = generated(bed, "once")
+        assert log_in(bed.lldap).register("changed", OWN, stretch=bed.stretch) == (200, 200)
+        assert "dates=no" in str(LldapAdmin(bed).ask("{users {attributes {value}}}"))
+
+        server.version = "0.6.3"
+        server.restart()
+        bed.clear_logs()
+        resync(bed)
+        names = ("initial", "waiting", "ignored", "once", "changed")
+        states = [status(bed, name)["passwordState"] for name in names]
+        assert states == ["Unknown", "Unknown", "Unknown", "Initial", "Changed"]
+        assert registrations(bed) == 0
+        assert can_log_in(bed, FIRST, "initial")
+        assert (generated(bed, "once"), can_log_in(bed, first, "once")) == (first, True)
+        assert can_log_in(bed, OWN.encode(), "changed")
+        assert not bed.exists("Secret", "changed-password")
+        assert "If it needs one" in bed.message("LldapUser", "waiting")
+        assert "dates=no" not in str(LldapAdmin(bed).ask("{users {attributes {value}}}"))

@@ -1,0 +1,154 @@
+"""Each way back in of docs/run/locked-out.md, with the page's own commands and variables."""
+
+from base64 import b64decode, b64encode
+from contextlib import ExitStack
+
+import pytest
+
+from controller.commands.cluster.connections import opaque_clients
+from lldap import Credentials, Session
+from lldap.passwords import OwnCredentials, Passwords
+from tests.docs.sections import PATCH_SECRET
+from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up
+from tests.e2e.reallldap.servers import VERSIONS, LldapProcess
+from tests.support import docsetups
+from tests.support.access import password_in
+from tests.support.docpages import DOCS, blocks
+from tests.support.docwalk import HOME, walk
+from tests.support.kustomize import KUBECTL, NO_KUBECTL
+from tests.support.lldap_session import log_in
+
+pytestmark = [
+    pytest.mark.skipif("0.6.3" not in VERSIONS, reason="needs real lldap servers (LLDAP_SERVERS)"),
+    pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL),
+    pytest.mark.slow,
+]
+
+PRINT, NEW_KEY, RESCUE = (each.text for each in blocks(DOCS / "run/locked-out.md"))
+USER, OPERATORS, MINE = "LldapUser", "the operator's password", "my new password"
+LLDAP_ADMIN = 1
+
+
+class Site(RealLldapBed):
+    """The operator logs in as `kubernetes`, with the password that its Secret has at the time."""
+
+    def set_up(self, server, shell):
+        self.server, self.shell, self.home = server, shell, docsetups.PEOPLE
+        data = {"password": b64encode(OPERATORS.encode()).decode(), "hash-key": "a2V5"}
+        body = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": HOME}, "data": data}
+        self.admin.post(f"/api/v1/namespaces/{HOME}/secrets", body)
+        self.create_operators_account(LldapAdmin(self))
+        own = OwnCredentials(lambda: Credentials("kubernetes", self.stored("password")))
+        session = Session(self.lldap_transport, own, clock=self.clock, call_seconds=30)
+        rules = docsetups.reconciler_settings(
+            docsetups.ONE_ADMIN | {"LLDAP_ADMIN_USERNAME": "kubernetes"}
+        )
+        self.start(
+            session=session, passwords=Passwords(session, own, opaque_clients()), settings=rules
+        )
+        self.user("admin", groups=["lldap_admin"])
+        self.user("app", passwordPolicy="Generate")
+        self.run(3)
+
+    def stored(self, key):
+        return b64decode(self.get("Secret", HOME, HOME)["data"][key]).decode()
+
+    def type(self, commands):
+        code, output = self.shell.run(commands, lambda: None)
+        assert code == 0, output
+        return output
+
+    def variables(self, lines):
+        text = lines.replace("PASSWORD", self.type(PRINT))
+        return dict(each.removeprefix("LLDAP_").split("=") for each in text.splitlines())
+
+    def set_password(self, admin, user, password):
+        assert admin.session.register(user, password, stretch=self.stretch) == (200, 200)
+
+    def create_operators_account(self, admin):
+        admin.make_user("kubernetes")
+        admin.add("kubernetes", LLDAP_ADMIN)
+        self.set_password(admin, "kubernetes", self.type(PRINT))
+
+    def check_that_the_message_leads_to_the_page(self):
+        self.run(30, step=10)
+        self.user("carol")
+        self.run(3)
+        assert "login as kubernetes" in self.message(USER, "carol")
+        assert "docs/run/locked-out.md" in self.message(USER, "carol")
+
+    def check_that_the_operator_works(self):
+        self.user("carol", passwordPolicy="GenerateOnce")
+        self.run(120, step=20)
+        for name in ("carol", "app"):
+            assert self.login(name, password_in(self, f"{name}-password")) == 200
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    with ExitStack() as stack:
+        server = LldapProcess("0.6.3", stack)
+        monkeypatch.setattr(Site, "url", server.url)
+        bed = Site()
+        stack.callback(hang_up, bed)
+        bed.set_up(server, stack.enter_context(walk(tmp_path, setup="installed", bed=bed)).shell)
+        yield bed
+
+
+@pytest.mark.parametrize("is_key_lost", [False, True])
+def test_no_admin_is_left(site, is_key_lost):
+    site.user("admin", groups=["lldap_admin"], disabled=True)
+    site.run(3)
+    assert site.ready(USER, "admin")[1] == "Disabled"
+    if is_key_lost:
+        site.server.stop()
+        site.run(10)
+        site.server.change_key(**site.variables(NEW_KEY))
+    operator = LldapAdmin(site, "kubernetes", site.type(PRINT))
+    site.user("admin", groups=["lldap_admin"])
+    site.run(3)
+    site.set_password(operator, "admin", MINE)
+    site.check_that_the_operator_works()
+    assert log_in(site.lldap, "admin", MINE).rights() == "admin"
+
+
+def test_an_empty_lldap_lacks_the_operators_account(site):
+    site.server.restart(DATABASE_URL=site.server.database_url.replace("users.db", "empty.db"))
+    site.check_that_the_message_leads_to_the_page()
+    site.create_operators_account(LldapAdmin(site))
+    site.check_that_the_operator_works()
+
+
+def test_the_operators_account_is_deleted_and_the_admins_password_forgotten(site):
+    LldapAdmin(site).delete_user("kubernetes")
+    site.check_that_the_message_leads_to_the_page()
+    last_three = NEW_KEY.partition("\n")[2].replace("kubernetes", "admin")
+    site.server.run_once(**site.variables(last_three))
+    site.create_operators_account(LldapAdmin(site, "admin", OPERATORS))
+    site.check_that_the_operator_works()
+
+
+def test_the_operators_account_is_deleted_and_was_the_last_admin(site):
+    browser = LldapAdmin(site)  # Its token keeps the rights.
+    site.user("admin", groups=[])
+    site.run(3)
+    browser.delete_user("kubernetes")
+    site.check_that_the_message_leads_to_the_page()
+    site.server.restart(**site.variables(RESCUE))
+    site.create_operators_account(LldapAdmin(site, "rescue", OPERATORS))
+    site.server.restart()
+    LldapAdmin(site, "kubernetes", OPERATORS).delete_user("rescue")
+    site.check_that_the_operator_works()
+
+
+def test_the_operators_password_changes_and_the_hash_key_stays(site):
+    site.shell.typed = new = ' 100% "new", long and \\odd ' * 4
+    site.set_password(LldapAdmin(site), "kubernetes", new)
+    site.server.stop()
+    site.run(10)
+    site.server.restart()
+    site.check_that_the_message_leads_to_the_page()
+    site.type(PATCH_SECRET)
+    site.settle()
+    assert (site.operator.gate.is_open, site.stored("hash-key")) == (True, "key")
+    site.check_that_the_operator_works()

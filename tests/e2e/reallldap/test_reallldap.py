@@ -1,0 +1,85 @@
+"""The main cases, on real servers where there are some, show what they show on the sandbox."""
+
+import functools
+
+import pytest
+
+from lldap import Client, Credentials, HttpTransport, Session, SystemClock
+from lldap.errors import Rejected
+from lldap.transport import COMPRESSED_ABOVE
+from sandbox.lldap.server import Lldap
+from tests.e2e.reallldap.__main__ import differences, play, real_bed
+from tests.e2e.reallldap.cases import CASES
+from tests.e2e.reallldap.servers import on_real_servers
+from tests.support.accounts import refused, without_dates
+from tests.support.bed import ADMIN_PASSWORD, Bed
+from tests.support.clock import FakeClock
+from tests.support.live import LiveLldap
+from tests.support.migration import picture
+
+
+@functools.cache
+def expected(name, has_dates):
+    bed = Bed()
+    if not has_dates:
+        bed.lldap.hooks.append(without_dates)
+        bed.start()
+    return play(CASES[name], bed)
+
+
+def on_http(name, url, *, has_dates=True):
+    """What a case shows there that it does not show on the sandbox."""
+    with real_bed(url, None) as bed:
+        return list(differences(expected(name, has_dates), play(CASES[name], bed)))
+
+
+@pytest.fixture
+def on_mariadb(request):
+    return request.node.callspec.params["real_server"].endswith("+mariadb")
+
+
+@on_real_servers
+@pytest.mark.parametrize("name", CASES)
+def test_a_case_shows_the_same_on_a_real_server(real_server, name, on_mariadb, request):
+    # Without the date of a password, the operator claims less about it.
+    has_dates = not request.node.callspec.params["real_server"].startswith("0.6.2")
+    found = on_http(name, real_server, has_dates=has_dates)
+    refused_there = ["  step 1 group istanbul:\n    sandbox True\n    real    False"]
+    assert found == (refused_there if on_mariadb and name == "accents" else [])
+
+
+@on_real_servers
+def test_large_requests_are_compressed_and_long_tokens_taken(real_server, on_mariadb):
+    transport = HttpTransport(real_server, clock=SystemClock())
+    credentials = Credentials("admin", ADMIN_PASSWORD)
+    session = Session(transport, lambda: credentials, clock=SystemClock(), call_seconds=20.0)
+    client, large = Client(session), picture(COMPRESSED_ABOVE)
+    if on_mariadb:  # It stores 64 KiB for an attribute.
+        with pytest.raises(Rejected, match="the database cannot store the value"):
+            client.create_user("large", "large@example.org", attributes={"avatar": [large]})
+    else:
+        client.create_user("large", "large@example.org", attributes={"avatar": [large]})
+        assert client.user("large").attributes["avatar"] == (large,)
+    for number in range(120):  # each name is in the token
+        group = client.create_group_with_details(f"{number} {'x' * 200}")
+        client.add_user_to_group("admin", group.id)
+    assert len(session.renew().headers["Authorization"]) > 2**14
+    assert len(client.own_groups()) > 120
+    transport.close()
+
+
+@pytest.mark.parametrize("name", ["conflicts", "attributes_of_lldap"])
+def test_a_case_shows_the_same_behind_http(name):
+    lldap = Lldap(FakeClock(), admin_password=ADMIN_PASSWORD)
+    with LiveLldap(lldap).door() as url:
+        assert on_http(name, url) == []
+
+
+def test_a_difference_is_shown():
+    lldap = Lldap(FakeClock(), admin_password=ADMIN_PASSWORD)
+    lldap.hooks.append(refused("createUser", "the words of another release"))
+    with LiveLldap(lldap).door() as url:
+        found = on_http("conflicts", url)
+    assert found
+    assert "sandbox" in found[0]
+    assert "real" in found[0]

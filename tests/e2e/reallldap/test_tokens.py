@@ -1,0 +1,117 @@
+"""What a logout does to a user's tokens: the same on the sandbox's lldap and on real ones."""
+
+import json
+import os
+import time
+from contextlib import ExitStack, closing
+
+import pytest
+
+from lldap import AccountState, Client, Credentials, HttpTransport, Session, SystemClock
+from lldap.opaque import Argon2, ClientV07, ClientV40, Version
+from lldap.passwords import OwnCredentials, Passwords
+from sandbox.lldap.opaque import cheap_stretching
+from sandbox.lldap.transport import InProcessTransport
+from tests.e2e.reallldap.bed import RealLldap
+from tests.e2e.reallldap.servers import SERVERS, LldapProcess
+from tests.support import lldap_session
+from tests.support.lldap_session import ADMIN_PASSWORD, new_lldap, simple_login
+from tests.support.pictures import picture
+
+PASSWORD = "grüne Wiese 42"
+
+
+class Server:
+    """An lldap that can be restarted, and the operator's clients of it."""
+
+    def __init__(self, name, stack):
+        self.version, _, self.database = name.partition("+")
+        if name == "sandbox":
+            self.lldap, self.stretch = new_lldap(), cheap_stretching
+            transport, self.restart = InProcessTransport(self.lldap), self.lldap.restart
+        else:
+            process = LldapProcess(name, stack)
+            url, self.restart = process.url, process.restart
+            self.lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
+            self.stretch = Argon2(permits=1)
+            transport = stack.enter_context(closing(HttpTransport(url, clock=SystemClock())))
+        own = OwnCredentials(lambda: Credentials("admin", ADMIN_PASSWORD))
+        session = Session(transport, own, clock=SystemClock(), call_seconds=60.0)
+        clients = [ClientV07(random=os.urandom, stretch=self.stretch), ClientV40()]
+        self.client, self.passwords = Client(session), Passwords(session, own, clients)
+
+    def new_admin(self, name):
+        """Token and refresh token of its login."""
+        self.client.create_user(name, f"{name}@example.org")
+        self.client.add_user_to_group(name, 1)
+        self.passwords.set_password(name, PASSWORD.encode())
+        found = json.loads(simple_login(self.lldap, name, PASSWORD).body)
+        return found["token"], found["refreshToken"]
+
+    def refresh(self, refresh_token):
+        answer = self.lldap.handle("GET", "/auth/refresh", {"refresh-token": refresh_token}, b"")
+        return None if answer.status == 401 else json.loads(answer.body)["token"]
+
+    def rights(self, token):
+        return lldap_session.Session(self.lldap, token).rights()
+
+
+@pytest.fixture(params=["sandbox", *(pytest.param(v, marks=pytest.mark.slow) for v in SERVERS)])
+def server(request):
+    with ExitStack() as stack:
+        yield Server(request.param, stack)
+
+
+def test_a_logout_ends_all_tokens_but_a_refresh_token_can_still_set_a_password(server):
+    token, refresh_token = server.new_admin("bob")
+    tokens = [token, server.refresh(refresh_token)]
+    server.client.remove_user_from_group("bob", 1)
+    assert not server.passwords.end_sessions("bob", b"another password")
+    assert not server.passwords.end_sessions("nobody", PASSWORD.encode())
+    assert [server.rights(each) for each in tokens] == ["admin", "admin"]
+    assert server.passwords.end_sessions("Bob", PASSWORD.encode())
+    assert [server.rights(each) for each in tokens] == ["none", "none"]
+
+    before = server.client.account_states(["BOB", "nobody", "admin"])
+    bob = lldap_session.Session(server.lldap, server.refresh(refresh_token))
+    assert server.rights(bob.token) == "own"
+    speaks = Version.V4_0 if server.version == "opaque4" else Version.V0_7
+    if server.database == "mariadb":
+        time.sleep(1)  # MariaDB tells changes apart by whole seconds.
+    assert bob.register("bob", "back again", speaks, server.stretch) == (200, 200)
+    assert simple_login(server.lldap, "bob", "back again").status == 200
+
+    assert {name: each.group_ids for name, each in before.items()} == {"admin": {1}, "bob": set()}
+    user = server.client.user("bob")
+    date = user.password_modified_date
+    assert server.client.account_states(["bob"]) == {
+        "bob": AccountState(user.uuid, "bob@example.org", date, frozenset())
+    }
+    assert (date == before["bob"].password_modified_date) == (server.version == "0.6.2")
+
+
+def test_a_new_password_is_seen_without_the_photo_except_on_postgresql(server):
+    client = server.client
+    client.create_user("bob", "bob@example.org")
+    client.update_user("bob", insert={"avatar": [picture(20_000)]})
+    (bob,) = (user for user in client.read_directory().users if user.id == "bob")
+    if server.database == "mariadb":
+        time.sleep(1)
+    server.passwords.set_password("bob", PASSWORD.encode())
+    now = client.user("bob")
+    states = client.account_states(["bob"], lambda _: (bob, frozenset()))
+    assert states["bob"].password_modified_date == now.password_modified_date
+    assert client.needs_photo_for_state(now) == (server.database == "postgresql")
+
+
+def test_a_restart_forgets_the_logout_of_a_user_that_was_deleted(server):
+    kept = "jörg; 100%+ "
+    logins = [server.new_admin(name) for name in (kept, "logged-out", "only-deleted")]
+    for name in (kept, "logged-out"):
+        assert server.passwords.end_sessions(name, PASSWORD.encode())
+    for name in ("logged-out", "only-deleted"):
+        server.client.delete_user(name)
+    assert [server.rights(token) for token, _ in logins] == ["none", "none", "admin"]
+    assert server.refresh(logins[2][1]) is None
+    server.restart()
+    assert [server.rights(token) for token, _ in logins] == ["none", "admin", "admin"]

@@ -1,0 +1,1 @@
+"""Tests with random input and injected faults; see README.md."""

@@ -1,0 +1,242 @@
+"""The end of a run, field by field, with what differs from run to run told by its meaning."""
+
+import base64
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from controller.api import MARK_ATTRIBUTE
+from controller.api.names import (
+    FORMER_OWNER_ATTRIBUTE,
+    GRANTS_ATTRIBUTE,
+    OPERATOR_ATTRIBUTES,
+    PASSWORD_ATTRIBUTE,
+)
+from tests.fuzz.faults.stores import SIGNER, key_of, signed_edge
+from tests.fuzz.faults.stores import sealed_account as sealed
+from tests.support.directory import reason_values
+
+_DATES = {"creation_date", "modified_date", "password_modified_date", "uuid"}
+
+EndState = dict[str, Any]
+
+
+def end_state(bed):
+    """Everything in both stores that people can see."""
+    meaning = _Meaning(bed)
+    tokens = {f"token of {user}": session.rights() for user, session in bed.sessions.items()}
+    return {**meaning.lldap(), **meaning.kubernetes(), **meaning.secrets(), **tokens}
+
+
+def access(state, user):
+    """What an end means for one person. `groups` is None without an account."""
+    account = state.get(f"lldap user {user}", {})
+    secrets = {key: each for key, each in state.items() if key.startswith("Secret ")}
+    return {
+        "groups": account.get("links"),
+        "password": account.get("password"),
+        "token": state.get(f"token of {user}"),
+        "secrets": [
+            key.removeprefix("Secret ")
+            for key, each in secrets.items()
+            if each["data"].get("username") == user
+        ],
+    }
+
+
+def _unnumbered(password):
+    if password and re.fullmatch(r"(\w{4}-){3}\w{4}", password):
+        return "a generated first password"
+    return password and password.partition(" #")[0]
+
+
+def differences(expected, found, path=""):
+    """Where two ends differ, in words."""
+    different = []
+    for key in sorted(expected.keys() | found.keys()):
+        a, b, where = expected.get(key), found.get(key), f"{path}{key}"
+        if isinstance(a, Mapping) and isinstance(b, Mapping):
+            different += differences(a, b, f"{where}: ")
+        elif a != b:
+            different.append(f"{where}: {b!r} instead of {a!r}")
+    return different
+
+
+class _Meaning:
+    """Replaces uuids, uids, dates and hashes by what they stand for."""
+
+    def __init__(self, bed):
+        self._stores = bed.safety.stores
+        state = self._stores.state
+        self._words = {
+            row.columns["uuid"]: f"uuid of {entity} {name}"
+            for entity, table, column in (
+                ("user", state.users, "user_id"),
+                ("group", state.groups, "display_name"),
+            )
+            for row in table.rows.values()
+            for name in [row.columns[column]]
+        }
+        self._words |= {
+            obj["metadata"]["uid"]: f"uid of {obj['kind']} {key_of(obj)}"
+            for obj in self._stores.everything()
+        }
+        self._live_server = state.groups.rows[1].columns["uuid"]
+
+    # --- lldap -------------------------------------------------------------------------------
+
+    def lldap(self):
+        state = self._stores.state
+        users = {f"lldap user {key}": self._user(row) for key, row in state.users.rows.items()}
+        groups = {
+            f"lldap group {row.columns['display_name']}": self._row(row)
+            for row in state.groups.rows.values()
+        }
+        schema = {
+            f"lldap {table.entity} attribute {name}": str(attribute)
+            for table in (state.users, state.groups)
+            for name, attribute in table.stored.items()
+            if name not in OPERATOR_ATTRIBUTES  # they are made when they may be needed soon
+        }
+        return {**users, **groups, **schema}
+
+    def _user(self, row):
+        groups = self._stores.state.groups.rows
+        return {
+            **self._row(row),
+            "links": sorted(groups[key].columns["display_name"] for key in row.links),
+            "password": _unnumbered(self._stores.password_of(row.columns["user_id"])),
+        }
+
+    def _row(self, row):
+        columns = {k: v for k, v in row.columns.items() if k not in _DATES and k != "group_id"}
+        attributes = {k: list(v) for k, v in row.attributes.items()}
+        # The grant of a deleted group means nothing, and goes with the next write of the record.
+        # status.passwordState says what the record means, unless a change is still under way.
+        stage = attributes.pop(PASSWORD_ATTRIBUTE, [""])[0].partition(" ")[0]
+        if stage in {"reset", "setting", "revoking"}:
+            columns["unfinished password"] = stage
+        recorded = reason_values(attributes.pop(GRANTS_ATTRIBUTE, ()))
+        if living := [each for each in recorded if each.split()[2] in self._words]:
+            attributes[GRANTS_ATTRIBUTE] = self._grants(living)
+        if note := attributes.get(FORMER_OWNER_ATTRIBUTE):  # The uid differs from run to run.
+            attributes[FORMER_OWNER_ATTRIBUTE] = [each.split(" ")[:4] for each in note]
+        if not attributes.get(MARK_ATTRIBUTE, ["invite"])[0].startswith("invite"):
+            *rest, uid = attributes[MARK_ATTRIBUTE][0].split(" ")
+            attributes[MARK_ATTRIBUTE] = [*rest, self._words.get(uid, "uid of nobody")]
+        return {**columns, "attributes": attributes, "links": sorted(map(str, row.links))}
+
+    def _grants(self, values, _obj=None):
+        """Ids of groups depend on the order in which they were created."""
+        told = []
+        for value in reason_values(values):
+            source, _id, uuid, *flags, by, uid, name = value.split(" ", 8)
+            by = self._group_id(int(by), None) if source == "include" else by
+            uid = uid if uid == "-" else self._words.get(uid, "uid of nobody")
+            told.append(" ".join([source, self._uuid(uuid, None), *flags, by, uid, name]))
+        return sorted(told)
+
+    # --- the API server ----------------------------------------------------------------------
+
+    def kubernetes(self):
+        return {f"{o['kind']} {key_of(o)}": self._object(o) for o in self._stores.everything()}
+
+    def secrets(self):
+        return {f"Secret {key_of(each)}": self._secret(each) for each in self._stores.secrets()}
+
+    def _secret(self, secret):
+        data = {key: base64.b64decode(value) for key, value in secret["data"].items()}
+        user = data.get("username", b"").decode()
+        return {
+            **{k: secret["metadata"].get(k) for k in ("labels", "annotations", "ownerReferences")},
+            "data": {k: _unnumbered(v.decode(errors="replace")) for k, v in data.items()},
+            "logs in": self._stores.logs_in(user, data["password"]),
+        }
+
+    def _object(self, obj):
+        metadata = obj["metadata"]
+        return {
+            "labels": metadata.get("labels"),
+            "annotations": metadata.get("annotations"),
+            "finalizers": metadata.get("finalizers"),
+            "owners": [self._words.get(o["uid"]) for o in metadata.get("ownerReferences", ())],
+            "deleting": "deletionTimestamp" in metadata,
+            "spec": obj.get("spec"),
+            # Like events, the undone changes tell of the way, which a fault alters.
+            "status": {k: v for k, v in self._status(obj).items() if k != "undoneChanges"},
+        }
+
+    def _status(self, obj):
+        status = obj.get("status") or {}
+        told = {name: self._value(name, value, obj) for name, value in status.items()}
+        if told.get("grants") == [] and told["grantsSeal"]:  # The revision follows the path taken.
+            del told["grants"], told["grantsSeal"]
+        generation = obj["metadata"].get("generation")
+        told["observedGeneration"] = status.get("observedGeneration") == generation
+        told["conditions"] = {
+            c["type"]: (
+                c["status"],
+                c["reason"],
+                c["message"],
+                c.get("observedGeneration") == generation,
+            )
+            for c in status.get("conditions") or []
+        }
+        return told
+
+    def _value(self, name, value, obj):
+        tell = _TOLD.get(name)
+        return value if tell is None else tell(self, value, obj)
+
+    def _uuid(self, value, _obj):
+        return self._words.get(value, "another uuid")
+
+    def _server(self, value, _obj):
+        return "this lldap" if value == self._live_server else "another lldap"
+
+    def _group_id(self, value, _obj):
+        row = self._stores.group(value)
+        return row.columns["display_name"] if row else "another group"
+
+    def _seal(self, _value, obj):
+        uuid = (obj.get("status") or {}).get("uuid", "")
+        return sealed(obj, uuid) or signed_edge(obj) is not None
+
+    def _grants_seal(self, value, obj):
+        values = [GRANTS_ATTRIBUTE, obj["status"].get("uuid"), *obj["status"]["grants"]]
+        return SIGNER.verify(value, obj["metadata"]["uid"], "default", values)
+
+    def _password_hash(self, value, obj):
+        secret = self._stores.secret_value(obj)
+        uid = obj["metadata"]["uid"]
+        good = secret is not None and SIGNER.password_hash(uid, secret) == value
+        return "of the Secret" if good else "of something else"
+
+    def _password_secret(self, value, obj):
+        name = (obj["spec"].get("passwordSecretRef") or {}).get("name", "")
+        secret = self._stores.secret(obj["metadata"]["namespace"], name)
+        current = secret and {k: secret["metadata"][k] for k in ("uid", "resourceVersion")}
+        return "current" if value == current else "another"
+
+    def _password_date(self, value, obj):
+        row = self._stores.user(obj["spec"]["username"])
+        same = row is not None and row.columns["password_modified_date"] == value
+        return "as in lldap" if same else "another"
+
+
+_TOLD = {
+    "uuid": _Meaning._uuid,
+    "userUuid": _Meaning._uuid,
+    "groupUuid": _Meaning._uuid,
+    "server": _Meaning._server,
+    "groupId": _Meaning._group_id,
+    "seal": _Meaning._seal,
+    "grants": _Meaning._grants,
+    "grantsSeal": _Meaning._grants_seal,
+    "passwordRevokedDate": _Meaning._password_date,
+    "passwordInvalidDate": _Meaning._password_date,
+    "passwordHash": _Meaning._password_hash,
+    "passwordSecret": _Meaning._password_secret,
+    "passwordModifiedDate": _Meaning._password_date,
+}
+"""The fields of a status that differ from run to run."""

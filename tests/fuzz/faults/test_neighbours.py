@@ -1,0 +1,99 @@
+"""Objects that go wrong, by their own fault or whatever lldap answers, delay no other."""
+
+import pytest
+
+from controller.api import KINDS
+from sandbox.lldap.exchange import Response
+from sandbox.lldap.faults import ConnectionLostError
+from tests.fuzz.faults.transports import lldap_label
+from tests.fuzz.faults.ways import database_busy
+from tests.fuzz.sequences.objects import WRONG, new_bed
+from tests.support.accounts import reference
+
+JSON = [("content-type", "application/json")]
+POISON = "poison"
+
+
+def lost(_call, _forward):
+    raise ConnectionLostError(sent=True)
+
+
+def busy(call, _forward):
+    status, body, kind = database_busy("locked", call.operation)
+    return Response(status, [("content-type", kind)], body)
+
+
+ANSWERS = {
+    "500": lambda _call, _forward: Response(500, JSON, b""),
+    "502": lambda _call, _forward: Response(502, JSON, b"bad gateway"),
+    "404": lambda _call, _forward: Response(404, JSON, b""),
+    "html": lambda _call, _forward: Response(200, [("content-type", "text/html")], b"<html>"),
+    "null": lambda _call, _forward: Response(200, JSON, b'{"data":null}'),
+    "half": lambda call, forward: forward(call)._replace(body=b'{"data"'),
+    "locked": busy,
+    "lost": lost,
+}
+
+
+def bad_objects(bed):
+    """Objects of all kinds that fail in every way that is their own."""
+    for number, wrong in enumerate(WRONG):
+        bed.user(f"wrong-{number}", attributes=wrong)
+        bed.group(f"Wrong-{number}", attributes=wrong)
+        bed.schema(f"wrong-{number}", kind="Integer", deletionPolicy="Delete")
+        bed.membership(f"wrong-{number}", f"Wrong-{number}")
+    for number in range(5):
+        secret = reference(f"missing-{number}")
+        bed.user(f"waits-{number}", passwordPolicy="Manage", passwordSecretRef=secret)
+        bed.group("LLDAP_Admin", f"team-{'ab'[number % 2]}")
+        bed.user("same", f"team-{'ab'[number % 2]}", object=f"same-{number}")
+        bed.user(f"taken-{number}", email="same@example.org")
+        bed.membership("same", "lldap_admin", name=f"up-{number}")
+    bed.user("admin")
+    bed.secret("bad", b"\xff")
+    bed.user("odd", passwordPolicy="Manage", passwordSecretRef=reference("bad"))
+
+
+def objects(bed, name):
+    """One of each kind, and their names."""
+    bed.schema(name, deletionPolicy="Delete")
+    secret = {"passwordPolicy": "Manage", "passwordSecretRef": reference()}
+    bed.user(name, attributes=[{"name": "text", "value": ["x"]}], **secret)
+    bed.group(name)
+    bed.membership(name, name)
+    names = (name, name, f"{name}-{name}", f"user-{name}")
+    return list(zip((kind.kind for kind in KINDS), names, strict=True))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("answer", ANSWERS)
+def test_an_object_that_goes_wrong_delays_no_other(answer):
+    bed, hit = new_bed(), []
+
+    def hook(call, forward):
+        if POISON not in lldap_label(call):
+            return forward(call)
+        hit.append(call.operation)
+        return ANSWERS[answer](call, forward)
+
+    bed.lldap.hooks.append(hook)
+    bed.secret("pw", b"a good password")
+    bad_objects(bed)
+    if answer == "lost":  # each of these stops work until lldap is found well again
+        bed.user(POISON)
+    else:
+        objects(bed, POISON)
+    bed.run(400, step=20)  # all of them have failed many times
+    assert "createUser" in hit
+    began = bed.clock.monotonic()
+    good = objects(bed, "good")
+    bed.settle()
+    assert {bed.ready(*each) for each in good} == {("True", "Verified")}
+    bed.user("good", displayName="Better")
+    bed.settle()
+    assert bed.get("LldapUser", "good")["status"]["observedGeneration"] == 2
+    for each in reversed(good):
+        bed.delete(*each)
+    bed.settle()
+    assert [each for each in good if bed.exists(*each)] == []
+    assert bed.clock.monotonic() == began

@@ -1,0 +1,46 @@
+"""All workloads, by name. Importing a module registers what is in it."""
+
+from tests.fuzz.faults.workload import REGISTRY, Workload
+from tests.fuzz.faults.workloads import (
+    attributes,
+    claims,
+    deletions,
+    disasters,
+    generated,
+    groups,
+    instances,
+    memberships,
+    nesting,
+    offboarding,
+    passwords,
+    recyclebin,
+    revocations,
+    sessions,
+    sharing,
+    starts,
+    successors,
+    users,
+)
+
+__all__ = [
+    "REGISTRY",
+    "Workload",
+    "attributes",
+    "claims",
+    "deletions",
+    "disasters",
+    "generated",
+    "groups",
+    "instances",
+    "memberships",
+    "nesting",
+    "offboarding",
+    "passwords",
+    "recyclebin",
+    "revocations",
+    "sessions",
+    "sharing",
+    "starts",
+    "successors",
+    "users",
+]

@@ -1,0 +1,141 @@
+"""What deleting an object means."""
+
+from tests.fuzz.faults.workload import workload
+from tests.fuzz.faults.workloads.users import foreign
+
+USER, GROUP = "LldapUser", "LldapGroup"
+SECRET = {
+    "passwordPolicy": "Manage",
+    "passwordSecretRef": {"name": "pw", "key": "password"},
+}
+
+
+@workload()
+def user_deleted(bed):
+    foreign(bed)
+    bed.user("alice")
+    yield
+    bed.delete(USER, "alice")
+
+
+@workload()
+def user_deleted_soon_after_it_was_created(bed):
+    foreign(bed)
+    bed.secret("pw", b"first-password")
+    yield
+    bed.user("alice", **SECRET)
+    bed.step()
+    bed.step()
+    bed.delete(USER, "alice")
+
+
+@workload()
+def user_retained(bed):
+    foreign(bed)
+    bed.user("alice", deletionPolicy="Retain")
+    yield
+    bed.delete(USER, "alice")
+
+
+@workload()
+def adopted_user_left(bed):
+    foreign(bed)
+    bed.directory.make_user("alice")
+    bed.user("alice")
+    yield
+    bed.delete(USER, "alice")
+
+
+@workload()
+def user_created_again(bed):
+    foreign(bed)
+    bed.secret("pw", b"first-password")
+    bed.user("alice", **SECRET)
+    yield
+    bed.delete(USER, "alice")
+    yield
+    bed.user("alice", firstName="New", **SECRET)
+
+
+@workload()
+def user_retained_and_created_again(bed):
+    foreign(bed)
+    bed.user("alice", deletionPolicy="Retain")
+    yield
+    bed.delete(USER, "alice")
+    yield
+    bed.user("alice", deletionPolicy="Delete")
+    yield
+    bed.wait_until_ready(USER, "alice")
+    bed.delete(USER, "alice")
+
+
+@workload()
+def user_whose_policy_changes_late(bed):
+    foreign(bed)
+    bed.user("alice", deletionPolicy="Delete")
+    yield
+    bed.user("alice", deletionPolicy="Retain")
+    bed.delete(USER, "alice")
+
+
+@workload()
+def group_deleted(bed):
+    foreign(bed)
+    bed.user("alice")
+    bed.group("staff")
+    bed.settle()
+    bed.membership("alice", "staff")
+    yield
+    bed.delete(GROUP, "staff")
+
+
+@workload()
+def group_retained(bed):
+    foreign(bed)
+    bed.group("staff", deletionPolicy="Retain")
+    yield
+    bed.delete(GROUP, "staff")
+
+
+def one_of_each(bed):
+    foreign(bed)
+    bed.schema("room", deletionPolicy="Delete")
+    bed.settle()
+    bed.user("alice", deletionPolicy="Delete")
+    bed.group("staff", deletionPolicy="Delete")
+    bed.settle()
+    bed.membership("alice", "staff", deletionPolicy="Delete")
+
+
+@workload(rests=False)
+def crds_deleted(bed):
+    """An uninstall: everything stays in lldap."""
+    one_of_each(bed)
+    yield
+    for plural in ("lldapusers", "lldapgroups", "lldapmemberships", "lldapattributeschemas"):
+        bed.admin.delete(
+            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+            f"{plural}.lldap-operator.lukidoescode.com"
+        )
+
+
+@workload(rests=False)
+def operators_namespace_deleted(bed):
+    """An uninstall as well."""
+    one_of_each(bed)
+    yield
+    bed.admin.delete("/api/v1/namespaces/lldap-system")
+    bed.delete("LldapMembership", "alice-staff")
+    bed.delete(USER, "alice")
+    bed.delete(GROUP, "staff")
+    bed.delete("LldapAttributeSchema", "user-room")
+
+
+@workload()
+def tenants_namespace_deleted(bed):
+    """No uninstall: what its objects stood for goes with them."""
+    one_of_each(bed)
+    bed.user("bob", "team-b")
+    yield
+    bed.admin.delete("/api/v1/namespaces/team-a")

@@ -1,0 +1,126 @@
+"""Whatever happens, access ends up as the manual says; see tests/fuzz/sequences/access."""
+
+import os
+import random
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.fuzz.sequences.access.comparison import Comparison, compare, report
+from tests.fuzz.sequences.access.histories import DEFAULTS, History, random_history
+from tests.fuzz.sequences.objects import MANY, no_timeout_if_many
+
+pytestmark = no_timeout_if_many
+
+FIRST = int(os.environ.get("SEED") or 0)
+NUMBERS = range(FIRST, FIRST + (MANY or 20))
+BATCH = 100
+WITHOUT = os.environ.get("WITHOUT", "").split()
+REGRESSIONS = yaml.safe_load((Path(__file__).parent / "access/regressions.yaml").read_text())
+
+
+@pytest.fixture(autouse=True)
+def _no_unexpected_errors(caplog):
+    """The operator survives them, so no other check would tell."""
+    caplog.set_level("ERROR")
+    yield
+    assert [each.getMessage() for each in caplog.get_records("call") if each.exc_info] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", NUMBERS[::BATCH])
+def test_random_histories_end_as_the_model_says(first):
+    counts, numbers = Counter(), range(first, min(first + BATCH, NUMBERS.stop))
+    for number in numbers:
+        history = random_history(number, WITHOUT)
+        wrong, comparison = compare(history)
+        if wrong:
+            pytest.fail(f"history {number}, shrunk:\n{report(history)}", pytrace=False)
+        counts += comparison.counts
+    # A model that allows everything, or that gives up, would pass too.
+    assert counts["open"] <= max(counts["rounds"] / 20, 3)
+    assert counts["ended early"] <= max(len(numbers) / 25, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", NUMBERS[::8])
+def test_an_uninstall_at_any_point_of_a_history_ends_and_deletes_nothing(number):
+    history, rng = random_history(number, WITHOUT), random.Random(number)
+    last = [
+        ["stop_lldap"],
+        ["delete_all", "team-a", "background"],
+        ["reconcile", 50],
+        ["stop_operator"],
+    ]
+    steps = history.steps[: rng.randint(len(history.steps) // 3, len(history.steps))]
+    assert_uninstall_deletes_nothing(
+        history.settings, steps, [s for s in last if rng.random() < 0.6]
+    )
+
+
+def test_an_uninstall_ends_although_a_retained_membership_outlasts_the_crd_of_its_user():
+    specs = {"red": {}, "ann": {}, "ann-red": {"deletionPolicy": "Retain"}}
+    steps = [*(["create", name, spec] for name, spec in specs.items()), ["settle"]]
+    assert_uninstall_deletes_nothing(DEFAULTS, steps, [["stop_operator"]])
+
+
+def assert_uninstall_deletes_nothing(settings, steps, last_steps):
+    comparison = Comparison(settings)
+    player, observer = comparison.player, comparison.observer
+    for step in steps:
+        comparison.play(step)
+    for step in last_steps:
+        player.play(step)
+    facts = observer.facts() | observer.logins().facts()
+    assert player.uninstall() == []
+    lost = facts - observer.facts() - observer.logins().facts()
+    assert [fact for fact in lost if fact.endswith(" exists")] == []
+
+
+def regression(name):
+    """A history with the key `fails` is known to fail, for that reason."""
+    reason = REGRESSIONS[name].get("fails")
+    marks = [pytest.mark.xfail(reason=reason, strict=True, raises=AssertionError)] if reason else []
+    return pytest.param(name, marks=marks)
+
+
+@pytest.mark.parametrize("name", [regression(name) for name in REGRESSIONS])
+def test_a_history_that_once_failed_ends_as_the_model_says(name):
+    history = History.of(REGRESSIONS[name])
+    wrong, comparison = compare(history)
+    assert (wrong, comparison.played) == ([], history.steps)
+
+
+def test_a_history_creates_nothing_in_a_terminating_namespace():
+    name = "a namespace that waits for a paused built-in group goes when the pause ends"
+    history = History.of(REGRESSIONS[name])
+    waiting = history.steps[:6]
+    refused = [["write_secret", "ann-1"], ["create", "red", {}]]
+    wrong, comparison = compare(History(history.settings, [*waiting, *refused]))
+    assert (wrong, comparison.played) == ([], waiting)
+
+
+@pytest.mark.slow
+def test_an_operator_that_never_revokes_is_found_out_in_a_few_steps(monkeypatch):
+    monkeypatch.setattr("lldap.Client.remove_user_from_group", lambda *_: None)
+    histories = (random_history(number, ["disabled", "expiresAt"]) for number in range(50))
+    text = report(next(each for each in histories if compare(each)[0]))
+    shrunk = History.of(yaml.safe_load(text))
+    assert "# unwanted: " in text
+    assert len(shrunk.steps) <= 8
+    assert compare(shrunk)[0]
+    monkeypatch.undo()
+    assert not compare(shrunk)[0]
+
+
+@pytest.mark.parametrize("edit", [{}, {"groups": []}, {"disabled": True}], ids=str)
+def test_a_restored_group_keeps_a_retained_user_after_its_pause_only_if_the_last_spec_asks(edit):
+    name = "a paused user that is being deleted with Retain does not rejoin a restored group"
+    history = History.of(REGRESSIONS[name])
+    comparison, steps = Comparison(history.settings), list(history.steps)
+    steps.insert(steps.index(["delete", "bob", "background"]), ["edit", "bob", edit])
+    for step in [*steps, ["rest", "bob", ""], ["settle"]]:
+        comparison.player.play(step)
+    assert ("bob is in green" in comparison.observer.facts()) == (not edit)
