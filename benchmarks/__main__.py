@@ -16,7 +16,7 @@ from subprocess import SubprocessError
 
 from benchmarks import page, results
 from benchmarks.bare import CallFailed
-from benchmarks.bed import Bed, bed
+from benchmarks.bed import BenchmarkBed, bed
 from benchmarks.lldap_server import ROOT
 from benchmarks.plan import PLANS, Contest, only
 from benchmarks.results import Kept, Run
@@ -85,7 +85,7 @@ def measure(plan: list[Contest], file: Path) -> list[str]:
     return failed
 
 
-def _take_turns(servers: Bed, contest: Contest) -> Iterator[Run]:
+def _take_turns(servers: BenchmarkBed, contest: Contest) -> Iterator[Run]:
     """Every other round goes backwards, so that nobody always has the cold servers."""
     steps = list(contest.steps.values())
     for _ in range(contest.repetitions):

@@ -5,7 +5,7 @@ from contextlib import suppress
 
 from benchmarks import objects
 from benchmarks.bare import CallFailed, Connection
-from benchmarks.bed import BATCH, MARK, Bed
+from benchmarks.bed import BATCH, MARK, BenchmarkBed
 from benchmarks.floor import GROUPS
 from benchmarks.objects import Object, collection
 from benchmarks.photos import run_command
@@ -18,7 +18,7 @@ from controller.kubernetes.resource import Resource
 SCENARIO = "`access`, three groups each"
 
 
-def list_access(bed: Bed, size: int) -> Iterator[Run]:
+def list_access(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """List everything with a tenth of `size` users, and then with all."""
     bed.clean_lldap()
     namespace, there = bed.namespace(), 0
@@ -31,7 +31,7 @@ def list_access(bed: Bed, size: int) -> Iterator[Run]:
         yield Run(SCENARIO, "operator", count, values)
 
 
-def _seed_groups(bed: Bed, namespace: str) -> list[Object]:
+def _seed_groups(bed: BenchmarkBed, namespace: str) -> list[Object]:
     names = bed.names(3, "g")
     with bed.api() as api, bed.directory() as lldap:
         made = [
@@ -50,7 +50,7 @@ def _seed_groups(bed: Bed, namespace: str) -> list[Object]:
         return [each for each in lldap.graphql(GROUPS)["groups"] if each["displayName"] in names]
 
 
-def _seed_users(bed: Bed, namespace: str, names: list[str], groups: list[Object]) -> None:
+def _seed_users(bed: BenchmarkBed, namespace: str, names: list[str], groups: list[Object]) -> None:
     """Leave objects and lldap as the operator does, but without statuses, to save time."""
     group_names = [each["displayName"] for each in groups]
     record = {"name": GRANTS_ATTRIBUTE, "value": _record(namespace, groups)}

@@ -26,7 +26,7 @@ CLUSTER_ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/lldap-operator"
 BUILT_IN = ("lldap_admin", "lldap_password_manager", "lldap_strict_readonly")
 
 
-class Bed:
+class BenchmarkBed:
     """Where contestants run. One thread."""
 
     def __init__(self, plane: ControlPlane, server: Server, folder: Path) -> None:
@@ -137,7 +137,7 @@ class Bed:
 
 
 @contextmanager
-def bed() -> Iterator[Bed]:
+def bed() -> Iterator[BenchmarkBed]:
     """Start the servers; they and their data end with the block."""
     with ExitStack() as stack:
         folder = Path(tempfile.mkdtemp(prefix="benchmarks-"))
@@ -146,17 +146,17 @@ def bed() -> Iterator[Bed]:
         if not assets:
             raise SystemExit(f"{ASSETS_VARIABLE} must name the folder of etcd and kube-apiserver")
         plane = stack.enter_context(ControlPlane(Path(assets)))
-        made = Bed(plane, stack.enter_context(start_lldap(folder)), folder)
+        made = BenchmarkBed(plane, stack.enter_context(start_lldap(folder)), folder)
         _install(made, folder / "roles")
         yield made
 
 
 @contextmanager
-def another_cluster(first: Bed, namespace: str) -> Iterator[Bed]:
+def another_cluster(first: BenchmarkBed, namespace: str) -> Iterator[BenchmarkBed]:
     """Start an API server that has only this namespace, for the same lldap."""
     folder = Path(tempfile.mkdtemp(dir=first.folder))
     with ControlPlane(Path(os.environ[ASSETS_VARIABLE])) as plane:
-        made = Bed(plane, first.server, folder)
+        made = BenchmarkBed(plane, first.server, folder)
         _install(made, folder / "roles")
         with made.api() as api:
             api.call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
@@ -173,7 +173,7 @@ def _tidy(folder: Path, *, failed: bool) -> None:
     print(f"the logs are in {folder}", file=sys.stderr)
 
 
-def _install(made: Bed, roles: Path) -> None:
+def _install(made: BenchmarkBed, roles: Path) -> None:
     """CRDs, and the rights that the operator has in a cluster."""
     made.plane.install(ROOT / "deploy" / "crds")
     roles.mkdir()

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 
 from benchmarks import release
 from benchmarks.bare import Connection
-from benchmarks.bed import THREADS, Bed
+from benchmarks.bed import THREADS, BenchmarkBed
 from benchmarks.lldap_server import ROOT
 from benchmarks.objects import CLUSTER
 from benchmarks.watch import Sample
@@ -126,7 +126,7 @@ class Process:
                 raise TimeoutError(f"not idle within {seconds:g} s: see {self.log}")
 
 
-Start = Callable[[Bed, str, str], Process]
+Start = Callable[[BenchmarkBed, str, str], Process]
 """Takes the bed, the namespace and the work."""
 
 IMAGE = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=131072"}
@@ -137,7 +137,7 @@ _SERIES = re.compile(r"^(\w+)(\{[^}]*\})? (\S+)$", re.MULTILINE)
 
 
 def operator(
-    bed: Bed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
+    bed: BenchmarkBed, namespace: str, _work: str, options: Sequence[str] = (), tree: Path = ROOT
 ) -> Process:
     """The product, as it is shipped but for leader election and what puts deletions off."""
     command = [
@@ -162,12 +162,12 @@ def operator(
     return Process(command, bed.log("operator"), environment | _mount_service_account(bed), tree)
 
 
-def released_operator(bed: Bed, namespace: str, work: str) -> Process:
+def released_operator(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """The last release, with the same options and the same service account."""
     return operator(bed, namespace, work, tree=release.checkout())
 
 
-def _mount_service_account(bed: Bed) -> dict[str, str]:
+def _mount_service_account(bed: BenchmarkBed) -> dict[str, str]:
     """Write the files that a Pod has; returns its variables."""
     folder, server = bed.plane.folder / "serviceaccount", urlsplit(bed.plane.url)
     folder.mkdir(mode=0o700, exist_ok=True)
@@ -182,35 +182,35 @@ def _mount_service_account(bed: Bed) -> dict[str, str]:
 
 
 def module(
-    bed: Bed, name: str, *arguments: str, environment: Mapping[str, str] = _NOTHING
+    bed: BenchmarkBed, name: str, *arguments: str, environment: Mapping[str, str] = _NOTHING
 ) -> Process:
     """A program of this package."""
     command = [sys.executable, "-m", f"benchmarks.{name}", *arguments]
     return Process(command, bed.log(name), {"PYTHONPATH": str(ROOT), **environment})
 
 
-def floor(bed: Bed, namespace: str, work: str) -> Process:
+def floor(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """Bare Python threads."""
     return module(bed, "floor", str(bed.job(work, namespace)))
 
 
-def argon2(bed: Bed, namespace: str, work: str) -> Process:
+def argon2(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """Only the key stretching of passwords, on all cores."""
     return module(bed, "alone", "stretching", str(bed.job(work, namespace)))
 
 
-def argon2_as_in_the_image(bed: Bed, namespace: str, work: str) -> Process:
+def argon2_as_in_the_image(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """The same with the operator's environment."""
     job = str(bed.job(work, namespace))
     return module(bed, "alone", "stretching", job, environment=IMAGE)
 
 
-def go_floor(bed: Bed, namespace: str, work: str) -> Process:
+def go_floor(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """Bare Go routines."""
     return Process([str(built_go_floor(bed.folder)), str(bed.job(work, namespace))], bed.log("go"))
 
 
-def kopf(bed: Bed, namespace: str, work: str) -> Process:
+def kopf(bed: BenchmarkBed, namespace: str, work: str) -> Process:
     """A kopf operator that does the same job."""
     environment = {
         # It lists namespaces and CRDs, which the operator has no right to.
@@ -231,7 +231,7 @@ def built_go_floor(folder: Path) -> Path:
     return program
 
 
-def metrics(bed: Bed) -> dict[str, float]:
+def metrics(bed: BenchmarkBed) -> dict[str, float]:
     """The operator's own numbers: series to value."""
     with Connection(f"http://127.0.0.1:{bed.metrics_port}") as connection:
         return read_metrics(connection)

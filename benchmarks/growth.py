@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager
 
 from benchmarks import contestants, objects, settled
 from benchmarks.bare import MERGE_PATCH
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import Process, count_calls, cpu_seconds
 from benchmarks.floor import GROUPS
 from benchmarks.objects import Object, collection
@@ -28,7 +28,7 @@ BACKLOG = 1_000  # users with passwords: enough to outlast the samples
 SAMPLES, SAMPLE_SECONDS = 20, 0.25
 
 
-def restart(bed: Bed, size: int) -> Iterator[Run]:
+def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """With a fifth of the users, then with all."""
     bed.clean_lldap()
     namespace, there = bed.namespace(), 0
@@ -41,13 +41,13 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
             yield Run(RESTART, "operator", count, settled.measure_start(bed, process, count))
 
 
-def exact_members(bed: Bed, size: int) -> Iterator[Run]:
+def exact_members(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Users with three groups were put into a fourth by hand: a tenth of `size`, then all."""
     for count in (max(1, size // 10), size):
         yield Run(EXACT_MEMBERS, "operator", count, _remove_strangers(bed, count))
 
 
-def _remove_strangers(bed: Bed, size: int) -> dict[str, float]:
+def _remove_strangers(bed: BenchmarkBed, size: int) -> dict[str, float]:
     namespace, names, (exact, *others) = bed.namespace(), bed.names(size), bed.names(4, "g")
     declared = objects.groups([exact, *others]) + objects.users_in_groups(names, others)
     with settle(bed, namespace, declared, memberships=3 * size) as process:
@@ -66,7 +66,7 @@ def _remove_strangers(bed: Bed, size: int) -> dict[str, float]:
     return {"CPU s": ended.cpu - began.cpu} | ({"lldap CPU s": lldap_cpu} if bed.server.pid else {})
 
 
-def reused_name(bed: Bed, size: int) -> Iterator[Run]:
+def reused_name(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """A group is renamed and a new one takes its name: the memberships move there."""
     namespace, names, (name, other) = bed.namespace(), bed.names(size), bed.names(2, "g")
     declared = objects.groups([name]) + objects.users(names) + objects.memberships(names, [name])
@@ -92,7 +92,7 @@ def reused_name(bed: Bed, size: int) -> Iterator[Run]:
     yield Run(REUSED_NAME, "operator", size, {key: after[key] - before[key] for key in after})
 
 
-def _count_lists(bed: Bed) -> dict[str, float]:
+def _count_lists(bed: BenchmarkBed) -> dict[str, float]:
     """Those of memberships as the API server counts them."""
     with bed.api() as api:
         served = contestants.read_metrics(api)
@@ -106,7 +106,7 @@ def _count_lists(bed: Bed) -> dict[str, float]:
     }
 
 
-def waiting_memberships(bed: Bed, size: int) -> Iterator[Run]:
+def waiting_memberships(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """The backlog of a start: alone, then while memberships wait for a missing group.
 
     A resync would not do as background work: it makes all retries fall on one moment.
@@ -130,7 +130,7 @@ def waiting_memberships(bed: Bed, size: int) -> Iterator[Run]:
         yield Run(WAITING, f"{count} wait", size, values)
 
 
-def _sample_workers(bed: Bed, seen: Watch) -> dict[str, float]:
+def _sample_workers(bed: BenchmarkBed, seen: Watch) -> dict[str, float]:
     began, done, busy = time.monotonic(), len(seen.done), []
     for _ in range(SAMPLES):
         found = contestants.metrics(bed)
@@ -142,7 +142,12 @@ def _sample_workers(bed: Bed, seen: Watch) -> dict[str, float]:
 
 @contextmanager
 def settle(
-    bed: Bed, namespace: str, declared: list[Object], *, memberships: int = 0, users: int = 0
+    bed: BenchmarkBed,
+    namespace: str,
+    declared: list[Object],
+    *,
+    memberships: int = 0,
+    users: int = 0,
 ) -> Iterator[Process]:
     """An operator that is idle after so many memberships, or else users, became Ready."""
     bed.clean_lldap()
@@ -156,19 +161,19 @@ def settle(
         yield process
 
 
-def _edit_group(bed: Bed, namespace: str, name: str, **spec: object) -> None:
+def _edit_group(bed: BenchmarkBed, namespace: str, name: str, **spec: object) -> None:
     path = f"{collection(namespace, 'LldapGroup')}/{name}"
     with bed.api() as api:
         api.call("PATCH", path, {"spec": spec}, MERGE_PATCH)
 
 
-def _group_id(bed: Bed, name: str) -> int:
+def _group_id(bed: BenchmarkBed, name: str) -> int:
     with bed.directory() as lldap:
         groups = lldap.graphql(GROUPS)["groups"]
     return next(int(group["id"]) for group in groups if group["displayName"] == name)
 
 
-def _count_members(bed: Bed, group: int) -> int:
+def _count_members(bed: BenchmarkBed, group: int) -> int:
     with bed.directory() as lldap:
         found = lldap.graphql(f"{{ group(groupId: {group}) {{ users {{ id }} }} }}")
     return len(found["group"]["users"])

@@ -10,7 +10,7 @@ from typing import Any
 
 from benchmarks import photos
 from benchmarks.bare import LldapConnection
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.floor import ADD_MEMBER
 from benchmarks.lldap_server import start_logging_lldap
 from benchmarks.results import Run
@@ -70,7 +70,7 @@ def _daily_megabytes(sampled: int) -> float:
     return sampled * DAY_SECONDS / SAMPLE_SECONDS / 1e6
 
 
-def sent_bytes(bed: Bed, size: int) -> Iterator[Run]:
+def sent_bytes(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Rest beside `size` people with photos."""
     bed.clean_lldap()
     bed.create_accounts(names := bed.names(size))
@@ -81,7 +81,7 @@ def sent_bytes(bed: Bed, size: int) -> Iterator[Run]:
     yield Run(BYTES, "operator", size, {SENT: _daily_megabytes(transport.received)})
 
 
-def disabled_people(bed: Bed, size: int) -> Iterator[Run]:
+def disabled_people(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Rest beside `size` disabled people with photos, then change two of them in lldap."""
     bed.clean_lldap()
     bed.create_accounts(names := bed.names(size))
@@ -118,7 +118,7 @@ def _time_repairs(stepped: SteppedBed, lldap: LldapConnection, names: list[str])
     return max(seconds)
 
 
-def refused_logins(bed: Bed, size: int) -> Iterator[Run]:
+def refused_logins(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Try a wrong password for a whole day."""
     with _operator(bed.lldap, "not the password") as (stepped, transport):
         end = stepped.clock.monotonic() + DAY_SECONDS
@@ -129,7 +129,7 @@ def refused_logins(bed: Bed, size: int) -> Iterator[Run]:
     yield Run(REFUSED, "operator", size, {LOGINS: transport.refused})
 
 
-def log_growth(bed: Bed, size: int) -> Iterator[Run]:
+def log_growth(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Rest beside an lldap of its own for each setting."""
     for setting, is_verbose, options in (
         ("operator", False, {}),
@@ -138,14 +138,14 @@ def log_growth(bed: Bed, size: int) -> Iterator[Run]:
     ):
         log = bed.log("lldap")
         with start_logging_lldap(log, is_verbose=is_verbose) as server:
-            _fill_office(Bed(bed.plane, server, bed.folder), size)
+            _fill_office(BenchmarkBed(bed.plane, server, bed.folder), size)
             with _operator(server.url, server.password, **options) as (stepped, _):
                 before = log.stat().st_size
                 _rest(stepped)
         yield Run(LOG, setting, size, {LOGGED: _daily_megabytes(log.stat().st_size - before)})
 
 
-def _fill_office(bed: Bed, size: int) -> None:
+def _fill_office(bed: BenchmarkBed, size: int) -> None:
     bed.create_accounts(names := bed.names(size))
     with bed.directory() as lldap:
         groups = lldap.mutate_each(

@@ -9,7 +9,7 @@ import orjson
 
 from benchmarks import contestants, objects
 from benchmarks.bare import MERGE_PATCH, Connection
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.objects import collection
 from benchmarks.results import Run
 from controller.process.clock import SystemClock
@@ -18,7 +18,7 @@ from workqueue import ItemExponential, RateLimitingQueue
 INFORMING_SECONDS = 300.0
 
 
-def queue(_bed: Bed, size: int) -> Iterator[Run]:
+def queue(_bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Add, take, done and forget of `size` keys, in one thread."""
     made = RateLimitingQueue[str](clock=SystemClock(), limiter=ItemExponential())
     keys = [f"namespace/name-{number}" for number in range(size)]
@@ -37,7 +37,7 @@ def queue(_bed: Bed, size: int) -> Iterator[Run]:
     yield Run("work queue alone", "workqueue", size, values)
 
 
-def informer(bed: Bed, size: int) -> Iterator[Run]:
+def informer(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """List `size` Secrets, then see each of them change, beside the kubernetes package's own."""
     namespace = bed.namespace()
     bed.create(namespace, objects.secrets(bed.names(size)))
@@ -57,7 +57,7 @@ def informer(bed: Bed, size: int) -> Iterator[Run]:
         yield Run("informer alone", whose, size, values)
 
 
-def _touch_all(bed: Bed, namespace: str, text: str) -> None:
+def _touch_all(bed: BenchmarkBed, namespace: str, text: str) -> None:
     path = collection(namespace, "Secret")
     with bed.api() as api:
         names = [item["metadata"]["name"] for item in api.call("GET", path)["items"]]

@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator
 
 from benchmarks import contestants, objects
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import Process
 from benchmarks.lldap_server import ROOT
 from benchmarks.results import Run
@@ -17,7 +17,7 @@ PHOTO_BYTES = 2_000_000
 PATIENCE = 900.0
 
 
-def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
+def photos(bed: BenchmarkBed, size: int, *, commands: bool) -> Iterator[Run]:
     """Adopt one account and replace its photo, run the `commands`, then adopt the others."""
     bed.clean_lldap()
     names = bed.names(size)
@@ -41,7 +41,7 @@ def photos(bed: Bed, size: int, *, commands: bool) -> Iterator[Run]:
         bed.delete_accounts(names)  # by name: a list of them would take lldap a minute
 
 
-def upload(bed: Bed, names: list[str], size: int = PHOTO_BYTES) -> None:
+def upload(bed: BenchmarkBed, names: list[str], size: int = PHOTO_BYTES) -> None:
     """Give each account a photo."""
     with bed.directory() as lldap:
         photo = picture(size)
@@ -63,7 +63,9 @@ def _adopt(made: Settled) -> dict[str, float]:
     return values
 
 
-def run_command(bed: Bed, namespace: str, arguments: list[str], proof: str) -> dict[str, float]:
+def run_command(
+    bed: BenchmarkBed, namespace: str, arguments: list[str], proof: str
+) -> dict[str, float]:
     """`proof` must be in its output: the exit code is 1 for findings and for failures alike."""
     environment = {
         "KUBECONFIG": str(bed.plane.write_kubeconfig(bed.plane.admin)),

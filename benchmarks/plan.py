@@ -19,11 +19,11 @@ from benchmarks import (
     throughput,
     validating,
 )
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.results import Run
 from benchmarks.throughput import Work
 
-Measure = Callable[[Bed, int], Iterator[Run]]
+Measure = Callable[[BenchmarkBed, int], Iterator[Run]]
 """Takes the bed and the size."""
 
 
@@ -36,7 +36,7 @@ class Contest:
     repetitions: int = 1
 
 
-def _run(work: Work, contestant: str, bed: Bed, size: int) -> Iterator[Run]:
+def _run(work: Work, contestant: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
     yield throughput.run(bed, work, contestant, size)
 
 

@@ -18,7 +18,7 @@ from pathlib import Path
 import yaml
 
 from benchmarks import release
-from benchmarks.bed import Bed as Servers
+from benchmarks.bed import BenchmarkBed
 from benchmarks.photos import run_command
 from benchmarks.results import Run
 from benchmarks.validating import documents
@@ -72,7 +72,7 @@ def measure(
     return usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024
 
 
-def run(servers: Servers, users: int) -> Iterator[Run]:
+def run(servers: BenchmarkBed, users: int) -> Iterator[Run]:
     """Plan against the real servers, as a step of `python -m benchmarks`."""
     namespace, file = servers.namespace(), servers.folder / "people.yaml"
     file.write_text(manifests(users), encoding="utf-8")

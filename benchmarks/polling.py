@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 
 from benchmarks import contestants, objects, photos, release, settled
 from benchmarks.bare import LldapConnection
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import CALLS, Process, cpu_seconds
 from benchmarks.growth import settle
 from benchmarks.results import Run
@@ -29,7 +29,7 @@ GROUPS_OF = "query($id: String!) { user(userId: $id) { groups { id } } }"
 DISPLAY_NAME = "query($id: String!) { user(userId: $id) { displayName } }"
 
 
-def answer(bed: Bed, size: int, *, groups: int) -> Iterator[Run]:
+def answer(bed: BenchmarkBed, size: int, *, groups: int) -> Iterator[Run]:
     """Change display names in lldap, each just after the poll that found the one before."""
     namespace, names, group_names = bed.namespace(), bed.names(size), bed.names(groups, "g")
     declared = objects.groups(group_names) + objects.users_in_groups(names, group_names)
@@ -50,7 +50,7 @@ def answer(bed: Bed, size: int, *, groups: int) -> Iterator[Run]:
     yield Run(ANSWER_WITH_GROUPS if groups else ANSWER, "operator", size, values)
 
 
-def answer_with_photos(bed: Bed, size: int) -> Iterator[Run]:
+def answer_with_photos(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Remove members in lldap in the same way, while half of the users have a photo."""
     namespace, names, groups = bed.namespace(), bed.names(size), bed.names(1, "g")
     declared = objects.groups(groups) + objects.users_in_groups(names, groups)
@@ -90,7 +90,7 @@ def _work(found: dict[str, float]) -> float:
     return contestants.total(found, RECONCILES) + updates + count_lldap_writes(found)
 
 
-def idle(scenario: str, bed: Bed, size: int) -> Iterator[Run]:
+def idle(scenario: str, bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Let the operator rest. In a large directory the release does too, each through a resync."""
     bed.clean_lldap()
     namespace, names = bed.namespace(), bed.names(size)
@@ -107,7 +107,7 @@ def idle(scenario: str, bed: Bed, size: int) -> Iterator[Run]:
             yield Run(scenario, contestant, size, _rest(bed, process, seconds))
 
 
-def _rest(bed: Bed, process: Process, seconds: float) -> dict[str, float]:
+def _rest(bed: BenchmarkBed, process: Process, seconds: float) -> dict[str, float]:
     before, began, lldap = contestants.metrics(bed), process.sample(), cpu_seconds(bed.server.pid)
     time.sleep(seconds)
     process.wait_until_idle(settled.LISTING_SECONDS)

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from benchmarks import contestants, objects, throughput
-from benchmarks.bed import Bed, another_cluster
+from benchmarks.bed import BenchmarkBed, another_cluster
 from benchmarks.results import Run
 from controller.api import PasswordPolicy
 
@@ -15,7 +15,7 @@ PASSWORDS_SET = "passwords set"
 _OPERATOR = partial(contestants.operator, options=["--lldap-recreate-deleted-accounts=false"])
 
 
-def run(bed: Bed, size: int) -> Iterator[Run]:
+def run(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Both clusters have the same id. The second one gets no status and no Secret."""
     bed.clean_lldap()
     namespace, names, groups = bed.namespace(), bed.names(size), bed.names(3, "g")
@@ -24,7 +24,7 @@ def run(bed: Bed, size: int) -> Iterator[Run]:
         user["spec"]["passwordPolicy"] = PasswordPolicy.GENERATE_ONCE
     counts = {"LldapUser": size, "LldapGroup": 3, "LldapMembership": 3 * size}
 
-    def apply(cluster: Bed) -> dict[str, float]:
+    def apply(cluster: BenchmarkBed) -> dict[str, float]:
         cluster.create(namespace, objects.groups(groups) + users)
         before = _passwords(cluster)
         start = partial(_OPERATOR, cluster, namespace, "")
@@ -36,7 +36,7 @@ def run(bed: Bed, size: int) -> Iterator[Run]:
         yield Run(SCENARIO, REBUILT, size, apply(rebuilt))
 
 
-def _passwords(bed: Bed) -> set[tuple[str, str]]:
+def _passwords(bed: BenchmarkBed) -> set[tuple[str, str]]:
     """Return each account that has a password, with the date of that password."""
     with bed.directory() as lldap:
         users = lldap.graphql("{ users { id attributes { name value } } }")["users"]

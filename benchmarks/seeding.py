@@ -7,14 +7,14 @@ from contextlib import closing
 
 from benchmarks import objects
 from benchmarks.bare import APPLY, Connection
-from benchmarks.bed import BATCH, MARK, Bed
+from benchmarks.bed import BATCH, MARK, BenchmarkBed
 from benchmarks.floor import GROUPS
 from benchmarks.objects import Object
 from lldap import Credentials, HttpTransport, Session, SystemClock
 from lldap.serverkey import ServerKey
 
 
-def seed_users(bed: Bed, namespace: str, names: list[str]) -> None:
+def seed_users(bed: BenchmarkBed, namespace: str, names: list[str]) -> None:
     """Objects with finalizer and status, and their marked accounts."""
     path = objects.collection(namespace, "LldapUser")
     with bed.directory() as lldap:
@@ -38,7 +38,7 @@ def seed_users(bed: Bed, namespace: str, names: list[str]) -> None:
     objects.in_parallel(bed.api, range(0, len(names), BATCH), seed, threads=4)
 
 
-def _server_key(bed: Bed) -> str | None:
+def _server_key(bed: BenchmarkBed) -> str | None:
     clock, nobody = SystemClock(), Credentials("unused", "unused")  # The request needs no login.
     with closing(HttpTransport(bed.lldap, clock=clock)) as transport:
         key = ServerKey(Session(transport, lambda: nobody, clock=clock, call_seconds=60.0))

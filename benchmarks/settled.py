@@ -10,7 +10,7 @@ import orjson
 
 from benchmarks import contestants, objects
 from benchmarks.bare import APPLY, MERGE_PATCH, Connection
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import CALLS, Process
 from benchmarks.results import Run, percentile
 from benchmarks.throughput import PATIENCE, SECONDS_PER_OBJECT
@@ -31,7 +31,7 @@ UPDATE_USER = "mutation($user: UpdateUserInput!) { updateUser(user: $user) { ok 
 class Settled:
     """Users that are Ready, in a namespace of their own."""
 
-    bed: Bed
+    bed: BenchmarkBed
     namespace: str
     names: list[str]
 
@@ -55,7 +55,9 @@ class Settled:
 
 
 @contextmanager
-def settled(bed: Bed, size: int, *, passwords: bool = False) -> Iterator[tuple[Settled, Process]]:
+def settled(
+    bed: BenchmarkBed, size: int, *, passwords: bool = False
+) -> Iterator[tuple[Settled, Process]]:
     """Users made by the operator, which is idle now and ends with the block."""
     bed.clean_lldap()
     namespace, names = bed.namespace(), bed.names(size)
@@ -70,7 +72,7 @@ def settled(bed: Bed, size: int, *, passwords: bool = False) -> Iterator[tuple[S
         yield made, process
 
 
-def restart(bed: Bed, size: int) -> Iterator[Run]:
+def restart(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """Start again with everything settled, beside reading and parsing the same lists."""
     with settled(bed, size) as (made, _):
         pass
@@ -86,7 +88,7 @@ def restart(bed: Bed, size: int) -> Iterator[Run]:
     yield Run("restart", "listing and parsing alone", size, alone)
 
 
-def measure_start(bed: Bed, process: Process, size: int) -> dict[str, float]:
+def measure_start(bed: BenchmarkBed, process: Process, size: int) -> dict[str, float]:
     """Until the operator has looked at `size` users that need nothing."""
     idle, found = wait_until_settled(bed, process, size)
     seconds = idle.time - process.started
@@ -104,7 +106,9 @@ def measure_start(bed: Bed, process: Process, size: int) -> dict[str, float]:
     }
 
 
-def wait_until_settled(bed: Bed, process: Process, size: int) -> tuple[Sample, dict[str, float]]:
+def wait_until_settled(
+    bed: BenchmarkBed, process: Process, size: int
+) -> tuple[Sample, dict[str, float]]:
     """When it had looked at everything; while it waits for a server it only looks idle."""
     deadline = time.monotonic() + LISTING_SECONDS
     while True:
@@ -126,7 +130,7 @@ def _directories(found: dict[str, float]) -> int:
     return sum(int(v) for name, v in found.items() if CALLS in name and '"directory"' in name)
 
 
-def _resync(bed: Bed, process: Process) -> dict[str, float]:
+def _resync(bed: BenchmarkBed, process: Process) -> dict[str, float]:
     """One resync of what has not changed."""
     before, began = contestants.metrics(bed), process.sample()
     after, count = before, _directories(before)
@@ -143,7 +147,7 @@ def _resync(bed: Bed, process: Process) -> dict[str, float]:
     }
 
 
-def one_change(bed: Bed, size: int) -> Iterator[Run]:
+def one_change(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """One display name, again and again: beside its bare calls, quiet and under load."""
     quiet, loaded = QUIET, f"{ONE_CHANGE}, under {size:,} others"
     with settled(bed, CHANGES) as (made, _), made.watch() as seen:
@@ -217,7 +221,7 @@ def _say_ready(api: Connection, path: str, obj: objects.Object) -> None:
     api.call("PATCH", f"{path}/status?fieldManager=lldap-operator&force=true", body, APPLY)
 
 
-def rotation(bed: Bed, size: int) -> Iterator[Run]:
+def rotation(bed: BenchmarkBed, size: int) -> Iterator[Run]:
     """New passwords: of one user, then of all at once."""
     with settled(bed, size, passwords=True) as (made, process), made.watch() as seen:
         api, found = bed.api(), []

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from benchmarks import contestants, objects, release, watch
-from benchmarks.bed import Bed
+from benchmarks.bed import BenchmarkBed
 from benchmarks.contestants import CALLS, Process, Start, cpu_seconds
 from benchmarks.results import Run
 from benchmarks.seeding import seed_users
@@ -29,12 +29,12 @@ class Work:
 
     name: str
     job: str
-    prepare: Callable[[Bed, str, int], Counts]
+    prepare: Callable[[BenchmarkBed, str, int], Counts]
     contestants: dict[str, Start]
     done: watch.Judge = watch.ready
 
 
-def _users(bed: Bed, namespace: str, size: int, *, passwords: bool = False) -> Counts:
+def _users(bed: BenchmarkBed, namespace: str, size: int, *, passwords: bool = False) -> Counts:
     names = bed.names(size)
     if passwords:
         bed.create(namespace, objects.secrets(names))
@@ -42,14 +42,14 @@ def _users(bed: Bed, namespace: str, size: int, *, passwords: bool = False) -> C
     return {"LldapUser": size}
 
 
-def _users_in_groups(bed: Bed, namespace: str, size: int) -> Counts:
+def _users_in_groups(bed: BenchmarkBed, namespace: str, size: int) -> Counts:
     group_names = bed.names(3, "g")
     bed.create(namespace, objects.groups(group_names))
     bed.create(namespace, objects.users_in_groups(bed.names(size), group_names))
     return {"LldapUser": size, "LldapGroup": 3, "LldapMembership": 3 * size}
 
 
-def _memberships(bed: Bed, namespace: str, size: int, *, groups: int) -> Counts:
+def _memberships(bed: BenchmarkBed, namespace: str, size: int, *, groups: int) -> Counts:
     names, group_names = bed.names(size), bed.names(groups, "g")
     bed.create_accounts(names)
     bed.create_groups(group_names)
@@ -57,7 +57,7 @@ def _memberships(bed: Bed, namespace: str, size: int, *, groups: int) -> Counts:
     return {"LldapMembership": size}
 
 
-def _mixed(bed: Bed, namespace: str, size: int) -> Counts:
+def _mixed(bed: BenchmarkBed, namespace: str, size: int) -> Counts:
     names, group_names = bed.names(size // 2), bed.names(max(1, size // 10), "g")
     members = names[: size * 4 // 10]
     bed.create(namespace, objects.groups(group_names))
@@ -67,7 +67,7 @@ def _mixed(bed: Bed, namespace: str, size: int) -> Counts:
     return dict(zip(("LldapUser", "LldapGroup", "LldapMembership"), counts, strict=True))
 
 
-def _deletions(bed: Bed, namespace: str, size: int) -> Counts:
+def _deletions(bed: BenchmarkBed, namespace: str, size: int) -> Counts:
     """Users that are in lldap under the operator's mark, deleted while nobody was there."""
     seed_users(bed, namespace, bed.names(size))
     with bed.api() as api:
@@ -112,7 +112,7 @@ WITH_PASSWORDS = Work(
 )
 
 
-def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
+def run(bed: BenchmarkBed, work: Work, contestant: str, size: int) -> Run:
     """One contestant does all of the work, timed from the start of its process."""
     bed.clean_lldap()
     namespace = bed.namespace()
@@ -124,7 +124,7 @@ def run(bed: Bed, work: Work, contestant: str, size: int) -> Run:
 
 
 def measure(
-    bed: Bed,
+    bed: BenchmarkBed,
     namespace: str,
     counts: Counts,
     start: Callable[[], Process],
@@ -153,7 +153,7 @@ def measure(
     return values | {SWITCHES: (voluntary + forced) / size, VOLUNTARY: voluntary / size}
 
 
-def _servers_cpu(bed: Bed) -> dict[str, float]:
+def _servers_cpu(bed: BenchmarkBed) -> dict[str, float]:
     """They share the cores with the contestant, so its calls cost it twice."""
     found = {"API server and etcd CPU s": sum(map(cpu_seconds, bed.plane.pids))}
     return found | ({"lldap CPU s": cpu_seconds(bed.server.pid)} if bed.server.pid else {})
@@ -176,7 +176,7 @@ def count_lldap_writes(found: dict[str, float]) -> float:
     return sum(count for series, count in found.items() if _WRITE.match(series))
 
 
-def _calls(bed: Bed, size: int) -> dict[str, float]:
+def _calls(bed: BenchmarkBed, size: int) -> dict[str, float]:
     found = contestants.metrics(bed)
     return {
         "lldap calls per object": contestants.total(found, CALLS) / size,

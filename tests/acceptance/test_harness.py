@@ -8,7 +8,7 @@ import pytest
 from controller import harness as h
 from informers import ListWatch, SharedInformer
 from tests.support.clock import FakeClock
-from tests.support.kubebed import FINALIZER, KubeBed, on_write, status_answer
+from tests.support.kubebed import FINALIZER, ApiServerBed, on_write, status_answer
 
 TERMINAL, FIXED = h.Rule(h.Disposition.TERMINAL), h.Rule(h.Disposition.FIXED_REQUEUE)
 TAXONOMY = h.Taxonomy({"Invalid": TERMINAL, "NotYet": FIXED})
@@ -18,7 +18,7 @@ DRY, PAUSED = "example.org/dry-run", "example.org/paused"
 SWITCHES = {"dry_run_annotation": DRY, "paused_annotation": PAUSED}
 
 
-class SettingsBed(KubeBed):
+class SettingsBed(ApiServerBed):
     def __init__(self, *annotations, deleted=False):
         super().__init__()
         self.calls, self.events = [], []
@@ -417,7 +417,7 @@ def test_conditions_are_built_on_anything_with_a_status_and_a_generation():
 
 
 def test_a_best_effort_status_update_returns_its_error():
-    bed = KubeBed()
+    bed = ApiServerBed()
     alice = bed.create()
     alice.status["userId"] = "alice"
     bed.transport.before = on_write(status_answer(403, "Forbidden"), times=1)
@@ -427,7 +427,7 @@ def test_a_best_effort_status_update_returns_its_error():
 
 
 def test_should_process_deletion_requires_deletion_and_own_finalizer():
-    bed = KubeBed()
+    bed = ApiServerBed()
     assert not h.should_process_deletion(bed.create(finalizers=[FINALIZER]), FINALIZER)
     assert h.should_process_deletion(bed.delete(), FINALIZER)
     assert not h.should_process_deletion(bed.get(), "example.org/other")
@@ -446,7 +446,7 @@ def test_event_helpers_bound_notes_to_512_bytes():
     assert seen == [("Warning", 512), ("Normal", 512), ("Warning", 512)]
 
 
-class ControllerBed(KubeBed):
+class ControllerBed(ApiServerBed):
     """A controller of users, each of which names the Secret of its own name."""
 
     def __init__(self, answer=lambda: h.DONE, tuning=None):

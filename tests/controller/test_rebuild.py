@@ -234,7 +234,7 @@ def test_a_warning_names_an_application_whose_secret_was_lost_but_not_a_rotated_
 
 def test_two_operators_with_one_id_back_off_and_name_the_cause(bed):
     apply(bed, passwordPolicy="Generate")
-    old = beds.BesideBed(bed, "old", **asdict(bed.operator.settings))
+    old = beds.SecondOperatorBed(bed, "old", **asdict(bed.operator.settings))
     old.settle()
     rebuild_cluster(bed)
     apply(bed, passwordPolicy="Generate")

@@ -83,7 +83,7 @@ class Replica:
         return ""
 
 
-class HookBed:
+class OwnOperatorBed:
     def __init__(self, stack, log):
         plane = stack.enter_context(real_plane_of_its_own())
         plane.install(SCRIPT.parent)
@@ -143,7 +143,7 @@ def table_rows(heading):
 @pytest.fixture
 def bed(tmp_path):
     with (tmp_path / "log").open("a") as log, ExitStack() as stack:
-        yield HookBed(stack, log)
+        yield OwnOperatorBed(stack, log)
 
 
 @pytest.mark.slow

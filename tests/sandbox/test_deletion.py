@@ -4,7 +4,7 @@ import pytest
 
 from controller.api import LLDAP_USER
 from sandbox.apiserver.deletion import Deletion
-from tests.support.kubebed import KubeBed
+from tests.support.kubebed import ApiServerBed
 
 
 @pytest.mark.parametrize(
@@ -15,7 +15,7 @@ from tests.support.kubebed import KubeBed
     ],
 )
 def test_a_deletion_ends_although_a_client_deletes_the_content_first(collection, name, monkeypatch):
-    bed, delete = KubeBed(), Deletion.delete
+    bed, delete = ApiServerBed(), Deletion.delete
     bed.create("alice")
     bed.admin.delete(f"{collection}/{name}")
 

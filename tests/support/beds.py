@@ -3,7 +3,7 @@
 from tests.support.bed import Bed
 
 
-class BesideBed(Bed):
+class SecondOperatorBed(Bed):
     """A second operator beside one that has a bed already.
 
     It shares the clock, and what is not another's: the API server unless `lldap_only`, the lldap

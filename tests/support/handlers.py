@@ -6,7 +6,7 @@ from controller.api import DeletionPolicy
 from controller.api.reasons import Reason
 from controller.harness.handler import converged
 from controller.harness.harness import Harness
-from tests.support.kubebed import FINALIZER, KubeBed
+from tests.support.kubebed import FINALIZER, ApiServerBed
 
 
 @dataclass
@@ -46,7 +46,7 @@ class FooHandler:
         return self.owned
 
 
-class HarnessBed(KubeBed):
+class HarnessBed(ApiServerBed):
     """A harness over the sandbox's API server."""
 
     def __init__(self):

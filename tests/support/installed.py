@@ -19,7 +19,7 @@ from sandbox.controlplane import ASSETS_VARIABLE, INSTALLABLE, OPERATOR_NAMESPAC
 from sandbox.demo import manifests
 from tests.support.bed import Bed
 from tests.support.envtest import APPLY, Api, Key, admin_of, collection, manifest, wait_until
-from tests.support.realbed import CRDS, RealBed
+from tests.support.realbed import CRDS, RealApiServerBed
 
 OWN_NAMESPACE = "lldap-system"
 RBAC = "rbac.authorization.k8s.io"
@@ -161,7 +161,7 @@ class InstalledPlane(ControlPlane):
             return Api(self.url, session).call("POST", path, review).body["status"]["allowed"]
 
 
-class InstalledRealBed(RealBed):
+class InstalledRealBed(RealApiServerBed):
     """The operator on an InstalledPlane, with no more than the rights that it ships with."""
 
     def __init__(self, plane, **rules):
@@ -207,5 +207,5 @@ def bed_without_policies(request):
         return
     plane = request.getfixturevalue("real_plane")
     plane.install(CRDS)
-    with RealBed(plane) as bed:
+    with RealApiServerBed(plane) as bed:
         yield bed

@@ -29,7 +29,7 @@ def _definition():
     raise AssertionError("deploy/crds lacks the users")
 
 
-class KubeBed:
+class ApiServerBed:
     """One API server, a person with all rights, and the operator's own hand on it."""
 
     def __init__(self, *written):

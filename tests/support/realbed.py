@@ -1,7 +1,7 @@
 """The bed on a real API server: the shipped operator over ApiClientTransport, and our own lldap.
 
 Watches are read by a thread each, as they block; all else is done in the test's thread. Use it
-as a context: `with RealBed(crds) as bed:` and then as a Bed.
+as a context: `with RealApiServerBed(crds) as bed:` and then as a Bed.
 """
 
 import datetime
@@ -108,7 +108,7 @@ class _ReflectorThread:
         assert not self._thread.is_alive()
 
 
-class RealBed(Bed):
+class RealApiServerBed(Bed):
     """A Bed whose API server is real; CRDs are installed already. One thread.
 
     `settle` and `run` wait for real events; `until` waits for something. Time moves by itself

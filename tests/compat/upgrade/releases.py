@@ -64,7 +64,10 @@ class Release:
             with pytest.MonkeyPatch.context() as patch:
                 patch.syspath_prepend(self._folder)
                 self._load_glue()
-                old = sys.modules["tests.support.beds"].BesideBed(bed, "operator", **rules)
+                beds = sys.modules["tests.support.beds"]
+                # Releases up to 0.7.0 call this class BesideBed.
+                bed_class = getattr(beds, "SecondOperatorBed", None) or beds.BesideBed
+                old = bed_class(bed, "operator", **rules)
                 assert sys.modules[type(old.operator).__module__].__file__.startswith(
                     str(self._folder)
                 )

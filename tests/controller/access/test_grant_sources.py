@@ -56,7 +56,7 @@ def test_two_clusters_leave_each_others_readers_alone(state):
     if state == "of an older release":
         one.annotate("LldapUser", "auth", "paused")
         forget_authors(one, "auth")
-    two = beds.BesideBed(one, "second", api=Bed(seed=2), cluster="cluster-2")
+    two = beds.SecondOperatorBed(one, "second", api=Bed(seed=2), cluster="cluster-2")
     allow(two, READERS, "team-b")
     two.user("media", "team-b", groups=["lldap_strict_readonly"])
     beds.run(1400, one, two, step=100)

@@ -5,35 +5,35 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from tests.controller.commands.doctor.ward import Ward
-from tests.controller.commands.people.home import Home
+from tests.controller.commands.doctor.bed import DoctorBed
+from tests.support.clibed import CliBed
 from tests.support.manifestfiles import validate
 from tests.support.oneadmin import one_admin_bed
 
 
 @pytest.fixture
 def admin(tmp_path, monkeypatch):
-    """A Home with only alice and bob, whose commands cannot reach lldap."""
+    """A CliBed with only alice and bob, whose commands cannot reach lldap."""
     monkeypatch.chdir(tmp_path)
-    home = Home(one_admin_bed(), family=["bob"])
-    home.apply()
-    home.knows_lldap = False
-    home.meanwhile = home.bed.step  # A command then sees each step of the operator.
-    return home
+    cli_bed = CliBed(one_admin_bed(), family=["bob"])
+    cli_bed.apply()
+    cli_bed.knows_lldap = False
+    cli_bed.meanwhile = cli_bed.bed.step  # A command then sees each step of the operator.
+    return cli_bed
 
 
 @pytest.fixture
-def home(tmp_path, monkeypatch):
+def cli_bed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    home = Home(one_admin_bed())
-    home.apply()
-    return home
+    cli_bed = CliBed(one_admin_bed())
+    cli_bed.apply()
+    return cli_bed
 
 
 @pytest.fixture
-def ward(tmp_path):
+def doctor_bed(tmp_path):
     with ExitStack() as stack:
-        yield Ward(stack, tmp_path)
+        yield DoctorBed(stack, tmp_path)
 
 
 @pytest.fixture

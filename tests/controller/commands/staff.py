@@ -1,6 +1,6 @@
 """The setup for one admin with an admin and three people, and what `doctor` says of it."""
 
-from tests.controller.commands.doctor.ward import ADMISSION, install_policies
+from tests.controller.commands.doctor.bed import ADMISSION, install_policies
 from tests.support import planning
 from tests.support.bed import HASH_KEY_FILE
 from tests.support.commandline import run_on, settings_of

@@ -7,7 +7,7 @@ from controller.dispatch.uninstall import RESULT_SECONDS, UninstallGuard
 from controller.harness import Resource
 from controller.harness.handler import ReasonedError
 from informers import ConnectionFailed
-from tests.support.kubebed import KubeBed, raw_answer, status_answer
+from tests.support.kubebed import ApiServerBed, raw_answer, status_answer
 
 CRD = f"/{LLDAP_USER.crd_name}"
 NAMESPACE = "/api/v1/namespaces/team-a"
@@ -15,7 +15,7 @@ NAMESPACE = "/api/v1/namespaces/team-a"
 
 @pytest.fixture
 def bed():
-    return KubeBed()
+    return ApiServerBed()
 
 
 def answering(bed, path, answer):

@@ -6,7 +6,7 @@ from controller.api import INSTANCE_LABEL, UNTOUCHED
 from controller.configuration.values import Adoption
 from sandbox.lldap.faults import refuse
 from tests.support.bed import Bed
-from tests.support.beds import BesideBed, another_lldap, run, settle
+from tests.support.beds import SecondOperatorBed, another_lldap, run, settle
 from tests.support.directory import Directory, owner_attr
 
 
@@ -31,7 +31,7 @@ def on_one_clock():
 def test_two_instances_on_one_lldap_never_touch_each_others_accounts():
     """Badly set up: both serve the same lldap. Still the first one keeps what it has."""
     bed = Bed(adoption=Adoption.ALWAYS)
-    other = BesideBed(bed, "other", instance="other", adoption=Adoption.ALWAYS)
+    other = SecondOperatorBed(bed, "other", instance="other", adoption=Adoption.ALWAYS)
     directory = Directory(bed)
     bed.user("alice", "team-a")
     bed.group("devs", "team-a")
@@ -52,7 +52,7 @@ def test_two_instances_on_one_lldap_never_touch_each_others_accounts():
 def test_two_instances_leave_each_others_objects_alone():
     bed = Bed()
     second = another_lldap()
-    other = BesideBed(bed, "other", lldap=second, instance="other")
+    other = SecondOperatorBed(bed, "other", lldap=second, instance="other")
     bed.user("alice", "team-a")
     bed.user("bob", "team-a", **labelled("other"))
     bed.user("carol", "team-a", **labelled("third"))
@@ -72,7 +72,7 @@ def test_two_instances_leave_each_others_objects_alone():
 @pytest.mark.parametrize("adoption", Adoption)
 def test_two_clusters_on_one_lldap_never_take_from_each_other(adoption):
     one, apart = on_one_clock()
-    two = BesideBed(one, "two", api=apart, cluster="cluster-2", adoption=adoption)
+    two = SecondOperatorBed(one, "two", api=apart, cluster="cluster-2", adoption=adoption)
     directory = Directory(one)
     one.user("alice")
     one.group("devs")
@@ -108,7 +108,7 @@ def test_two_operators_of_one_instance_on_different_lldaps_do_not_fight():
     bed.user("alice")
     settle(bed)
     second = another_lldap()
-    other = BesideBed(bed, "other", lldap=second)
+    other = SecondOperatorBed(bed, "other", lldap=second)
     settle(bed, other)
     assert Directory(other).has_user("alice")
     bed.clear_logs()
@@ -129,7 +129,7 @@ def test_a_restarted_operator_takes_the_object_back():
     bed = Bed()
     bed.user("alice")
     settle(bed)
-    other = BesideBed(bed, "other", lldap=another_lldap())
+    other = SecondOperatorBed(bed, "other", lldap=another_lldap())
     settle(bed, other)
     bed.start()  # the other one was stopped
     settle(bed)
@@ -191,7 +191,7 @@ def test_the_records_of_another_server_delete_nothing():
 @pytest.mark.parametrize("running", [True, False])
 def test_a_label_change_leaves_lldap_as_it_is_but_for_the_mark(running):
     bed = Bed()
-    other = BesideBed(bed, "other", lldap=another_lldap(), instance="other")
+    other = SecondOperatorBed(bed, "other", lldap=another_lldap(), instance="other")
     bed.user("alice", deletionPolicy="Delete")
     bed.group("devs", deletionPolicy="Delete")
     bed.membership("alice", "devs")

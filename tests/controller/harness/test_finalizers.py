@@ -16,7 +16,7 @@ from controller.kubernetes.updates import (
     ensure_finalizer,
     remove_finalizer,
 )
-from tests.support.kubebed import FINALIZER, KubeBed, on_write, status_answer
+from tests.support.kubebed import FINALIZER, ApiServerBed, on_write, status_answer
 
 A, B = "example.org/a", "example.org/b"
 PATCH_REFUSED = "the server rejected our request due to an error in our request"
@@ -24,7 +24,7 @@ PATCH_REFUSED = "the server rejected our request due to an error in our request"
 
 @pytest.fixture
 def bed():
-    return KubeBed()
+    return ApiServerBed()
 
 
 def finalizers(bed, name="alice"):
@@ -145,7 +145,7 @@ STEPS = st.lists(
 
 @functools.cache
 def _shared_bed():
-    return KubeBed()
+    return ApiServerBed()
 
 
 class Others:

@@ -11,7 +11,7 @@ from controller.harness.statuswriter import StatusWriter
 from controller.kube import Kube
 from controller.watching.ownwrites import OwnWrites
 from tests.support.handlers import HarnessBed
-from tests.support.kubebed import FINALIZER, KubeBed
+from tests.support.kubebed import FINALIZER, ApiServerBed
 
 
 class WithoutPolicy(Handler):
@@ -26,7 +26,7 @@ class WithoutPolicy(Handler):
 
 
 def test_with_a_config_a_handler_without_a_policy_deletes():
-    bed, handler, own_writes, errors = KubeBed(), WithoutPolicy(), OwnWrites(), []
+    bed, handler, own_writes, errors = ApiServerBed(), WithoutPolicy(), OwnWrites(), []
     kube = Kube(bed.admin, own_writes)
     config = HarnessConfig(
         kube=kube,
@@ -52,7 +52,7 @@ def test_with_keywords_a_handler_without_a_policy_retains():
 
 
 def test_a_handler_can_update_a_secret():
-    kube, metadata = KubeBed().kube, {"namespace": "team-a", "name": "s"}
+    kube, metadata = ApiServerBed().kube, {"namespace": "team-a", "name": "s"}
     kube.create_secret({"apiVersion": "v1", "kind": "Secret", "metadata": metadata})
     kube.update_secret(kube.secret("team-a", "s"), data={"a": "Yg=="}, owners=[])
     assert kube.secret("team-a", "s")["data"] == {"a": "Yg=="}

@@ -9,12 +9,12 @@ from controller.api import READY
 from controller.kubernetes.conditions import is_ready, set_condition
 from controller.kubernetes.updates import StaleObject
 from informers import ConnectionFailed
-from tests.support.kubebed import KubeBed
+from tests.support.kubebed import ApiServerBed
 
 
 @pytest.fixture
 def bed():
-    return KubeBed()
+    return ApiServerBed()
 
 
 def bodies(bed):
@@ -115,7 +115,7 @@ def test_a_second_conflict_is_left_to_the_next_pass(bed):
 
 def test_who_wants_to_know_is_told_of_each_write_and_of_no_other_pass():
     seen = []
-    bed = KubeBed(lambda resource: seen.append(resource.key))
+    bed = ApiServerBed(lambda resource: seen.append(resource.key))
     resource = bed.create()
     assert not bed.status.persist(resource)
     make_ready(bed, resource)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from tests.controller.watching.office import POLL, Office, without_date_filter
+from tests.controller.watching.bed import POLL, PollingBed, without_date_filter
 from tests.support.pictures import picture
 
 DAY, RESYNC = 86_400, 600
@@ -18,9 +18,9 @@ def with_other_spelling(call, forward):
 DATABASES = pytest.mark.parametrize("hooks", [[], [without_date_filter], [with_other_spelling]])
 
 
-def office(photo_bytes=480_000, hooks=()):
+def polling_bed(photo_bytes=480_000, hooks=()):
     """Six accounts have a photo, the operator's own among them."""
-    bed = Office()
+    bed = PollingBed()
     bed.lldap.hooks.extend(hooks)
     for name in ("carol", "dave", "erin"):
         bed.directory.make_user(name)
@@ -41,7 +41,7 @@ def office(photo_bytes=480_000, hooks=()):
     ],
 )
 def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes, hooks, is_disabled):
-    bed, sizes = office(photo_bytes, hooks), []
+    bed, sizes = polling_bed(photo_bytes, hooks), []
     bed.user("bob", disabled=is_disabled)
     bed.rest()
 
@@ -57,7 +57,7 @@ def test_an_idle_day_takes_less_than_a_gigabyte(photo_bytes, hooks, is_disabled)
 
 
 def test_members_addresses_and_accounts_are_noticed_by_the_next_poll():
-    bed = office()
+    bed = polling_bed()
     bed.list_seconds, declared = 0.15, bed.email("bob")  # lldap loads the photos all the same.
     bed.rest()
     assert bed.operator.poller.interval == POLL
@@ -71,7 +71,7 @@ def test_members_addresses_and_accounts_are_noticed_by_the_next_poll():
 
 
 def test_only_an_account_with_a_photo_waits_for_its_attributes():
-    bed, names = office(100_000), ("bob", "finn")
+    bed, names = polling_bed(100_000), ("bob", "finn")
     bed.user("finn")
     bed.settle()
     bed.operator.directory.refresh()
@@ -84,7 +84,7 @@ def test_only_an_account_with_a_photo_waits_for_its_attributes():
 
 
 def test_a_replaced_first_password_is_noticed_by_the_next_poll():
-    bed = office()
+    bed = polling_bed()
     bed.user("finn", passwordPolicy="GenerateOnce")
     bed.settle()
     bed.directory.set_attribute("finn", "avatar", picture(480_000))
@@ -95,7 +95,7 @@ def test_a_replaced_first_password_is_noticed_by_the_next_poll():
 
 
 def test_an_account_whose_groups_have_changed_is_read_with_its_attributes():
-    bed = office()
+    bed = polling_bed()
     bed.directory.add("carol", "sales")
     bed.directory.set_attribute("carol", "avatar", picture())
     before = bed.operator.mirror.user("carol").attributes["avatar"]
@@ -106,7 +106,7 @@ def test_an_account_whose_groups_have_changed_is_read_with_its_attributes():
 @DATABASES
 @pytest.mark.parametrize("poll_seconds", [POLL, 0])
 def test_a_disabled_account_with_a_photo_loses_a_new_password_within_a_minute(hooks, poll_seconds):
-    bed = office(hooks=hooks)
+    bed = polling_bed(hooks=hooks)
     bed.start(poll_seconds=poll_seconds)
     bed.user("bob", disabled=True)
     bed.rest()

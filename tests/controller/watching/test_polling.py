@@ -8,7 +8,7 @@ from controller.api import DRY_RUN_ANNOTATION, PAUSED_ANNOTATION
 from controller.watching.differences import FREE_REPEATS
 from controller.watching.polling import poll_interval
 from sandbox.lldap.faults import refuse
-from tests.controller.watching.office import POLL, Office
+from tests.controller.watching.bed import POLL, PollingBed
 from tests.support import beds
 from tests.support.accounts import reference
 from tests.support.bed import CHECK, Bed
@@ -16,7 +16,7 @@ from tests.support.bed import CHECK, Bed
 
 @pytest.fixture
 def bed():
-    return Office()
+    return PollingBed()
 
 
 def test_a_member_added_or_removed_in_lldap_follows_into_the_including_group(bed):
@@ -109,7 +109,7 @@ def test_a_poll_changes_nothing_for_an_object_that_is_paused_or_in_dry_run(bed, 
 
 
 def test_an_account_in_the_recycle_bin_is_locked_out_again():
-    bed = Office(recycle_bin_seconds=86_400)
+    bed = PollingBed(recycle_bin_seconds=86_400)
     bed.delete("LldapUser", "bob")
     bed.rest()
     bed.directory.add("bob", "sales")
@@ -195,11 +195,11 @@ def test_changes_that_the_operator_leaves_alone_slow_nothing_down(bed):
 
 
 def test_two_clusters_that_share_an_lldap_come_to_rest():
-    first = Office(allow_unmanaged_references=True)
+    first = PollingBed(allow_unmanaged_references=True)
     other = Bed(seed=2)
     other.clock.advance(first.clock.monotonic() - other.clock.monotonic())
     other.api.clock = first.clock
-    second = beds.BesideBed(
+    second = beds.SecondOperatorBed(
         first, "second", api=other, cluster="cluster-2", allow_unmanaged_references=True
     )
     first.directory.make_user("carol")

@@ -1,4 +1,4 @@
-"""The words of the table. Each step, message and outcome is a function of an Admin."""
+"""The words of the table. Each step, message and outcome is a function of an AdviceBed."""
 
 import re
 from pathlib import Path

@@ -8,7 +8,7 @@ import pytest
 
 from controller.api.names import FORMER_OWNER_ATTRIBUTE
 from tests.docs.advice import deployment, steps, table
-from tests.docs.advice.admin import Admin
+from tests.docs.advice.bed import AdviceBed
 from tests.docs.advice.places import all_places, places_in
 from tests.support.cluster import new_cluster
 from tests.support.docpages import ROOT
@@ -29,7 +29,7 @@ def plane():
 
 @pytest.fixture
 def admin(tmp_path, monkeypatch):
-    return Admin(one_admin_bed(), tmp_path, monkeypatch)
+    return AdviceBed(one_admin_bed(), tmp_path, monkeypatch)
 
 
 def take(admin, actions):

@@ -26,7 +26,7 @@ from tests.e2e.gitops import argocd, flux
 from tests.e2e.gitops.argocd import Application
 from tests.e2e.gitops.cases import CASES, DELAY_SECONDS
 from tests.e2e.gitops.repository import SECONDS
-from tests.e2e.gitops.startpage import Admin
+from tests.e2e.gitops.startpage import GitOpsHandoverBed
 from tests.e2e.gitops.team import Team
 from tests.e2e.reallldap.bed import RealLldap
 from tests.e2e.reallldap.servers import VERSIONS, running_lldap
@@ -77,7 +77,7 @@ def after_the_start_page(assets, manager, stack, tool, new_app):
     api = stack.enter_context(cluster.api())
     kubeconfig = shutil.copy(cluster.write_kubeconfig(cluster.admin), folder / "admin")
     lldap = stack.enter_context(closing(RealLldap(url, SystemClock())))
-    admin = Admin(new_app(api, folder / "people"), lldap, url, folder, kubeconfig)
+    admin = GitOpsHandoverBed(new_app(api, folder / "people"), lldap, url, folder, kubeconfig)
     admin.install()
     cluster.start_garbage_collector(manager)
     start = partial(running_operator, cluster, api, folder, url)

@@ -25,7 +25,7 @@ from tests.support.people import People
 SECRET = "svc-authelia-password"
 
 
-class Admin:
+class GitOpsHandoverBed:
     """Each step builds on the one before, and returns what it saw."""
 
     def __init__(self, app, lldap, url, folder, kubeconfig):

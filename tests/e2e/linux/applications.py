@@ -5,7 +5,7 @@ import imaplib
 import pytest
 
 from tests.e2e.linux import gitea
-from tests.e2e.linux.admin import NEWEST_RELEASE, Admin
+from tests.e2e.linux.bed import NEWEST_RELEASE, AccountLifecycleBed
 from tests.e2e.linux.mail import MAILBOXES, MailServer, subjects
 from tests.e2e.linux.manual import RECIPES, paste
 
@@ -15,7 +15,7 @@ EVERYTHING = {"session", "token", "key"}
 
 @pytest.fixture
 def admin(stack, tmp_path):
-    return Admin(stack, tmp_path, NEWEST_RELEASE)
+    return AccountLifecycleBed(stack, tmp_path, NEWEST_RELEASE)
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from tests.e2e.linux.admin import NEWEST_RELEASE, Admin
+from tests.e2e.linux.bed import NEWEST_RELEASE, AccountLifecycleBed
 from tests.e2e.linux.machine import HOST, SECONDS
 from tests.e2e.linux.manual import LINUX_GUIDE, paste
 from tests.e2e.linux.sshd import DAEMONS, Sshd
@@ -29,7 +29,7 @@ def admin(stack, tmp_path, machine, version):
     machine.write("/etc/ssl/certs/ca-certificates.crt", authority.pem.decode())
     lines = paste(LINUX_GUIDE, "LLDAP_LDAPS").replace("/certs", str(tmp_path)).splitlines()
     ldaps = dict(line.removeprefix("LLDAP_").split("=") for line in lines)
-    admin = Admin(stack, tmp_path, version, **ldaps)
+    admin = AccountLifecycleBed(stack, tmp_path, version, **ldaps)
     name, value = paste(LINUX_GUIDE, "LLDAP_GROUP_OBJECT_CLASSES").split("=")
     oneadmin.restart(admin.bed, **{name: value})
     # The guide says to skip this command, because `family` was adopted.

@@ -17,7 +17,7 @@ from tests.support.accounts import reference
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import without_ids
 from tests.support.lldap_session import log_in
-from tests.support.realbed import RealBed
+from tests.support.realbed import RealApiServerBed
 
 SECONDS = 30.0
 SINCE_0_6_3 = frozenset({"modified_date", "password_modified_date"})
@@ -119,7 +119,7 @@ class RealLldapBed(Bed):
         return super().start(**options)
 
 
-class AllRealBed(RealBed):
+class AllRealBed(RealApiServerBed):
     """A real API server and a real lldap."""
 
     def __init__(self, plane, url, **rules):

@@ -64,7 +64,7 @@ def _settings(values):
     }
 
 
-class Site(RealLldapBed):
+class StartPageBed(RealLldapBed):
     home = "people"
 
     def __init__(self, stack):
@@ -182,7 +182,7 @@ class Site(RealLldapBed):
 def _database_with_people():
     """Setting a password is costly, so each site gets a copy of one database."""
     with ExitStack() as stack:
-        site = Site(stack)
+        site = StartPageBed(stack)
         site.web_ui, client = LldapAdmin(site), client_of(site)
         own = {"is_list": True, "is_visible": True, "is_editable": True}
         client.add_attribute(Target.USER, AttributeSchema("sshkey", AttributeType.STRING, **own))
@@ -201,7 +201,7 @@ def _database_with_people():
 @contextmanager
 def after_the_start_page(folder):
     with ExitStack() as stack:
-        site = Site(stack)
+        site = StartPageBed(stack)
         site.server.stop()
         with closing(sqlite3.connect(":memory:")) as full, site.database() as empty:
             full.executescript(_database_with_people())

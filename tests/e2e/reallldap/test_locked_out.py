@@ -29,7 +29,7 @@ USER, OPERATORS, MINE = "LldapUser", "the operator's password", "my new password
 LLDAP_ADMIN = 1
 
 
-class Site(RealLldapBed):
+class OperatorLoginBed(RealLldapBed):
     """The operator logs in as `kubernetes`, with the password that its Secret has at the time."""
 
     def set_up(self, server, shell):
@@ -88,8 +88,8 @@ class Site(RealLldapBed):
 def site(tmp_path, monkeypatch):
     with ExitStack() as stack:
         server = LldapProcess("0.6.3", stack)
-        monkeypatch.setattr(Site, "url", server.url)
-        bed = Site()
+        monkeypatch.setattr(OperatorLoginBed, "url", server.url)
+        bed = OperatorLoginBed()
         stack.callback(hang_up, bed)
         bed.set_up(server, stack.enter_context(walk(tmp_path, setup="installed", bed=bed)).shell)
         yield bed

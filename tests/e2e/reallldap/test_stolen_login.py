@@ -101,7 +101,7 @@ class SecondClient:
         return True
 
 
-class Site(RealLldapBed):
+class StolenLoginBed(RealLldapBed):
     """carol is an admin, and has a file in the folder `accounts` of the current directory."""
 
     def __init__(self, server):
@@ -137,7 +137,7 @@ def test_printed_steps_leave_a_second_client_no_access_to_an_admins_account(name
     with ExitStack() as stack:
         stack.enter_context(chdir(tmp_path))
         server = LldapProcess(name, stack, SMTP_OPTIONS__ENABLE_PASSWORD_RESET="true")
-        site = Site(server)
+        site = StolenLoginBed(server)
         stack.callback(hang_up, site)
         uuid = site.web_ui.identities()["carol"]
 

@@ -40,10 +40,10 @@ def test_plan_counts_disabled_accounts_and_those_in_the_bin():
 
 
 @pytest.mark.slow
-def test_doctor_names_accounts_that_have_no_object_too(ward):
-    directory = Directory(ward.lldap)
+def test_doctor_names_accounts_that_have_no_object_too(doctor_bed):
+    directory = Directory(doctor_bed.lldap)
     directory.make_attribute("uidnumber")
     for name in "ab":
         directory.make_user(name, uidnumber="5001")
-    code, said = ward.doctor()
+    code, said = doctor_bed.doctor()
     assert (code, "a, b have the same uidnumber" in said) == (0, True)

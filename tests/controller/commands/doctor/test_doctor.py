@@ -20,7 +20,7 @@ from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from sandbox.lldap.tables import Attribute
 from sandbox.lldap.transport import InProcessTransport
-from tests.controller.commands.doctor.ward import ADMISSION
+from tests.controller.commands.doctor.bed import ADMISSION
 from tests.e2e.reallldap.servers import VERSIONS, needs_servers, running_lldap
 from tests.informers.rawserver import RawServer
 from tests.support.bed import Bed
@@ -38,10 +38,10 @@ BINDINGS = f"{ADMISSION}/validatingadmissionpolicybindings"
 GROUPS = f"{DEFINITIONS}/{LLDAP_GROUP.crd_name}"
 
 
-def test_nothing_is_wrong_and_nothing_is_changed(ward):
-    before = ward.lldap.directory()
-    version = ward.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"]
-    code, said = ward.doctor()
+def test_nothing_is_wrong_and_nothing_is_changed(doctor_bed):
+    before = doctor_bed.lldap.directory()
+    version = doctor_bed.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"]
+    code, said = doctor_bed.doctor()
     assert code == 0, said
     assert said.endswith("nothing is wrong\n")
     for expected in (
@@ -54,21 +54,21 @@ def test_nothing_is_wrong_and_nothing_is_changed(ward):
         "ok      lldap-operator-status: the policy is installed, and it denies",
     ):
         assert expected in said
-    assert ward.lldap.directory() == before
-    assert ward.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"] == version
+    assert doctor_bed.lldap.directory() == before
+    assert doctor_bed.admin.get("/api/v1/namespaces")["metadata"]["resourceVersion"] == version
 
 
-def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(ward):
-    code, said = ward.doctor(["--strict"])
+def test_the_report_is_short_and_only_strict_fails_for_what_needs_attention(doctor_bed):
+    code, said = doctor_bed.doctor(["--strict"])
     assert (code, said.count("\nok "), said.count("set LLDAP_MASS_DELETION_THRESHOLD")) == (0, 1, 1)
     assert "one-admin" not in said
-    ward.user("unserved")
-    assert [ward.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
-    assert ward.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")
+    doctor_bed.user("unserved")
+    assert [doctor_bed.doctor(flags)[0] for flags in ([], ["--strict"])] == [0, 1]
+    assert doctor_bed.doctor([])[1].startswith("ACTION  LldapUser team-a/unserved: ")
 
 
-def test_run_doctor_takes_the_calls_of_releases_before_0_5(ward):
-    said, environ = [], {k: v for k, v in ward.environ.items() if k != "POD_NAMESPACE"}
+def test_run_doctor_takes_the_calls_of_releases_before_0_5(doctor_bed):
+    said, environ = [], {k: v for k, v in doctor_bed.environ.items() if k != "POD_NAMESPACE"}
     call = {"arguments": Namespace(), "environ": environ, "detected": detect({}, terminal=False)}
     call["detected"]["pod_namespace"] = "detected"
     assert run_doctor(*call.values(), said.append) == 0
@@ -81,31 +81,33 @@ def test_run_doctor_takes_the_calls_of_releases_before_0_5(ward):
 # --- what can be wrong -------------------------------------------------------------------------
 
 
-def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(ward):
+def test_why_lldap_cannot_be_read_is_named_and_the_rest_looked_at_all_the_same(doctor_bed):
     def wrong(**environ):
-        code, said = ward.doctor(**environ)
+        code, said = doctor_bed.doctor(**environ)
         assert code == 1
         assert "ok      API server" in said
         return said
 
     assert "WRONG   LLDAP_URL: " in wrong(LLDAP_URL="http://127.0.0.1:1")
-    assert "WRONG   LLDAP_URL: " in wrong(LLDAP_URL=f"{ward.environ['LLDAP_URL']}/elsewhere")
+    assert "WRONG   LLDAP_URL: " in wrong(LLDAP_URL=f"{doctor_bed.environ['LLDAP_URL']}/elsewhere")
     assert "WRONG   login: lldap refuses" in wrong(LLDAP_ADMIN_PASSWORD="not-this")
     advice = "-> if the username is wrong, correct LLDAP_ADMIN_USERNAME, which needs a restart"
     assert advice in wrong(LLDAP_ADMIN_USERNAME="nobody")
-    with ward.lldap.lldap.database() as store:
+    with doctor_bed.lldap.lldap.database() as store:
         store.remove_member("admin", 1)
     assert "WRONG   rights: " in wrong()
 
 
 @pytest.mark.parametrize("path", ["/login", "/api/graphql"])
-def test_a_wrong_path_is_named_with_what_was_met(ward, path):
-    found, fix, *_ = ward.doctor(LLDAP_URL=ward.environ["LLDAP_URL"] + path)[1].splitlines()
+def test_a_wrong_path_is_named_with_what_was_met(doctor_bed, path):
+    found, fix, *_ = doctor_bed.doctor(LLDAP_URL=doctor_bed.environ["LLDAP_URL"] + path)[
+        1
+    ].splitlines()
     assert "HTTP 40" in found
     assert "check the path" in fix
 
 
-def test_a_port_that_speaks_no_http_is_named(ward):
+def test_a_port_that_speaks_no_http_is_named(doctor_bed):
     class HangsUp(socketserver.BaseRequestHandler):
         def handle(self):
             self.request.recv(4096)
@@ -113,7 +115,7 @@ def test_a_port_that_speaks_no_http_is_named(ward):
     with socketserver.TCPServer(("127.0.0.1", 0), HangsUp) as server:
         threading.Thread(target=server.serve_forever).start()
         try:
-            _, said = ward.doctor(LLDAP_URL=f"http://127.0.0.1:{server.server_address[1]}")
+            _, said = doctor_bed.doctor(LLDAP_URL=f"http://127.0.0.1:{server.server_address[1]}")
         finally:
             server.shutdown()
     assert "no HTTP answer" in said
@@ -130,29 +132,29 @@ def test_a_port_that_speaks_no_http_is_named(ward):
         ("STRING", {"is_editable": True}, 1),
     ],
 )
-def test_the_attribute_of_grants_must_be_a_hidden_list_of_strings(ward, kind, flags, code):
+def test_the_attribute_of_grants_must_be_a_hidden_list_of_strings(doctor_bed, kind, flags, code):
     flags = {"is_list": True, "is_visible": False, "is_editable": False, **flags}
-    with ward.lldap.lldap.database() as store:
+    with doctor_bed.lldap.lldap.database() as store:
         grants = Attribute(GRANTS_ATTRIBUTE, kind, **flags)
         store.state.users.add_attribute(grants, store.state.groups)
-    ended, said = ward.doctor()
+    ended, said = doctor_bed.doctor()
     assert ended == said.count(f"WRONG   grants: {GRANTS_ATTRIBUTE}") == code
 
 
-def test_everything_that_is_wrong_is_named_at_once(ward):
-    with ward.lldap.lldap.database() as store:
+def test_everything_that_is_wrong_is_named_at_once(doctor_bed):
+    with doctor_bed.lldap.lldap.database() as store:
         odd = Attribute(MARK_ATTRIBUTE, "STRING", is_editable=True)
         store.state.users.add_attribute(odd, store.state.groups)
         store.delete_group(3)
-    ward.admin.delete(f"{DEFINITIONS}/{LLDAP_USER.crd_name}")
-    live = ward.admin.get(GROUPS)
+    doctor_bed.admin.delete(f"{DEFINITIONS}/{LLDAP_USER.crd_name}")
+    live = doctor_bed.admin.get(GROUPS)
     properties = live["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
     del properties["spec"]["properties"]["displayName"]
-    ward.admin.put(GROUPS, live)
-    ward.admin.delete(f"{BINDINGS}/lldap-operator-status")
+    doctor_bed.admin.put(GROUPS, live)
+    doctor_bed.admin.delete(f"{BINDINGS}/lldap-operator-status")
     warns = {"spec": {"validationActions": ["Warn"]}}
-    ward.admin.patch(f"{BINDINGS}/lldap-operator-built-in", warns, content_type=MERGE)
-    code, said = ward.doctor()
+    doctor_bed.admin.patch(f"{BINDINGS}/lldap-operator-built-in", warns, content_type=MERGE)
+    code, said = doctor_bed.doctor()
     assert code == 1
     wrong = [line.partition(" (")[0] for line in said.splitlines() if line.startswith("WRONG")]
     assert [line.removeprefix("WRONG   ") for line in wrong] == [
@@ -166,42 +168,42 @@ def test_everything_that_is_wrong_is_named_at_once(ward):
     assert said.endswith("6 wrong\n")
 
 
-def test_another_password_protocol_is_named(ward):
+def test_another_password_protocol_is_named(doctor_bed):
     other = LiveLldap(Lldap(SystemClock(), admin_password=ADMIN_PASSWORD, stretch=cheap_stretching))
     with other.door() as url:
-        _, said = ward.doctor(LLDAP_URL=url)
+        _, said = doctor_bed.doctor(LLDAP_URL=url)
     assert "WRONG   passwords: lldap speaks neither OPAQUE 0.7 nor 4.0" in said
 
 
-def test_missing_rights_are_named(ward):
-    ward.ask_as("somebody")
-    said = ward.doctor()[1]
+def test_missing_rights_are_named(doctor_bed):
+    doctor_bed.ask_as("somebody")
+    said = doctor_bed.doctor()[1]
     assert f"may not operate lldapattributeschemas.{GROUP}" in said
     assert said.count("WRONG   rights in Kubernetes") == said.count("WRONG") == 1
-    ward.ask_as("nobody")
-    assert "WRONG   API server: GET /version" in ward.doctor()[1]
+    doctor_bed.ask_as("nobody")
+    assert "WRONG   API server: GET /version" in doctor_bed.doctor()[1]
 
 
-def test_finalizers_where_nobody_looks_any_more(ward):
-    ward.user("alice", finalizers=[LLDAP_USER.finalizer])
-    code, said = ward.doctor(WATCH_NAMESPACES="lldap-operator")
+def test_finalizers_where_nobody_looks_any_more(doctor_bed):
+    doctor_bed.user("alice", finalizers=[LLDAP_USER.finalizer])
+    code, said = doctor_bed.doctor(WATCH_NAMESPACES="lldap-operator")
     assert code == 1
     assert "WRONG   namespace team-a: objects have our finalizer" in said
     assert "run `kubectl lldap release --namespace team-a`" in said
-    code, said = ward.doctor(WATCH_NAMESPACES="lldap-operator,team-a")
+    code, said = doctor_bed.doctor(WATCH_NAMESPACES="lldap-operator,team-a")
     assert code == 0, said
 
 
-def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(ward):
-    ward.ask_as("namespaced")
+def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(doctor_bed):
+    doctor_bed.ask_as("namespaced")
     settings = {"WATCH_NAMESPACES": "lldap-operator", "LLDAP_CLUSTER_ID": "home"}
-    assert ward.doctor(**settings)[1].endswith("nothing is wrong\n")
-    with ward.lldap.lldap.database() as store:
+    assert doctor_bed.doctor(**settings)[1].endswith("nothing is wrong\n")
+    with doctor_bed.lldap.lldap.database() as store:
         owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
         store.state.users.add_attribute(owner_attr, store.state.groups)
         owner = {MARK_ATTRIBUTE: ["created home default team-a/bob uid"]}
         store.create_user("bob", "bob@example.org", "bob", owner)
-    _, said = ward.doctor(**settings)
+    _, said = doctor_bed.doctor(**settings)
     assert "unknown namespace team-a: it is not watched" in said
     assert said.endswith("0 wrong, 1 not checked\n")
 
@@ -209,17 +211,17 @@ def test_an_operator_of_some_namespaces_finds_a_forgotten_one_in_lldap(ward):
 # --- what is only noted ------------------------------------------------------------------------
 
 
-def test_what_an_administrator_may_want_to_know_is_noted(ward):
-    cluster = ward.admin.get("/api/v1/namespaces/kube-system")["metadata"]["uid"]
-    alice = ward.user("alice")
-    ward.user("carol", labels={INSTANCE_LABEL: "taem"})
-    with ward.lldap.lldap.database() as store:
+def test_what_an_administrator_may_want_to_know_is_noted(doctor_bed):
+    cluster = doctor_bed.admin.get("/api/v1/namespaces/kube-system")["metadata"]["uid"]
+    alice = doctor_bed.user("alice")
+    doctor_bed.user("carol", labels={INSTANCE_LABEL: "taem"})
+    with doctor_bed.lldap.lldap.database() as store:
         owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
         store.state.users.add_attribute(owner_attr, store.state.groups)
         for name, uid in (("alice", alice["metadata"]["uid"]), ("bob", "gone")):
             value = [f"created {cluster} default team-a/{name} {uid}"]
             store.create_user(name, f"{name}@example.org", name, {MARK_ATTRIBUTE: value})
-    code, said = ward.doctor(LLDAP_PASSWORD_HASH_KEY_FILE="", LLDAP_ADOPTION="Always")
+    code, said = doctor_bed.doctor(LLDAP_PASSWORD_HASH_KEY_FILE="", LLDAP_ADOPTION="Always")
     assert code == 0, said
     assert "note    LLDAP_ADOPTION: it is Always" in said
     assert "note    LLDAP_PASSWORD_HASH_KEY_FILE" in said
@@ -228,22 +230,22 @@ def test_what_an_administrator_may_want_to_know_is_noted(ward):
     assert "LldapUser team-a/carol (instance taem)" in said
 
 
-def test_a_new_key_of_lldap_is_found(ward):
-    transport = InProcessTransport(ward.lldap.lldap, caller="test")
+def test_a_new_key_of_lldap_is_found(doctor_bed):
+    transport = InProcessTransport(doctor_bed.lldap.lldap, caller="test")
     key = ServerKey(Session(transport, None, clock=SystemClock(), call_seconds=30))
     key.refresh()
-    alice = {**ward.user("alice"), "status": {"passwordServerKey": key.current}}
-    ward.admin.put(f"/apis/{GROUP}/v1alpha1/namespaces/team-a/lldapusers/alice/status", alice)
-    assert "ok      lldap's key" in ward.doctor()[1]
-    ward.lldap.lldap.change_key()
-    code, said = ward.doctor()
+    alice = {**doctor_bed.user("alice"), "status": {"passwordServerKey": key.current}}
+    doctor_bed.admin.put(f"/apis/{GROUP}/v1alpha1/namespaces/team-a/lldapusers/alice/status", alice)
+    assert "ok      lldap's key" in doctor_bed.doctor()[1]
+    doctor_bed.lldap.lldap.change_key()
+    code, said = doctor_bed.doctor()
     assert code == 1
     assert "lldap's key: it has changed, so the passwords of team-a/alice no longer work" in said
 
 
-def test_privileged_accounts_without_an_object_are_named(ward):
-    assert "ok      privileged accounts" in ward.doctor()[1]
-    alice = ward.user("alice")["metadata"]["uid"]
+def test_privileged_accounts_without_an_object_are_named(doctor_bed):
+    assert "ok      privileged accounts" in doctor_bed.doctor()[1]
+    alice = doctor_bed.user("alice")["metadata"]["uid"]
     owners = {
         "alice": f"created home default team-a/alice {alice}",
         "elsewhere": "created other default team-a/elsewhere uid",
@@ -251,7 +253,7 @@ def test_privileged_accounts_without_an_object_are_named(ward):
         "orphan": "created home default team-a/orphan gone",
         "by-hand": "",
     }
-    with ward.lldap.lldap.database() as store:
+    with doctor_bed.lldap.lldap.database() as store:
         owner_attr = Attribute(MARK_ATTRIBUTE, is_visible=False, is_editable=False)
         store.state.users.add_attribute(owner_attr, store.state.groups)
         store.create_user("plain", "plain@example.org", "plain", {})
@@ -260,7 +262,7 @@ def test_privileged_accounts_without_an_object_are_named(ward):
             store.create_user(name, f"{name}@example.org", name, values)
             store.add_member(name, 1)
         store.add_member("by-hand", 3)
-    code, said = ward.doctor(LLDAP_CLUSTER_ID="home")
+    code, said = doctor_bed.doctor(LLDAP_CLUSTER_ID="home")
     assert code == 0
     assert (
         "note    privileged accounts: no object for by-hand (lldap_admin, lldap_strict_readonly), "
@@ -275,23 +277,25 @@ def test_privileged_accounts_without_an_object_are_named(ward):
 
 @needs_servers
 @pytest.mark.parametrize("version", VERSIONS or [""])
-def test_the_base_dn_is_compared_with_that_of_a_real_lldap(ward, version):
+def test_the_base_dn_is_compared_with_that_of_a_real_lldap(doctor_bed, version):
     with running_lldap(version) as (url, port):
         ldap = {"LLDAP_LDAP_URL": f"ldap://127.0.0.1:{port}"}
-        code, said = ward.doctor(**ldap, LLDAP_BASE_DN="DC=Example, dc=com")
+        code, said = doctor_bed.doctor(**ldap, LLDAP_BASE_DN="DC=Example, dc=com")
         assert code == 0, said
         assert "ok      LLDAP_BASE_DN: lldap serves dc=example,dc=com" in said
-        code, said = ward.doctor(**ldap, LLDAP_BASE_DN="dc=example,dc=org")
+        code, said = doctor_bed.doctor(**ldap, LLDAP_BASE_DN="dc=example,dc=org")
         assert code == 1
         assert "-> set LLDAP_BASE_DN=dc=example,dc=com" in said
-        code, said = ward.doctor(LLDAP_LDAP_URL=url.replace("http", "ldap"), LLDAP_BASE_DN="dc=a")
+        code, said = doctor_bed.doctor(
+            LLDAP_LDAP_URL=url.replace("http", "ldap"), LLDAP_BASE_DN="dc=a"
+        )
         assert code == 1
         assert "WRONG   LLDAP_LDAP_URL: " in said
 
 
 @pytest.mark.parametrize("url", ["", "ldap://127.0.0.1:{}", "ldaps://127.0.0.1:{}"])
-def test_a_base_dn_that_cannot_be_compared_is_not_called_right(ward, url):
-    code, said = ward.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url.format(*free_ports(1)))
+def test_a_base_dn_that_cannot_be_compared_is_not_called_right(doctor_bed, url):
+    code, said = doctor_bed.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url.format(*free_ports(1)))
     assert code == 0
     assert "unknown LLDAP_BASE_DN: " in said
     assert said.endswith("0 wrong, 1 not checked\n")
@@ -302,7 +306,9 @@ def test_a_configuration_that_cannot_be_used():
     assert (code, "LLDAP_URL: is not set" in err) == (2, True)
 
 
-def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_path, monkeypatch):
+def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(
+    doctor_bed, tmp_path, monkeypatch
+):
     authority, made_here = Authority("ours"), ssl.create_default_context
     ca, *files = (tmp_path / name for name in ("ca.pem", "server.pem", "server.key"))
     ca.write_bytes(authority.pem)
@@ -320,7 +326,7 @@ def test_ldaps_trusts_a_home_made_authority_where_python_is_strict(ward, tmp_pat
     monkeypatch.setattr(ssl, "create_default_context", strict)
     with RawServer(answer_without_ldap, server_context(*files)) as server:
         url = server.url.replace("https", "ldaps")
-        _, said = ward.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url, LLDAP_CA_FILE=str(ca))
+        _, said = doctor_bed.doctor(LLDAP_BASE_DN="dc=a", LLDAP_LDAP_URL=url, LLDAP_CA_FILE=str(ca))
     assert "does not answer as lldap's LDAP port does" in said, "the handshake must succeed"
 
 
@@ -349,9 +355,9 @@ def test_objects_that_are_not_ready_or_lack_a_group_are_listed():
     assert said[-1].endswith(", 2 findings need attention")
 
 
-def test_an_object_in_trouble_changes_the_last_line_and_not_the_exit_code(ward):
-    ward.user("alice")
-    code, said = ward.doctor()
+def test_an_object_in_trouble_changes_the_last_line_and_not_the_exit_code(doctor_bed):
+    doctor_bed.user("alice")
+    code, said = doctor_bed.doctor()
     assert (code, said.splitlines()[-1]) == (0, "1 finding needs attention")
 
 
@@ -375,18 +381,18 @@ def test_accounts_whose_object_was_deleted_are_named_while_they_can_log_in():
     assert "adopted" in deleted.split()
 
 
-def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(ward):
+def test_an_entry_in_the_recycle_bin_of_another_cluster_is_named(doctor_bed):
     times = [f"{word} 2030-01-01T00:00:00Z" for word in ("deleted-at", "lock-out-at", "delete-at")]
     values = {
         MARK_ATTRIBUTE: ["created old default people/dana 1"],
         RECYCLE_BIN_ATTRIBUTE: ["uid 1", "name dana", *times],
     }
-    with ward.lldap.lldap.database() as store:
+    with doctor_bed.lldap.lldap.database() as store:
         for name, each in values.items():
             shape = Attribute(name, is_list=len(each) > 1, is_visible=False, is_editable=False)
             store.state.users.stored[name] = shape
         store.create_user("dana", "dana@example.org", "Dana", values)
-    said = ward.doctor(LLDAP_RECYCLE_BIN_SECONDS="7d")[1]
+    said = doctor_bed.doctor(LLDAP_RECYCLE_BIN_SECONDS="7d")[1]
     assert (
         "cluster old, as after a rebuild. Without an object here: user dana "
         "(in the recycle bin, and it still gives access)" in said

@@ -10,7 +10,7 @@ from tests.controller.commands.staff import BOSS, OTHERS, PEOPLE, person, run_do
 from tests.support import planning
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CLUSTER
-from tests.support.beds import BesideBed
+from tests.support.beds import SecondOperatorBed
 from tests.support.directory import Directory
 from tests.support.kubebed import status_answer
 from tests.support.manifestfiles import group, stream_of, user
@@ -102,7 +102,7 @@ def test_a_rebuild_names_lost_secrets_and_whoever_stays_out_or_has_no_file(bed):
 
 
 def test_two_operators_with_one_id_are_one_finding_until_one_stops(bed):
-    other = BesideBed(bed, "other", **asdict(bed.operator.settings))
+    other = SecondOperatorBed(bed, "other", **asdict(bed.operator.settings))
     other.home = bed.home
     rebuild_cluster(other)
     planning.apply(other, FILES)

@@ -10,66 +10,66 @@ from tests.support.oneadmin import GROUP, wait
 MEDIA = Path("accounts/people/groups/media.yaml")
 
 
-def lose_including_group(home, policy="Retain"):
-    home.bed.group("media", includeGroups=["family"], deletionPolicy=policy)
-    wait(home.bed)
-    home.bed.delete(GROUP, "media")
-    wait(home.bed)
+def lose_including_group(cli_bed, policy="Retain"):
+    cli_bed.bed.group("media", includeGroups=["family"], deletionPolicy=policy)
+    wait(cli_bed.bed)
+    cli_bed.bed.delete(GROUP, "media")
+    wait(cli_bed.bed)
 
 
 @pytest.mark.parametrize(
     ("name", "policy"), [("", "Retain"), ("media", "Retain"), ("media", "Delete")]
 )
-def test_adopt_writes_include_groups_of_a_group_whose_file_was_lost(home, name, policy):
-    lose_including_group(home, policy)
-    assert "applying its manifest" not in home.must(f"adopt {name} --output accounts")
+def test_adopt_writes_include_groups_of_a_group_whose_file_was_lost(cli_bed, name, policy):
+    lose_including_group(cli_bed, policy)
+    assert "applying its manifest" not in cli_bed.must(f"adopt {name} --output accounts")
     assert yaml.safe_load(MEDIA.read_text())["spec"]["includeGroups"] == ["family"]
-    home.apply()
-    assert home.web_ui.members("media") == {"bob", "carol", "dave"}
+    cli_bed.apply()
+    assert cli_bed.web_ui.members("media") == {"bob", "carol", "dave"}
 
 
-def test_adopt_names_people_who_joined_or_left_the_included_group_meanwhile(home):
-    lose_including_group(home)
-    home.web_ui.make_user("erin", "family")
-    home.file("bob").write_text(home.file("bob").read_text().replace("- family", "[]"))
-    home.apply()
-    wait(home.bed, 70)
-    said = home.must("adopt media --output accounts")
+def test_adopt_names_people_who_joined_or_left_the_included_group_meanwhile(cli_bed):
+    lose_including_group(cli_bed)
+    cli_bed.web_ui.make_user("erin", "family")
+    cli_bed.file("bob").write_text(cli_bed.file("bob").read_text().replace("- family", "[]"))
+    cli_bed.apply()
+    wait(cli_bed.bed, 70)
+    said = cli_bed.must("adopt media --output accounts")
     assert "adds these members: erin" in said
     assert "who have left there: bob." in said
-    home.apply()
-    assert home.web_ui.members("media") == {"carol", "dave", "erin"}
+    cli_bed.apply()
+    assert cli_bed.web_ui.members("media") == {"carol", "dave", "erin"}
 
 
-def test_adopt_writes_nothing_if_the_folders_namespace_may_not_adopt(home):
-    home.web_ui.make_user("walt", "lldap_admin")
-    home.web_ui.make_user("plain")
-    home.web_ui.make_group("chess", "bob")
+def test_adopt_writes_nothing_if_the_folders_namespace_may_not_adopt(cli_bed):
+    cli_bed.web_ui.make_user("walt", "lldap_admin")
+    cli_bed.web_ui.make_user("plain")
+    cli_bed.web_ui.make_group("chess", "bob")
     Path("lldap").mkdir()
     Path("lldap/kustomization.yaml").write_text("namespace: auth\nresources: []\n")
-    said = home.must("adopt --output lldap", code=2)
+    said = cli_bed.must("adopt --output lldap", code=2)
     assert 'may not adopt group "chess", user "walt".' in said
     assert "belong in the namespace people" in said
     assert [each.name for each in Path("lldap").iterdir()] == ["kustomization.yaml"]
-    assert "may not adopt" not in home.must("adopt plain --output lldap")
-    assert "may not adopt" in home.must("adopt --namespace auth")
-    assert "may not adopt" not in home.must("adopt --namespace people --output accounts")
-    home.apply()
+    assert "may not adopt" not in cli_bed.must("adopt plain --output lldap")
+    assert "may not adopt" in cli_bed.must("adopt --namespace auth")
+    assert "may not adopt" not in cli_bed.must("adopt --namespace people --output accounts")
+    cli_bed.apply()
     assert (
-        home.bed.ready("LldapUser", "walt")
-        == home.bed.ready(GROUP, "chess")
+        cli_bed.bed.ready("LldapUser", "walt")
+        == cli_bed.bed.ready(GROUP, "chess")
         == ("True", "Verified")
     )
 
 
-def test_adopt_names_an_unreadable_owner_attribute_and_the_clicks_that_clear_it(home):
-    home.web_ui.make_user("walt", owner_attr="alice")
-    home.web_ui.make_group("chess", owner_attr="mine")
-    said = home.must("adopt --output accounts", code=1)
+def test_adopt_names_an_unreadable_owner_attribute_and_the_clicks_that_clear_it(cli_bed):
+    cli_bed.web_ui.make_user("walt", owner_attr="alice")
+    cli_bed.web_ui.make_group("chess", owner_attr="mine")
+    said = cli_bed.must("adopt --output accounts", code=1)
     assert 'user "walt": its attribute kubernetes-owner is "alice"' in said
     assert 'open "walt" under Users in lldap\'s web UI, empty the field Kubernetes-owner' in said
     assert 'open "chess" under Groups' in said
     assert "have an object already" not in said
-    home.web_ui.set_owner_attr("walt", None)
-    home.must("adopt walt --output accounts")
-    assert home.file("walt").exists()
+    cli_bed.web_ui.set_owner_attr("walt", None)
+    cli_bed.must("adopt walt --output accounts")
+    assert cli_bed.file("walt").exists()

@@ -8,7 +8,7 @@ from controller.api.names import OPERATOR_ATTRIBUTES
 from controller.commands.writing.manifests import Place
 from controller.configuration.values import Adoption
 from tests.support.bed import Bed
-from tests.support.beds import BesideBed
+from tests.support.beds import SecondOperatorBed
 from tests.support.directory import Directory
 from tests.support.migration import (
     VIRTUAL,
@@ -169,7 +169,7 @@ def test_after_one_start_with_adoption_an_admin_is_managed_from_its_own_namespac
     apply_text(bed, exported(bed, ELSEWHERE).text)
     bed.start()
     bed.run(5)
-    later = BesideBed(bed, "restarted")  # with the default
+    later = SecondOperatorBed(bed, "restarted")  # with the default
     later.merge("LldapUser", "alice", {"spec": {"displayName": "Alice"}})
     later.run(5)
     assert {status for _, status, _ in later.operator.states()} == {"True"}

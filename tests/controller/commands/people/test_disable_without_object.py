@@ -19,37 +19,37 @@ def write(files):
         Path(name).write_text(yaml.safe_dump(content))
 
 
-def objects_of_walt(home):
-    users = [(each, name) for each in ("people", "auth") for name in home.bed.names(USER, each)]
+def objects_of_walt(cli_bed):
+    users = [(each, name) for each in ("people", "auth") for name in cli_bed.bed.names(USER, each)]
     return [f"{namespace}/{name}" for namespace, name in users if "walt" in name]
 
 
 @pytest.mark.parametrize("group", ["lldap_admin", "family"])
-def test_disable_locks_out_from_people_if_the_folders_namespace_may_not_adopt(home, group):
-    home.web_ui.make_user("walt", group)
+def test_disable_locks_out_from_people_if_the_folders_namespace_may_not_adopt(cli_bed, group):
+    cli_bed.web_ui.make_user("walt", group)
     write({"lldap/kustomization.yaml": {"namespace": "auth", "resources": []}})
-    said = home.must(DISABLE, code=1)
-    assert not home.logs_in("walt")
-    assert "walt" not in home.web_ui.members(group)
-    assert objects_of_walt(home) == ["people/walt"]
+    said = cli_bed.must(DISABLE, code=1)
+    assert not cli_bed.logs_in("walt")
+    assert "walt" not in cli_bed.web_ui.members(group)
+    assert objects_of_walt(cli_bed) == ["people/walt"]
     assert list(Path("lldap").rglob("walt.yaml")) == []
     assert "username: walt" in said
     assert "in a folder that is applied to people" in said
 
 
-def test_disable_uses_the_folders_namespace_for_an_unprivileged_account(home):
-    home.web_ui.make_user("walt")
+def test_disable_uses_the_folders_namespace_for_an_unprivileged_account(cli_bed):
+    cli_bed.web_ui.make_user("walt")
     write({"lldap/kustomization.yaml": {"namespace": "auth", "resources": []}})
-    home.must(DISABLE)
-    assert (home.logs_in("walt"), objects_of_walt(home)) == (False, ["auth/walt"])
+    cli_bed.must(DISABLE)
+    assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["auth/walt"])
 
 
-def test_disable_names_a_working_command_if_the_given_namespace_may_not_adopt(home):
-    home.web_ui.make_user("walt", "lldap_admin")
-    advised = home.must(f"{DISABLE} -n auth", code=1).split("`")[1]
-    assert (home.logs_in("walt"), objects_of_walt(home)) == (True, [])
-    home.must(shlex.join([*shlex.split(advised)[2:], "--yes"]))
-    assert (home.logs_in("walt"), objects_of_walt(home)) == (False, ["people/walt"])
+def test_disable_names_a_working_command_if_the_given_namespace_may_not_adopt(cli_bed):
+    cli_bed.web_ui.make_user("walt", "lldap_admin")
+    advised = cli_bed.must(f"{DISABLE} -n auth", code=1).split("`")[1]
+    assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (True, [])
+    cli_bed.must(shlex.join([*shlex.split(advised)[2:], "--yes"]))
+    assert (cli_bed.logs_in("walt"), objects_of_walt(cli_bed)) == (False, ["people/walt"])
 
 
 @pytest.mark.parametrize(
@@ -61,45 +61,47 @@ def test_disable_names_a_working_command_if_the_given_namespace_may_not_adopt(ho
     ],
     ids=["trailing space", "taken without the invisible character", "too long"],
 )
-def test_disable_locks_out_an_account_whose_address_is_invalid(home, address, declared):
-    home.web_ui.make_user("walt", "family")
-    home.web_ui.edit("walt", mail=address)
-    assert "which spec.email cannot hold" in home.must("disable walt --yes --output accounts")
-    assert home.is_out("walt")
-    assert yaml.safe_load(home.file("walt").read_text())["spec"]["email"].endswith(declared)
-    assert home.logs_in("walt", home.must("enable walt --output accounts"))
+def test_disable_locks_out_an_account_whose_address_is_invalid(cli_bed, address, declared):
+    cli_bed.web_ui.make_user("walt", "family")
+    cli_bed.web_ui.edit("walt", mail=address)
+    assert "which spec.email cannot hold" in cli_bed.must("disable walt --yes --output accounts")
+    assert cli_bed.is_out("walt")
+    assert yaml.safe_load(cli_bed.file("walt").read_text())["spec"]["email"].endswith(declared)
+    assert cli_bed.logs_in("walt", cli_bed.must("enable walt --output accounts"))
 
 
-def test_disable_names_an_unreadable_owner_attribute(home):
-    home.web_ui.make_user("walt", owner_attr="alice")
-    assert "empty the field Kubernetes-owner" in home.must(DISABLE, code=1)
+def test_disable_names_an_unreadable_owner_attribute(cli_bed):
+    cli_bed.web_ui.make_user("walt", owner_attr="alice")
+    assert "empty the field Kubernetes-owner" in cli_bed.must(DISABLE, code=1)
 
 
-def test_disable_creates_the_object_under_the_name_that_kustomize_will_apply(home):
-    home.web_ui.make_user("walt", "family")
+def test_disable_creates_the_object_under_the_name_that_kustomize_will_apply(cli_bed):
+    cli_bed.web_ui.make_user("walt", "family")
     write({"lldap/kustomization.yaml": {"namePrefix": "home-", "resources": []}})
-    home.must(DISABLE)
+    cli_bed.must(DISABLE)
     body = yaml.safe_load(Path("lldap/people/users/walt.yaml").read_text())
     body["metadata"]["name"] = f"home-{body['metadata']['name']}"
-    apply_object(home.bed, body)
-    wait(home.bed)
-    assert (home.is_out("walt"), objects_of_walt(home)) == (True, ["people/home-walt"])
-    assert home.logs_in("walt", home.must("enable walt --output lldap"))
+    apply_object(cli_bed.bed, body)
+    wait(cli_bed.bed)
+    assert (cli_bed.is_out("walt"), objects_of_walt(cli_bed)) == (True, ["people/home-walt"])
+    assert cli_bed.logs_in("walt", cli_bed.must("enable walt --output lldap"))
 
 
-def test_account_stays_disabled_if_the_applied_name_is_ambiguous_and_the_advice_is_followed(home):
-    home.web_ui.make_user("walt", "family")
+def test_account_stays_disabled_if_the_applied_name_is_ambiguous_and_the_advice_is_followed(
+    cli_bed,
+):
+    cli_bed.web_ui.make_user("walt", "family")
     write({"lldap/kustomization.yaml": {"resources": []}})
     for each in "ab":
         write({f"{each}/kustomization.yaml": {"namePrefix": each, "resources": ["../lldap"]}})
-    assert "a second object, delete people/walt" in home.must(DISABLE)
+    assert "a second object, delete people/walt" in cli_bed.must(DISABLE)
     body = yaml.safe_load(Path("lldap/people/users/walt.yaml").read_text())
     body["metadata"]["name"] = "awalt"
-    apply_object(home.bed, body)
-    home.delete("walt")
-    wait(home.bed, 400)
-    assert (home.is_out("walt"), objects_of_walt(home)) == (True, ["people/awalt"])
-    assert home.bed.ready(USER, "awalt")[1] == "Disabled"
+    apply_object(cli_bed.bed, body)
+    cli_bed.delete("walt")
+    wait(cli_bed.bed, 400)
+    assert (cli_bed.is_out("walt"), objects_of_walt(cli_bed)) == (True, ["people/awalt"])
+    assert cli_bed.bed.ready(USER, "awalt")[1] == "Disabled"
 
 
 def flux(path, **spec):

@@ -9,145 +9,150 @@ from controller.api import PAUSED_ANNOTATION
 from controller.commands.appliers.applied import is_unapplied_lock_out
 from controller.harness import Resource
 from sandbox.lldap.faults import refuse
-from tests.controller.commands.people.home import Home
 from tests.support import appliers, docsetups
+from tests.support.clibed import CliBed
 from tests.support.cluster import new_cluster
 from tests.support.helm import HELM, NO_HELM
 from tests.support.kustomize import KUBECTL
 from tests.support.oneadmin import GROUP, USER, wait
-from tests.support.realbed import CRDS, RealBed
+from tests.support.realbed import CRDS, RealApiServerBed
 
 DISABLE, ENABLE = "disable --yes --output accounts", "enable --output accounts"
 
 
-def is_unapplied(home, name):
-    return is_unapplied_lock_out(Resource(home.bed.get(USER, name)), home.bed.clock.now())
+def is_unapplied(cli_bed, name):
+    return is_unapplied_lock_out(Resource(cli_bed.bed.get(USER, name)), cli_bed.bed.clock.now())
 
 
-def test_the_question_names_built_in_groups_from_the_web_ui_and_the_last_admin(home):
-    home.web_ui.add("bob", "lldap_strict_readonly")
+def test_the_question_names_built_in_groups_from_the_web_ui_and_the_last_admin(cli_bed):
+    cli_bed.web_ui.add("bob", "lldap_strict_readonly")
     for command in ("disable", "reset-password"):
-        assert "is in lldap_strict_readonly" in home.must(f"{command} bob", code=1)
-    assert "LAST ADMIN" in home.must("disable alice", code=1)
-    home.web_ui.add("carol", "lldap_admin")
-    assert "LAST ADMIN" not in home.must("disable alice", code=1)
-    assert "LAST ADMIN" in home.must("disable alice carol --yes")
-    assert home.logs_in("alice", home.must("enable alice"))
-    assert "alice" in home.web_ui.members("lldap_admin")
+        assert "is in lldap_strict_readonly" in cli_bed.must(f"{command} bob", code=1)
+    assert "LAST ADMIN" in cli_bed.must("disable alice", code=1)
+    cli_bed.web_ui.add("carol", "lldap_admin")
+    assert "LAST ADMIN" not in cli_bed.must("disable alice", code=1)
+    assert "LAST ADMIN" in cli_bed.must("disable alice carol --yes")
+    assert cli_bed.logs_in("alice", cli_bed.must("enable alice"))
+    assert "alice" in cli_bed.web_ui.members("lldap_admin")
 
 
-def test_enable_reverses_the_edits_of_disable_and_names_what_is_lost(home):
-    home.web_ui.make_group("chess", "bob")
-    wait(home.bed)
-    text = home.file("bob").read_text().replace("by-hand.example", "${DOMAIN}  # at home")
-    home.file("bob").write_text(text)
-    assert 'the nearest is "dave"' in home.must(f"{DISABLE} bob davee carol Bob", code=1)
-    assert [*map(home.is_out, ("bob", "carol", "dave"))] == [True, True, False]
-    assert home.file("bob").read_text() == f"{text}  disabled: true\n"
-    said = home.must(f"{ENABLE} bob carol")
+def test_enable_reverses_the_edits_of_disable_and_names_what_is_lost(cli_bed):
+    cli_bed.web_ui.make_group("chess", "bob")
+    wait(cli_bed.bed)
+    text = cli_bed.file("bob").read_text().replace("by-hand.example", "${DOMAIN}  # at home")
+    cli_bed.file("bob").write_text(text)
+    assert 'the nearest is "dave"' in cli_bed.must(f"{DISABLE} bob davee carol Bob", code=1)
+    assert [*map(cli_bed.is_out, ("bob", "carol", "dave"))] == [True, True, False]
+    assert cli_bed.file("bob").read_text() == f"{text}  disabled: true\n"
+    said = cli_bed.must(f"{ENABLE} bob carol")
     printed = [line.split("\t") for line in said.splitlines() if "\t" in line]
-    assert [name for name, password in printed if home.logs_in(name, password)] == ["bob", "carol"]
-    assert (home.file("bob").read_text(), "lost chess" in said) == (text, True)
-    assert "disabled" not in home.bed.get(USER, "bob")["spec"]
+    assert [name for name, password in printed if cli_bed.logs_in(name, password)] == [
+        "bob",
+        "carol",
+    ]
+    assert (cli_bed.file("bob").read_text(), "lost chess" in said) == (text, True)
+    assert "disabled" not in cli_bed.bed.get(USER, "bob")["spec"]
 
 
 @pytest.mark.parametrize("ending", ["  disabled: ${OUT}\n", "  [\n"])
-def test_a_file_that_cannot_be_edited_stops_enable_but_not_disable(home, ending):
-    home.file("bob").write_text(text := home.file("bob").read_text() + ending)
-    assert "Commit `disabled: true`" in home.must(f"{DISABLE} bob", code=1)
-    assert "Take `disabled` out" in home.must(f"{ENABLE} bob", code=1)
-    assert (home.is_out("bob"), home.file("bob").read_text()) == (True, text)
+def test_a_file_that_cannot_be_edited_stops_enable_but_not_disable(cli_bed, ending):
+    cli_bed.file("bob").write_text(text := cli_bed.file("bob").read_text() + ending)
+    assert "Commit `disabled: true`" in cli_bed.must(f"{DISABLE} bob", code=1)
+    assert "Take `disabled` out" in cli_bed.must(f"{ENABLE} bob", code=1)
+    assert (cli_bed.is_out("bob"), cli_bed.file("bob").read_text()) == (True, text)
 
 
-def test_an_account_without_an_object_gets_one_file_and_no_group_is_touched(home):
-    home.web_ui.make_user("walt", "family")
-    home.web_ui.make_group("chess", "walt")
-    files, family = set(Path().rglob("*.yaml")), home.bed.get(GROUP, "family")["spec"]
-    home.must("disable walt --output accounts", code=1)
-    assert (home.file("walt").exists(), home.bed.exists(USER, "walt")) == (False, False)
-    home.must(f"{DISABLE} walt")
-    assert home.is_out("walt")
-    assert set(Path().rglob("*.yaml")) == {*files, home.file("walt")}
-    assert (home.bed.get(GROUP, "family")["spec"], home.bed.exists(GROUP, "chess")) == (
+def test_an_account_without_an_object_gets_one_file_and_no_group_is_touched(cli_bed):
+    cli_bed.web_ui.make_user("walt", "family")
+    cli_bed.web_ui.make_group("chess", "walt")
+    files, family = set(Path().rglob("*.yaml")), cli_bed.bed.get(GROUP, "family")["spec"]
+    cli_bed.must("disable walt --output accounts", code=1)
+    assert (cli_bed.file("walt").exists(), cli_bed.bed.exists(USER, "walt")) == (False, False)
+    cli_bed.must(f"{DISABLE} walt")
+    assert cli_bed.is_out("walt")
+    assert set(Path().rglob("*.yaml")) == {*files, cli_bed.file("walt")}
+    assert (cli_bed.bed.get(GROUP, "family")["spec"], cli_bed.bed.exists(GROUP, "chess")) == (
         family,
         False,
     )
-    home.must(f"{ENABLE} walt")
-    assert all("walt" in home.web_ui.members(group) for group in ("family", "chess"))
-    home.bed.merge(USER, "walt", {"spec": {"groups": ["chesss"]}})
-    assert "not granted: chesss" in home.must("enable walt")
+    cli_bed.must(f"{ENABLE} walt")
+    assert all("walt" in cli_bed.web_ui.members(group) for group in ("family", "chess"))
+    cli_bed.bed.merge(USER, "walt", {"spec": {"groups": ["chesss"]}})
+    assert "not granted: chesss" in cli_bed.must("enable walt")
 
 
-def test_a_manifest_that_cannot_be_written_is_printed(home):
-    home.web_ui.make_user("walt", "family")
+def test_a_manifest_that_cannot_be_written_is_printed(cli_bed):
+    cli_bed.web_ui.make_user("walt", "family")
     Path("a-file").touch()
-    assert "username: walt" in home.must("disable walt --yes --output a-file", code=1)
-    assert home.is_out("walt")
+    assert "username: walt" in cli_bed.must("disable walt --yes --output a-file", code=1)
+    assert cli_bed.is_out("walt")
 
 
-def test_no_second_object_is_made_and_none_for_the_operator(home):
-    assert "people/bob: leave out -n" in home.must(f"{DISABLE} bob -n apps", code=1)
-    assert "operator's own account" in home.must(f"{DISABLE} admin", code=1)
-    assert home.logs_in("bob")
+def test_no_second_object_is_made_and_none_for_the_operator(cli_bed):
+    assert "people/bob: leave out -n" in cli_bed.must(f"{DISABLE} bob -n apps", code=1)
+    assert "operator's own account" in cli_bed.must(f"{DISABLE} admin", code=1)
+    assert cli_bed.logs_in("bob")
 
 
-def test_enabling_in_an_outage_leaves_no_field_behind(home):
-    home.must(f"{DISABLE} bob")
-    home.bed.lldap.hooks.append(refuse)
-    assert "LldapUnavailable" in home.must(f"{ENABLE} bob --timeout 10", code=1)
-    assert "disabled" not in home.bed.get(USER, "bob")["spec"]
+def test_enabling_in_an_outage_leaves_no_field_behind(cli_bed):
+    cli_bed.must(f"{DISABLE} bob")
+    cli_bed.bed.lldap.hooks.append(refuse)
+    assert "LldapUnavailable" in cli_bed.must(f"{ENABLE} bob --timeout 10", code=1)
+    assert "disabled" not in cli_bed.bed.get(USER, "bob")["spec"]
 
 
-def sync_with_flux(home):
+def sync_with_flux(cli_bed):
     """Like the real controller, skip an object that the file would not change."""
-    body, live = yaml.safe_load(home.file("bob").read_text()), home.bed.get(USER, "bob")
+    body, live = yaml.safe_load(cli_bed.file("bob").read_text()), cli_bed.bed.get(USER, "bob")
     notes = [each["metadata"].get("annotations") for each in (body, live)]
     if notes[0] != notes[1] or any(live["spec"].get(k) != v for k, v in body["spec"].items()):
-        appliers.flux(home.bed, body)
-    wait(home.bed)
+        appliers.flux(cli_bed.bed, body)
+    wait(cli_bed.bed)
 
 
 @pytest.fixture
-def flux_home(home):
-    body = yaml.safe_load(home.file("bob").read_text())
-    appliers.server_side(home.bed, body, "kustomize-controller")
-    appliers.flux(home.bed, body)
-    return home
+def flux_bed(cli_bed):
+    body = yaml.safe_load(cli_bed.file("bob").read_text())
+    appliers.server_side(cli_bed.bed, body, "kustomize-controller")
+    appliers.flux(cli_bed.bed, body)
+    return cli_bed
 
 
 @pytest.mark.parametrize("by_hand", [False, True])
-def test_enable_waits_until_flux_has_the_edit(flux_home, by_hand):
-    home, text = flux_home, flux_home.file("bob").read_text()
-    home.must(f"{DISABLE} bob")
+def test_enable_waits_until_flux_has_the_edit(flux_bed, by_hand):
+    cli_bed, text = flux_bed, flux_bed.file("bob").read_text()
+    cli_bed.must(f"{DISABLE} bob")
     if by_hand:
-        home.file("bob").write_text(f"{text}  disabled: true\n")
-    sync_with_flux(home)
-    assert is_unapplied(home, "bob") == by_hand
+        cli_bed.file("bob").write_text(f"{text}  disabled: true\n")
+    sync_with_flux(cli_bed)
+    assert is_unapplied(cli_bed, "bob") == by_hand
     for _ in range(2):
-        assert "Push the edit first" in home.must(f"{ENABLE} bob", code=1)
-    assert home.is_out("bob")
-    sync_with_flux(home)
-    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
-    assert by_hand or home.file("bob").read_text() == text
+        assert "Push the edit first" in cli_bed.must(f"{ENABLE} bob", code=1)
+    assert cli_bed.is_out("bob")
+    sync_with_flux(cli_bed)
+    assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))
+    assert by_hand or cli_bed.file("bob").read_text() == text
 
 
-def test_enable_gets_flux_to_apply_a_removal_that_it_has_skipped(flux_home):
-    home = flux_home
-    home.must(f"{DISABLE} bob")
-    sync_with_flux(home)
-    home.file("bob").write_text(home.file("bob").read_text().replace("  disabled: true\n", ""))
-    sync_with_flux(home)
-    assert "Edited" in home.must(f"{ENABLE} bob", code=1)
-    sync_with_flux(home)
-    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
+def test_enable_gets_flux_to_apply_a_removal_that_it_has_skipped(flux_bed):
+    cli_bed = flux_bed
+    cli_bed.must(f"{DISABLE} bob")
+    sync_with_flux(cli_bed)
+    cli_bed.file("bob").write_text(
+        cli_bed.file("bob").read_text().replace("  disabled: true\n", "")
+    )
+    sync_with_flux(cli_bed)
+    assert "Edited" in cli_bed.must(f"{ENABLE} bob", code=1)
+    sync_with_flux(cli_bed)
+    assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))
 
 
-def test_under_flux_no_password_is_printed_until_the_file_was_seen(flux_home):
-    home = flux_home
-    home.must("disable bob --yes")
-    said = home.must("enable bob")
-    password = home.must(f"{ENABLE} bob").splitlines()[-1]
-    assert (home.logs_in("bob", password), password in said) == (True, False)
+def test_under_flux_no_password_is_printed_until_the_file_was_seen(flux_bed):
+    cli_bed = flux_bed
+    cli_bed.must("disable bob --yes")
+    said = cli_bed.must("enable bob")
+    password = cli_bed.must(f"{ENABLE} bob").splitlines()[-1]
+    assert (cli_bed.logs_in("bob", password), password in said) == (True, False)
 
 
 @pytest.fixture
@@ -158,82 +163,84 @@ def cluster():
 
 
 @pytest.fixture
-def real_home(cluster, tmp_path, monkeypatch):
+def real_cli_bed(cluster, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    with RealBed(cluster) as bed:
+    with RealApiServerBed(cluster) as bed:
         docsetups.install(bed)
         bed.home = "people"
-        yield Home(bed)
+        yield CliBed(bed)
 
 
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.skipif(not HELM, reason=NO_HELM)
-def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster, real_home):
-    home, is_3 = real_home, appliers.run(cluster, HELM, "version", "--short").startswith("v3")
+def test_a_lock_out_counts_as_applied_after_helm_has_patched_the_object(cluster, real_cli_bed):
+    cli_bed, is_3 = real_cli_bed, appliers.run(cluster, HELM, "version", "--short").startswith("v3")
     Path("accounts/people").rename("accounts/templates")
     Path("accounts/Chart.yaml").write_text("apiVersion: v2\nname: people\nversion: 1.0.0\n")
 
     def upgrade():
         flags = [] if is_3 else ["--server-side=false"]
         appliers.run(cluster, HELM, "upgrade", "--install", "people", "./accounts", *flags)
-        home.bed.settle()
+        cli_bed.bed.settle()
 
     upgrade()
-    home.must(f"{DISABLE} bob")
-    assert "no applied file" in home.run("doctor").said
+    cli_bed.must(f"{DISABLE} bob")
+    assert "no applied file" in cli_bed.run("doctor").said
     upgrade()
-    assert "no applied file" not in home.run("doctor").said
-    home.must(f"{ENABLE} bob", code=1)
+    assert "no applied file" not in cli_bed.run("doctor").said
+    cli_bed.must(f"{ENABLE} bob", code=1)
     upgrade()
-    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
+    assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))
 
 
 @pytest.mark.envtest
 @pytest.mark.slow
 @pytest.mark.parametrize("way", ["--server-side", "--server-side=false"])
 def test_kubectl_applies_the_folder_after_either_command_without_a_conflict(
-    cluster, real_home, way
+    cluster, real_cli_bed, way
 ):
-    home, bed = real_home, real_home.bed
+    cli_bed, bed = real_cli_bed, real_cli_bed.bed
 
     def apply():
         appliers.run(cluster, KUBECTL, "apply", way, "-R", "-f", "accounts")
         bed.settle()
 
-    home.file("carol").write_text(f"{home.file('carol').read_text()}  disabled: false\n")
+    cli_bed.file("carol").write_text(f"{cli_bed.file('carol').read_text()}  disabled: false\n")
     apply()
-    home.web_ui.make_user("walt", "family")
+    cli_bed.web_ui.make_user("walt", "family")
     bed.annotate(USER, "bob", PAUSED_ANNOTATION, "true")
-    advised = home.must(f"{DISABLE} bob", code=1).split("`")[1]
+    advised = cli_bed.must(f"{DISABLE} bob", code=1).split("`")[1]
     appliers.run(cluster, KUBECTL, *advised.split()[1:])
     names = ("bob", "carol", "walt")
-    home.must(f"{DISABLE} bob carol walt")
-    assert is_unapplied(home, "bob")
+    cli_bed.must(f"{DISABLE} bob carol walt")
+    assert is_unapplied(cli_bed, "bob")
     apply()
-    assert all(home.is_out(name) and not is_unapplied(home, name) for name in names)
+    assert all(cli_bed.is_out(name) and not is_unapplied(cli_bed, name) for name in names)
 
-    home.file("bob").write_text(home.file("bob").read_text().replace("  disabled: true\n", ""))
+    cli_bed.file("bob").write_text(
+        cli_bed.file("bob").read_text().replace("  disabled: true\n", "")
+    )
     apply()
-    assert is_unapplied(home, "bob") == (way == "--server-side")
+    assert is_unapplied(cli_bed, "bob") == (way == "--server-side")
 
-    said = {name: home.must(f"{ENABLE} {name}") for name in names}
-    walt = yaml.safe_load(home.file("walt").read_text())
+    said = {name: cli_bed.must(f"{ENABLE} {name}") for name in names}
+    walt = yaml.safe_load(cli_bed.file("walt").read_text())
     walt["spec"] |= {"email": "walt@example.org", "groups": []}
-    home.file("walt").write_text(yaml.safe_dump(walt))
+    cli_bed.file("walt").write_text(yaml.safe_dump(walt))
     apply()
-    bed.until(lambda: "walt" not in home.web_ui.members("family"))
-    assert all(home.logs_in(name, said[name]) for name in names)
+    bed.until(lambda: "walt" not in cli_bed.web_ui.members("family"))
+    assert all(cli_bed.logs_in(name, said[name]) for name in names)
 
 
-def test_enable_changes_nothing_while_somebody_else_has_the_address(home):
-    address = home.bed.get(USER, "bob")["spec"]["email"]
-    home.must(f"{DISABLE} bob")
-    home.must(f"create user robert --email {address} --output accounts")
-    home.apply()
-    text = home.file("bob").read_text()
-    assert "robert has its address now" in home.must(f"{ENABLE} bob", code=1)
-    assert (home.is_out("bob"), home.file("bob").read_text()) == (True, text)
-    home.file("bob").write_text(text.replace(address, "back@example.org"))
-    home.apply()
-    assert home.logs_in("bob", home.must(f"{ENABLE} bob"))
+def test_enable_changes_nothing_while_somebody_else_has_the_address(cli_bed):
+    address = cli_bed.bed.get(USER, "bob")["spec"]["email"]
+    cli_bed.must(f"{DISABLE} bob")
+    cli_bed.must(f"create user robert --email {address} --output accounts")
+    cli_bed.apply()
+    text = cli_bed.file("bob").read_text()
+    assert "robert has its address now" in cli_bed.must(f"{ENABLE} bob", code=1)
+    assert (cli_bed.is_out("bob"), cli_bed.file("bob").read_text()) == (True, text)
+    cli_bed.file("bob").write_text(text.replace(address, "back@example.org"))
+    cli_bed.apply()
+    assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE} bob"))

@@ -11,40 +11,40 @@ from tests.support.oneadmin import PAST_THE_DELAY, USER, wait
 
 
 def edit(**spec):
-    return lambda home: home.bed.merge(USER, "bob", {"spec": spec})
+    return lambda cli_bed: cli_bed.bed.merge(USER, "bob", {"spec": spec})
 
 
 def annotate(name):
-    return lambda home: home.bed.annotate(USER, "bob", name, "true")
+    return lambda cli_bed: cli_bed.bed.annotate(USER, "bob", name, "true")
 
 
 def run(line):
-    return lambda home: home.must(line)
+    return lambda cli_bed: cli_bed.must(line)
 
 
 def delete(*names):
-    return lambda home: home.delete(*names)
+    return lambda cli_bed: cli_bed.delete(*names)
 
 
-def pass_the_delay(home):
-    wait(home.bed, PAST_THE_DELAY)
+def pass_the_delay(cli_bed):
+    wait(cli_bed.bed, PAST_THE_DELAY)
 
 
-def delete_in_lldap(home):
-    home.web_ui.delete_user("bob")
+def delete_in_lldap(cli_bed):
+    cli_bed.web_ui.delete_user("bob")
 
 
-def rebuild(home):
-    rebuild_cluster(home.bed)
-    home.apply()
+def rebuild(cli_bed):
+    rebuild_cluster(cli_bed.bed)
+    cli_bed.apply()
 
 
-def remove_the_file(home):
-    home.file("bob").unlink()
+def remove_the_file(cli_bed):
+    cli_bed.file("bob").unlink()
 
 
-def make_in_the_web_ui(home):
-    home.web_ui.make_user("bob", "family")
+def make_in_the_web_ui(cli_bed):
+    cli_bed.web_ui.make_user("bob", "family")
 
 
 DISABLE = run("disable bob --yes")
@@ -86,46 +86,46 @@ STATES = {
 }
 
 
-def follow(home, advice, said):
+def follow(cli_bed, advice, said):
     if advice.startswith("lldap "):
         line = re.search(f"`kubectl lldap ({advice.split()[1]} .*?)`", said)[1]
-        home.must(f"{line} --yes" if line.startswith("disable") else line)
+        cli_bed.must(f"{line} --yes" if line.startswith("disable") else line)
     elif advice == UNPAUSE:
-        home.bed.annotate(USER, "bob", re.search(r"(\S+)-`", said)[1], None)
+        cli_bed.bed.annotate(USER, "bob", re.search(r"(\S+)-`", said)[1], None)
     elif advice == LATER:
-        edit(expiresAt="2999-01-01")(home)
+        edit(expiresAt="2999-01-01")(cli_bed)
     elif advice == SCHEMA:
         spec = {"attributeName": "room", "attributeType": "String", "target": "User"}
-        home.bed.apply(SCHEMA, "room", spec)
+        cli_bed.bed.apply(SCHEMA, "room", spec)
     if advice != "lldap deletions":
-        home.apply()
-    wait(home.bed)
+        cli_bed.apply()
+    wait(cli_bed.bed)
 
 
 @pytest.mark.parametrize("line", COMMANDS)
 @pytest.mark.parametrize("state", STATES)
-def test_a_command_works_or_names_the_step_that_makes_it_work(home, state, line):
+def test_a_command_works_or_names_the_step_that_makes_it_work(cli_bed, state, line):
     steps, *advices = STATES[state]
     for step in steps:
-        step(home)
-        wait(home.bed)
+        step(cli_bed)
+        wait(cli_bed.bed)
     if advice := advices[COMMANDS.index(line)]:
         if line.startswith("reset-password"):
-            assert advice in home.must("password bob --timeout 2", code=1)
-        said = home.must(f"{line} --timeout 2", code=1)
+            assert advice in cli_bed.must("password bob --timeout 2", code=1)
+        said = cli_bed.must(f"{line} --timeout 2", code=1)
         assert advice in said
-        follow(home, advice, said)
-    said = home.must(line)
+        follow(cli_bed, advice, said)
+    said = cli_bed.must(line)
     if (state, line) == ("disabled in the file", "enable bob"):
-        assert not home.logs_in("bob", said), "the next apply would destroy that password"
-        said = home.must(re.search("`kubectl lldap (.*?)`", said)[1])
-        home.apply()
+        assert not cli_bed.logs_in("bob", said), "the next apply would destroy that password"
+        said = cli_bed.must(re.search("`kubectl lldap (.*?)`", said)[1])
+        cli_bed.apply()
     for _ in range(2):
         if line.startswith("disable"):
-            assert home.is_out("bob")
+            assert cli_bed.is_out("bob")
         else:
-            assert home.logs_in("bob", said) or (line == "enable bob" and home.logs_in("bob"))
-            assert "bob" in home.web_ui.members("family")
-        wait(home.bed)
-    assert home.logs_in("carol")
-    assert {"carol", "dave"} <= set(home.web_ui.members("family"))
+            assert cli_bed.logs_in("bob", said) or (line == "enable bob" and cli_bed.logs_in("bob"))
+            assert "bob" in cli_bed.web_ui.members("family")
+        wait(cli_bed.bed)
+    assert cli_bed.logs_in("carol")
+    assert {"carol", "dave"} <= set(cli_bed.web_ui.members("family"))

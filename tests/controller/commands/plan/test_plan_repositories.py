@@ -21,7 +21,7 @@ from tests.support.helm import HELM, helm
 from tests.support.kustomize import DEPLOY, KUBECTL, NO_KUBECTL, build
 from tests.support.manifestfiles import user, validate
 from tests.support.planning import apply, foreseen, happened, observe, plan, report
-from tests.support.realbed import RealBed
+from tests.support.realbed import RealApiServerBed
 
 pytestmark = pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 
@@ -129,7 +129,7 @@ CAROL = user("carol", "team-a", groups=["family"])
 
 @pytest.fixture
 def cluster(crds):
-    with RealBed(crds) as bed:
+    with RealApiServerBed(crds) as bed:
         apply(bed, [user("neighbour")])
         yield bed
 

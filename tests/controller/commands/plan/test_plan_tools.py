@@ -12,7 +12,7 @@ from tests.support.envtest import admin_of
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.manifestfiles import group, secret, user
 from tests.support.planning import apply, lines, plan
-from tests.support.realbed import RealBed
+from tests.support.realbed import RealApiServerBed
 
 CREW, OPS = group("crew"), group("ops")
 IDA = user("ida", "team-a", groups=["crew"], firstName="Ida")
@@ -51,7 +51,7 @@ def test_flux_undoes_what_kubectl_wrote_unless_it_is_told_not_to(bed):
 @pytest.mark.envtest
 @pytest.mark.skipif(not KUBECTL, reason=NO_KUBECTL)
 def test_client_side_apply_removes_what_its_last_manifest_had(crds):
-    with RealBed(crds) as bed:
+    with RealApiServerBed(crds) as bed:
         apply(bed, [CREW])
         first = IDA | {"spec": IDA["spec"] | {"expiresAt": "2099-01-01"}}
         appliers.kubectl_apply(crds, annotated(first, {PAUSED_ANNOTATION: "false"}))

@@ -34,7 +34,7 @@ WHERE = (
 )
 
 
-class Laptop:
+class PluginBed:
     """Has a kubeconfig whose current context leads nowhere, and whose context prod has lldap."""
 
     def __init__(self, folder):
@@ -60,85 +60,87 @@ class Laptop:
 
 
 @pytest.fixture
-def laptop(tmp_path, monkeypatch):
-    laptop = Laptop(tmp_path)
+def plugin_bed(tmp_path, monkeypatch):
+    plugin_bed = PluginBed(tmp_path)
     with ExitStack() as stack:
-        api = stack.enter_context(ApiServerHttp(laptop.bed.api))
-        lldap = stack.enter_context(LldapServer(laptop.bed.lldap))
+        api = stack.enter_context(ApiServerHttp(plugin_bed.bed.api))
+        lldap = stack.enter_context(LldapServer(plugin_bed.bed.lldap))
         write_kubectl(tmp_path, forwarding(lldap.url.rpartition(":")[2]))
-        monkeypatch.setenv("KUBECONFIG", laptop.write_kubeconfig(api))
+        monkeypatch.setenv("KUBECONFIG", plugin_bed.write_kubeconfig(api))
         monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-        monkeypatch.setattr("controller.commands.servers.Reader", laptop.cluster.reader)
+        monkeypatch.setattr("controller.commands.servers.Reader", plugin_bed.cluster.reader)
         monkeypatch.setattr(
-            "controller.commands.cluster.connections.Argon2", lambda _: laptop.bed.stretch
+            "controller.commands.cluster.connections.Argon2", lambda _: plugin_bed.bed.stretch
         )
-        laptop.lldap_url = lldap.url
-        yield laptop
+        plugin_bed.lldap_url = lldap.url
+        yield plugin_bed
 
 
-def test_the_commands_that_read_use_the_operators_lldap(laptop):
-    code, out, err = laptop.run("access", "--user", "bob")
+def test_the_commands_that_read_use_the_operators_lldap(plugin_bed):
+    code, out, err = plugin_bed.run("access", "--user", "bob")
     assert (code, out.splitlines()[1].split()[0], err) == (0, "family", "")
-    code, out, err = laptop.run("export", "--user=bob", "-n", "people")
+    code, out, err = plugin_bed.run("export", "--user=bob", "-n", "people")
     assert (code, "username: bob" in out, "working on" in err) == (0, True, False)
 
 
-def test_a_plan_knows_the_operators_recycle_bin_and_the_contexts_namespace(laptop):
+def test_a_plan_knows_the_operators_recycle_bin_and_the_contexts_namespace(plugin_bed):
     user = {"apiVersion": "lldap-operator.lukidoescode.com/v1alpha1", "kind": "LldapUser"}
     user["metadata"] = {"name": "carol"}
     user["spec"] = {"username": "carol", "email": "c@example.org", "passwordPolicy": "Ignore"}
-    laptop.bed.admin.post(
+    plugin_bed.bed.admin.post(
         "/apis/lldap-operator.lukidoescode.com/v1alpha1/namespaces/people/lldapusers", user
     )
-    laptop.bed.run(3)
+    plugin_bed.bed.run(3)
     user["metadata"], user["spec"]["username"] = {"name": "dave"}, "dave"
-    (file := laptop.folder / "dave.yaml").write_text(yaml.safe_dump(user))
-    code, out, _ = laptop.run("plan", "--prune", str(file))
+    (file := plugin_bed.folder / "dave.yaml").write_text(yaml.safe_dump(user))
+    code, out, _ = plugin_bed.run("plan", "--prune", str(file))
     (line,) = (each for each in out.splitlines() if each.startswith("- carol"))
     assert (code, "recycle bin" in line) == (1, True), out
 
 
-def test_a_command_that_changes_something_first_says_where(laptop):
-    assert laptop.run("purge", "--user=bob")[2].startswith(WHERE)
-    assert laptop.run("export", "--invite", "--dry-run", "-n=people")[2].startswith(f"# {WHERE}")
-    laptop.cluster.one("Deployment")["spec"]["replicas"] = 0
-    code, out, err = laptop.run("release", "-n", "people")
+def test_a_command_that_changes_something_first_says_where(plugin_bed):
+    assert plugin_bed.run("purge", "--user=bob")[2].startswith(WHERE)
+    assert plugin_bed.run("export", "--invite", "--dry-run", "-n=people")[2].startswith(
+        f"# {WHERE}"
+    )
+    plugin_bed.cluster.one("Deployment")["spec"]["replicas"] = 0
+    code, out, err = plugin_bed.run("release", "-n", "people")
     assert (code, err) == (0, WHERE)
     assert "user bob in lldap is no longer owned by people/bob" in out
 
 
-def test_release_changes_nothing_without_the_permissions(laptop):
-    laptop.cluster.forbidden = {"secrets"}
-    code, out, err = laptop.run("release", "--all")
+def test_release_changes_nothing_without_the_permissions(plugin_bed):
+    plugin_bed.cluster.forbidden = {"secrets"}
+    code, out, err = plugin_bed.run("release", "--all")
     assert (code, out) == (2, "")
     assert err.startswith("you may not get secrets lldap-operator in namespace lldap-operator")
-    assert laptop.bed.ready("LldapUser", "bob", "people") == ("True", "Verified")
+    assert plugin_bed.bed.ready("LldapUser", "bob", "people") == ("True", "Verified")
 
 
 @pytest.mark.parametrize("program", [PLUGIN, PROGRAM])
 def test_release_frees_only_the_objects_without_an_operator_or_under_its_released_name(
-    laptop, program
+    plugin_bed, program
 ):
     if program == PLUGIN:
-        laptop.cluster.objects.clear()
-    code, out, err = laptop.run("release", "--all", program=program)
+        plugin_bed.cluster.objects.clear()
+    code, out, err = plugin_bed.run("release", "--all", program=program)
     assert (code, err.splitlines()[-1]) == (0, "working on context prod")
     assert "LldapUser people/bob released" in out
     assert "no longer owned" not in out
 
 
-def test_with_lldap_url_no_operator_is_looked_for(laptop, monkeypatch):
+def test_with_lldap_url_no_operator_is_looked_for(plugin_bed, monkeypatch):
     monkeypatch.setenv("LLDAP_URL", "http://127.0.0.1:1")
-    code, _, err = laptop.run("access")
-    assert (code, "LLDAP_ADMIN_PASSWORD" in err, laptop.cluster.asked) == (2, True, [])
+    code, _, err = plugin_bed.run("access")
+    assert (code, "LLDAP_ADMIN_PASSWORD" in err, plugin_bed.cluster.asked) == (2, True, [])
 
 
-def test_a_kubeconfig_may_be_a_pipe(laptop):
+def test_a_kubeconfig_may_be_a_pipe(plugin_bed):
     readable, writable = os.pipe()
-    os.write(writable, (laptop.folder / "config").read_bytes())
+    os.write(writable, (plugin_bed.folder / "config").read_bytes())
     os.close(writable)
     with os.fdopen(readable):
-        assert laptop.run("access", f"--kubeconfig=/dev/fd/{readable}")[0] == 0
+        assert plugin_bed.run("access", f"--kubeconfig=/dev/fd/{readable}")[0] == 0
 
 
 @pytest.mark.parametrize(
@@ -150,62 +152,64 @@ def test_a_kubeconfig_may_be_a_pipe(laptop):
         (0, 0, False, "WRONG   operator: Deployment lldap-operator/lldap-operator is scaled to 0"),
     ],
 )
-def test_doctor_says_what_a_port_forward_would_hide(laptop, replicas, ready, is_cut_off, line):
-    deployment = laptop.cluster.one("Deployment")
+def test_doctor_says_what_a_port_forward_would_hide(plugin_bed, replicas, ready, is_cut_off, line):
+    deployment = plugin_bed.cluster.one("Deployment")
     deployment["spec"]["replicas"], deployment["status"] = replicas, {"readyReplicas": ready}
-    laptop.cluster.container["image"] = "lldap-operator:0.3.0"
-    laptop.cluster.container["env"].append({"name": "LLDAP_BASE_DN", "value": ""})
+    plugin_bed.cluster.container["image"] = "lldap-operator:0.3.0"
+    plugin_bed.cluster.container["env"].append({"name": "LLDAP_BASE_DN", "value": ""})
     if is_cut_off:
-        laptop.bed.lldap_transport.send = Mock(side_effect=ConnectionFailed("no route"))
-        laptop.bed.group("new", namespace="people")
-        laptop.bed.run(3)
-    out = laptop.run("doctor")[1]
+        plugin_bed.bed.lldap_transport.send = Mock(side_effect=ConnectionFailed("no route"))
+        plugin_bed.bed.group("new", namespace="people")
+        plugin_bed.bed.run(3)
+    out = plugin_bed.run("doctor")[1]
     assert line in out
     assert "note    version: the operator is 0.3.0" in out
 
 
-def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(laptop):
-    bed = laptop.bed
-    code, out, err = laptop.run("purge", "--user=bob")
+def test_purge_deletes_nothing_in_a_dry_run_and_refuses_on_standard_error(plugin_bed):
+    bed = plugin_bed.bed
+    code, out, err = plugin_bed.run("purge", "--user=bob")
     assert (code, out, "user bob is not in the recycle bin" in err) == (1, "", True)
     bed.user("app", namespace="people", passwordPolicy="Generate", deletionPolicy="Delete")
     bed.run(3)
     bed.delete("LldapUser", "app", "people")
     bed.run(3)
     before = bed.mutations()
-    code, foreseen, _ = laptop.run("purge", "--user=app", "--dry-run")
+    code, foreseen, _ = plugin_bed.run("purge", "--user=app", "--dry-run")
     assert (code, bed.mutations(), foreseen.count("would be deleted")) == (0, before, 2)
-    code, out, err = laptop.run("purge", "--user=app")
+    code, out, err = plugin_bed.run("purge", "--user=app")
     assert (code, out, err.startswith(WHERE)) == (0, foreseen.replace("would be", "was"), True)
-    assert laptop.run("access", "--user=app")[0] == 1
+    assert plugin_bed.run("access", "--user=app")[0] == 1
 
 
-def test_advice_on_both_streams_has_the_context(laptop):
-    laptop.cluster.one("Deployment")["spec"]["replicas"] = 0
-    out = laptop.run("doctor", "--namespace", "lldap-operator")[1]
+def test_advice_on_both_streams_has_the_context(plugin_bed):
+    plugin_bed.cluster.one("Deployment")["spec"]["replicas"] = 0
+    out = plugin_bed.run("doctor", "--namespace", "lldap-operator")[1]
     assert "kubectl --context prod -n lldap-operator scale deployment" in out
-    assert "`kubectl lldap doctor --context prod`" in laptop.run("purge", "--user=bob")[2]
+    assert "`kubectl lldap doctor --context prod`" in plugin_bed.run("purge", "--user=bob")[2]
 
 
-def test_access_says_what_a_namespace_means(laptop):
-    assert "Leave the namespace out" in laptop.run("access", "-n", "people")[2]
-    code, _, err = laptop.run("access", "-n", "lldap-operator")
+def test_access_says_what_a_namespace_means(plugin_bed):
+    assert "Leave the namespace out" in plugin_bed.run("access", "-n", "people")[2]
+    code, _, err = plugin_bed.run("access", "-n", "lldap-operator")
     assert (code, "Deployment lldap-operator/lldap-operator" in err) == (0, True)
 
 
-def test_an_lldap_that_cannot_be_forwarded_to_is_reached_as_the_message_says(laptop):
-    del laptop.cluster.one("Service")["spec"]["selector"]
-    write_kubectl(laptop.folder, "exit 1")
+def test_an_lldap_that_cannot_be_forwarded_to_is_reached_as_the_message_says(plugin_bed):
+    del plugin_bed.cluster.one("Service")["spec"]["selector"]
+    write_kubectl(plugin_bed.folder, "exit 1")
     advice = "--operator-namespace lldap-operator --lldap-url"
-    assert advice in laptop.run("access")[2]
-    code, out, _ = laptop.run("access", *advice.split(), laptop.lldap_url)
+    assert advice in plugin_bed.run("access")[2]
+    code, out, _ = plugin_bed.run("access", *advice.split(), plugin_bed.lldap_url)
     assert (code, "spec.groups of people/bob" in out) == (0, True)
-    assert "LLDAP_ADMIN_PASSWORD" in laptop.run("access", "--lldap-url", laptop.lldap_url)[2]
+    assert (
+        "LLDAP_ADMIN_PASSWORD" in plugin_bed.run("access", "--lldap-url", plugin_bed.lldap_url)[2]
+    )
 
 
-def test_credentials_are_loaded_once_for_a_command(laptop, monkeypatch):
+def test_credentials_are_loaded_once_for_a_command(plugin_bed, monkeypatch):
     monkeypatch.setattr(servers, "connect", connect := Mock(wraps=servers.connect))
-    code = laptop.run("export", "--undeclared", "--invite", "--dry-run")[0]
+    code = plugin_bed.run("export", "--undeclared", "--invite", "--dry-run")[0]
     assert (code, connect.call_count) == (0, 1)
 
 
@@ -232,10 +236,10 @@ sys.exit(plugin())
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("pgrep"), reason="needs pgrep")
 @pytest.mark.parametrize("names", ["HUP TERM", "USR1"])
-def test_a_signal_leaves_no_key_and_no_forward_behind_a_wrapper_script(laptop, names):
-    (private := laptop.folder / "private").mkdir()
-    os.mkfifo(fifo := laptop.folder / "held-open-by-the-forward")
-    write_kubectl(laptop.folder, f"({forwarding(1)}) 3> {fifo}; exit")
+def test_a_signal_leaves_no_key_and_no_forward_behind_a_wrapper_script(plugin_bed, names):
+    (private := plugin_bed.folder / "private").mkdir()
+    os.mkfifo(fifo := plugin_bed.folder / "held-open-by-the-forward")
+    write_kubectl(plugin_bed.folder, f"({forwarding(1)}) 3> {fifo}; exit")
     words = [sys.executable, "-c", WAITING_COMMAND, "doctor", "--context=prod", os.environ["PATH"]]
     numbers = [signal.Signals[f"SIG{each}"] for each in names.split()]
     environ = {**os.environ, "TMPDIR": str(private), "PATH": os.environ["PATH"].partition(":")[2]}

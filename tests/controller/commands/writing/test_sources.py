@@ -72,7 +72,7 @@ OTHER_SOURCES = {
 
 
 @pytest.mark.parametrize("files", OTHER_SOURCES.values(), ids=OTHER_SOURCES)
-def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(home, files):
+def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(cli_bed, files):
     write({BOB: user("bob"), **files})
     before = texts()
     for line, what in (
@@ -81,10 +81,10 @@ def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(h
         (DISABLE, "Commit `disabled: true`"),
         (ENABLE, "Take `disabled` out"),
     ):
-        said = home.must(line, code=1)
+        said = cli_bed.must(line, code=1)
         assert all(each in said for each in (BOB, [*files][-1], what)), said
         assert "delete those of leavers" not in said
-    assert (texts(), home.is_out("bob")) == (before, True)
+    assert (texts(), cli_bed.is_out("bob")) == (before, True)
 
 
 @pytest.mark.parametrize(
@@ -96,66 +96,66 @@ def test_each_command_names_the_candidates_and_what_to_write_and_edits_nothing(h
         {"accounts/staging/bob.yaml": user("bob", "staging")},
     ],
 )
-def test_what_cannot_change_the_spec_does_not_stop_an_edit(home, files):
+def test_what_cannot_change_the_spec_does_not_stop_an_edit(cli_bed, files):
     write(files)
     Path("accounts/link.yaml").symlink_to(Path(BOB).absolute())
     before = texts()
-    home.must(DISABLE)
+    cli_bed.must(DISABLE)
     assert Path(BOB).read_text() == f"{before[BOB]}  disabled: true\n"
-    assert (home.logs_in("bob", home.must(ENABLE)), texts()) == (True, before)
+    assert (cli_bed.logs_in("bob", cli_bed.must(ENABLE)), texts()) == (True, before)
 
 
-def test_enable_works_once_no_candidate_has_the_field(home):
+def test_enable_works_once_no_candidate_has_the_field(cli_bed):
     write(kustomization(patches=[patch("/spec/firstName")]))
-    home.must(DISABLE, code=1)
-    assert home.logs_in("bob", home.must(ENABLE))
+    cli_bed.must(DISABLE, code=1)
+    assert cli_bed.logs_in("bob", cli_bed.must(ENABLE))
 
 
 @pytest.mark.parametrize("is_flux", [False, True])
-def test_enable_notices_a_source_that_is_out_of_sight(home, is_flux):
+def test_enable_notices_a_source_that_is_out_of_sight(cli_bed, is_flux):
     def apply_with_a_patch():
         body = yaml.safe_load(Path(BOB).read_text())
         body["spec"]["disabled"] = True
-        appliers.server_side(home.bed, body, "kustomize-controller" if is_flux else "kubectl")
+        appliers.server_side(cli_bed.bed, body, "kustomize-controller" if is_flux else "kubectl")
         if is_flux:
-            appliers.flux(home.bed, body)
-        home.bed.settle()
+            appliers.flux(cli_bed.bed, body)
+        cli_bed.bed.settle()
 
     for _ in range(2):
         apply_with_a_patch()
-        said = home.must(ENABLE, code=1)
+        said = cli_bed.must(ENABLE, code=1)
     assert f"the last apply had `disabled`, but {BOB} has not" in said
-    assert home.is_out("bob")
+    assert cli_bed.is_out("bob")
 
 
-def test_output_may_name_one_of_two_files(home):
-    text = Path(BOB).read_text() + home.file("carol").read_text()
+def test_output_may_name_one_of_two_files(cli_bed):
+    text = Path(BOB).read_text() + cli_bed.file("carol").read_text()
     write({"accounts/staging.yaml": re.sub(".*deletionPolicy.*\n", "", text)})
     before = texts()
-    home.must(f"{DISABLE}/staging.yaml")
+    cli_bed.must(f"{DISABLE}/staging.yaml")
     assert [name for name, text in texts().items() if "disabled:" in text] == [
         "accounts/staging.yaml"
     ]
-    assert home.logs_in("bob", home.must(f"{ENABLE}/staging.yaml"))
+    assert cli_bed.logs_in("bob", cli_bed.must(f"{ENABLE}/staging.yaml"))
     assert texts() == before
-    assert "added to 2 objects" in home.must(f"{ADD_POLICIES}/staging.yaml")
+    assert "added to 2 objects" in cli_bed.must(f"{ADD_POLICIES}/staging.yaml")
 
 
-def test_new_files_follow_an_overlays_namespace_or_get_a_note(home):
+def test_new_files_follow_an_overlays_namespace_or_get_a_note(cli_bed):
     overlay = {"resources": ["../accounts"], "namespace": "identity"}
     write(kustomization() | {"home/kustomization.yaml": overlay})
-    said = home.must("create application wiki -n wiki --output accounts")
+    said = cli_bed.must("create application wiki -n wiki --output accounts")
     assert "home/kustomization.yaml moves objects and their Secrets from wiki to identity" in said
-    assert "accounts/identity/groups/go.yaml" in home.must("create group go --output accounts")
+    assert "accounts/identity/groups/go.yaml" in cli_bed.must("create group go --output accounts")
     write({"lab/kustomization.yaml": overlay | {"namespace": "lab"}})
-    said = home.must("create group chess --output accounts")
+    said = cli_bed.must("create group chess --output accounts")
     assert all(e in said for e in ("people to identity", "people to lab", "Add to its resources"))
 
 
-def test_disable_warns_of_an_address_that_flux_would_fill_in(home):
-    home.web_ui.make_user("vera")
-    home.web_ui.edit("vera", mail="${TOKEN}@example.org")
-    assert "Flux would replace" in home.must("disable vera --yes --output accounts")
+def test_disable_warns_of_an_address_that_flux_would_fill_in(cli_bed):
+    cli_bed.web_ui.make_user("vera")
+    cli_bed.web_ui.edit("vera", mail="${TOKEN}@example.org")
+    assert "Flux would replace" in cli_bed.must("disable vera --yes --output accounts")
 
 
 HEAD = f"apiVersion: {API_VERSION}\nkind: {USER}\nmetadata:\n  name: &name bob\n"
@@ -172,42 +172,42 @@ HEAD = f"apiVersion: {API_VERSION}\nkind: {USER}\nmetadata:\n  name: &name bob\n
     ],
     ids=["encrypted List", "JSON", "flow style", "alias", "read-only"],
 )
-def test_a_file_that_an_edit_would_harm_stays(home, content, mode, why):
+def test_a_file_that_an_edit_would_harm_stays(cli_bed, content, mode, why):
     write({BOB: content})
     Path(BOB).chmod(mode)
     before = texts()
-    assert why in home.must(ADD_POLICIES, code=1)
-    assert why in home.must(DISABLE, code=1)
-    assert (texts(), home.is_out("bob")) == (before, True)
+    assert why in cli_bed.must(ADD_POLICIES, code=1)
+    assert why in cli_bed.must(DISABLE, code=1)
+    assert (texts(), cli_bed.is_out("bob")) == (before, True)
 
 
-def test_an_edit_keeps_the_mode_whatever_the_umask(home):
+def test_an_edit_keeps_the_mode_whatever_the_umask(cli_bed):
     Path(BOB).chmod(0o664)
     umask = os.umask(0o077)
     try:
-        home.must(DISABLE)
+        cli_bed.must(DISABLE)
     finally:
         os.umask(umask)
     assert Path(BOB).stat().st_mode & 0o777 == 0o664
 
 
-def test_only_templates_of_our_kinds_are_reported(home):
+def test_only_templates_of_our_kinds_are_reported(cli_bed):
     write(dict.fromkeys(("accounts/a.yaml", "accounts/b.yaml.j2"), "kind: Pod\nspec: {{ pod }}\n"))
-    assert "cannot be read" not in home.must(ADD_POLICIES)
+    assert "cannot be read" not in cli_bed.must(ADD_POLICIES)
     write({"accounts/c.yaml.j2": HEAD})
-    assert "c.yaml.j2 cannot be read" in home.must(ADD_POLICIES, code=1)
+    assert "c.yaml.j2 cannot be read" in cli_bed.must(ADD_POLICIES, code=1)
 
 
-def test_a_long_list_is_not_parsed_again_for_each_item(home, monkeypatch):
+def test_a_long_list_is_not_parsed_again_for_each_item(cli_bed, monkeypatch):
     write({"accounts/all.yaml": as_list(*(user(f"person{number}") for number in range(200)))})
     monkeypatch.setattr(yaml, "compose", compose := Mock(wraps=yaml.compose))
-    home.must(ADD_POLICIES)
+    cli_bed.must(ADD_POLICIES)
     assert texts()["accounts/all.yaml"].count("deletionPolicy: Delete") == 200
     assert compose.call_count == 1
 
 
 @pytest.mark.parametrize("name", ["closed/people.yaml", "closed/accounts"])
-def test_an_output_without_access_does_not_count_as_absent(home, monkeypatch, name):
+def test_an_output_without_access_does_not_count_as_absent(cli_bed, monkeypatch, name):
     stat = Path.stat
 
     def forbid(path, **options):
@@ -216,6 +216,6 @@ def test_an_output_without_access_does_not_count_as_absent(home, monkeypatch, na
         return stat(path, **options)
 
     monkeypatch.setattr(Path, "stat", forbid)
-    assert f"{name}: Permission denied" in home.must(f"adopt --add-policies --output {name}", 3)
-    assert f"{name}: Permission denied" in home.must(f"disable bob --yes --output {name}", 1)
-    assert home.is_out("bob")
+    assert f"{name}: Permission denied" in cli_bed.must(f"adopt --add-policies --output {name}", 3)
+    assert f"{name}: Permission denied" in cli_bed.must(f"disable bob --yes --output {name}", 1)
+    assert cli_bed.is_out("bob")

@@ -11,7 +11,7 @@ from sandbox.lldap.faults import refuse
 from tests.support.directory import Directory
 from tests.support.lifecycle import VIRTUAL
 from tests.support.oneadmin import held
-from tests.support.realbed import RealBed
+from tests.support.realbed import RealApiServerBed
 
 GUARD = {"mass_deletion_threshold": 3, "deletion_delay_seconds": 300, "recycle_bin_seconds": 9000}
 READERS = "lldap_strict_readonly"
@@ -20,7 +20,7 @@ READERS = "lldap_strict_readonly"
 @pytest.fixture
 def bed(installed_bed, request):
     bed = installed_bed
-    is_real = isinstance(bed, RealBed)
+    is_real = isinstance(bed, RealApiServerBed)
     plane = request.getfixturevalue("installed_plane") if is_real else None
     with plane.namespace_controller() if plane else nullcontext():
         bed.start(settings=GUARD)

@@ -5,7 +5,7 @@ import pytest
 from controller.api import INSTANCE_LABEL
 from informers.transport import RawResponse
 from tests.support.bed import Bed
-from tests.support.beds import BesideBed, run, settle
+from tests.support.beds import SecondOperatorBed, run, settle
 from tests.support.directory import Directory, owner_attr
 from tests.support.lifecycle import VIRTUAL, becomes
 from tests.support.waiting import while_waiting
@@ -119,7 +119,7 @@ def test_without_an_answer_about_the_memberships_everybody_stays(bed):
 
 def test_admins_of_another_instance_or_cluster_of_the_same_lldap_stay():
     bed = Bed()
-    other = BesideBed(bed, "other", instance="other", virtual_group_namespace="team-b")
+    other = SecondOperatorBed(bed, "other", instance="other", virtual_group_namespace="team-b")
     bed.user("carol", "team-b", labels={INSTANCE_LABEL: "other"})
     spec = {"userName": "carol", "groupName": "lldap_admin"}
     label = {INSTANCE_LABEL: "other"}

@@ -294,7 +294,7 @@ def test_the_entries_of_a_dead_cluster_outlast_the_setting(bed):
 
 def test_a_second_cluster_says_whose_entry_it_is(bed):
     lock_out(bed, USER, "dana")
-    other = beds.BesideBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
+    other = beds.SecondOperatorBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
     other.user("dana")
     beds.run(2, other)
     code, said = purge(other, user="dana")

@@ -203,7 +203,7 @@ def test_without_permission_in_the_namespace_it_locks_out_and_does_not_delete(be
 
 
 def test_a_second_cluster_neither_sweeps_nor_restores(bed):
-    other = beds.BesideBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
+    other = beds.SecondOperatorBed(bed, "second", api=Bed(seed=2), cluster="cluster-2")
     other.user("dana")
     beds.run(2000, other, step=1000)
     assert other.ready("LldapUser", "dana") == ("False", "Conflict")

@@ -8,7 +8,7 @@ from controller.api import DRY_RUN_ANNOTATION, INSTANCE_LABEL
 from controller.api.names import USER_LABEL
 from informers.transport import RawResponse
 from tests.support.bed import Bed
-from tests.support.beds import BesideBed, run
+from tests.support.beds import SecondOperatorBed, run
 from tests.support.directory import Directory
 from tests.support.lifecycle import VERIFIED, becomes, delete, goes, refusal
 
@@ -212,7 +212,7 @@ def test_a_membership_that_a_policy_keeps_is_tried_again(bed):
 
 def test_a_user_that_moves_to_another_instance_has_its_memberships_there():
     bed = Bed()
-    other = BesideBed(bed, "other", instance="other", virtual_group_namespace="team-b")
+    other = SecondOperatorBed(bed, "other", instance="other", virtual_group_namespace="team-b")
     bed.group("devs")
     bed.user("alice", groups=["devs"])
     run(5, bed, other)

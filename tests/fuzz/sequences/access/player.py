@@ -309,7 +309,7 @@ class Player:
     def _second_cluster(self):
         if self._second is None:
             own = {"api": Bed(seed=2), "options": {"resync_seconds": RESYNC_SECONDS}}
-            self._second = beds.BesideBed(self.bed, "second", cluster="cluster-2", **own)
+            self._second = beds.SecondOperatorBed(self.bed, "second", cluster="cluster-2", **own)
             self._second.settle()
         return self._second
 

@@ -15,7 +15,7 @@ from tests.support.household import ADMINS
 NEWEST_RELEASE = max((each for each in VERSIONS if each[0].isdigit()), default="")
 
 
-class Admin:
+class AccountLifecycleBed:
     """Has adopted alice and her group `family` into the folder `accounts`."""
 
     def __init__(self, stack, folder, version, **lldap_settings):

@@ -32,7 +32,7 @@ def install_policies(admin):
             admin.post(f"{ADMISSION}/{plural}", document)
 
 
-class Ward:
+class DoctorBed:
     """An API server and an lldap as they should be, and a way to call the doctor."""
 
     def __init__(self, stack, folder):

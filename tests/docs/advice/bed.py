@@ -13,7 +13,7 @@ from types import SimpleNamespace
 from controller.api import MARK_ATTRIBUTE
 from controller.commands.table import PLUGIN
 from sandbox.apiserver.http import ApiServerHttp
-from tests.controller.commands.people.home import Home
+from tests.support.clibed import CliBed
 from tests.support.commandline import Keyboard, Outcome, run_on, settings_of
 from tests.support.docsetups import ONE_ADMIN
 from tests.support.docshell import Shell
@@ -22,8 +22,8 @@ from tests.support.oneadmin import wait
 COMMAND = re.compile(r"(?<=`)kubectl [^`]+(?=`)|(?<=: )\w[^:]* \| kubectl lldap .*")
 
 
-class Admin(Home):
-    """Has the people of Home, and erin of `club`, who have no objects.
+class AdviceBed(CliBed):
+    """Has the people of CliBed, and erin of `club`, who have no objects.
 
     The plugin runs in this process, so that it shares the bed's clock. All else runs in a shell.
     """

@@ -10,7 +10,7 @@ from tests.support.migration import apply_text
 from tests.support.oneadmin import USER, wait
 
 
-class Home:
+class CliBed:
     """Has adopted the admin alice, and the members of `family`."""
 
     def __init__(self, bed, family=("bob", "carol", "dave")):

@@ -8,7 +8,7 @@ from tests.support.directory import Directory
 POLL = 15
 
 
-class Office(Bed):
+class PollingBed(Bed):
     """Has alice in staff, which wiki includes, and bob and the group sales beside them."""
 
     def __init__(self, **rules):
