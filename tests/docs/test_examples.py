@@ -12,9 +12,9 @@ from tests.support.bed import Bed
 from tests.support.directory import Directory
 from tests.support.docpages import DOCS
 from tests.support.examples import OPERATOR_NAMESPACE, applied_files
-from tests.support.installed import InstalledBed, sandbox_access
 from tests.support.kustomize import DEPLOY
 from tests.support.migration import apply_object
+from tests.support.permissions import sandbox_access
 
 FOLDER = DOCS / "examples"
 # gitops/ is validated in the walk through guides/gitops.md, and synced by make gitops-test.
@@ -44,11 +44,11 @@ def bed_with_roles_of(*manifests):
     bound = {(e["roleRef"]["kind"], e["roleRef"]["name"]) for e in objects if "roleRef" in e}
     roles = [each for each in objects if (each["kind"], each["metadata"]["name"]) in bound]
 
-    class BedWithRoles(InstalledBed):
+    class BedWithRoles(Bed):
         def new_api(self, seed):
             return ApiServer(self.clock, random.Random(seed), **sandbox_access(roles))
 
-    bed = BedWithRoles(virtual_group_namespace=OPERATOR_NAMESPACE)
+    bed = BedWithRoles(installed=True, virtual_group_namespace=OPERATOR_NAMESPACE)
     bed.admin.post("/api/v1/namespaces", {"metadata": {"name": OPERATOR_NAMESPACE}})
     bed.start(own_namespace=OPERATOR_NAMESPACE)
     bed.settle()

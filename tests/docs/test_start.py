@@ -19,9 +19,9 @@ from tests.support.directory import Directory
 from tests.support.docpages import DOCS, blocks
 from tests.support.docsetups import ONE_ADMIN, reconciler_settings
 from tests.support.docwalk import walk
-from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.migration import VIRTUAL, apply_text
+from tests.support.permissions import policies
 
 MOVE_IN = DOCS / "move/from-lldap.md"
 

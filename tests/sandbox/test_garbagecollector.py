@@ -10,7 +10,7 @@ import pytest
 from sandbox.apiserver.app import ApiServer
 from tests.sandbox.apiserver_client import MERGE, Client
 from tests.support.envtest import Api, new_namespace
-from tests.support.installed import sandbox_access
+from tests.support.permissions import sandbox_access
 
 HOLD = "example.org/hold"
 POLICIES = ("Background", "Foreground", "Orphan")

@@ -24,6 +24,7 @@ from sandbox.lldap.transport import InProcessTransport as LldapTransport
 from tests.support.clock import FakeClock
 from tests.support.kubectl import Kubectl
 from tests.support.lldap_session import ADMIN_PASSWORD, simple_login
+from tests.support.permissions import policies, roles, sandbox_access
 
 ROOT = Path(__file__).parents[2]
 HASH_KEY_FILE = ROOT / "tests/data/hash-key"
@@ -64,12 +65,19 @@ class RecordedEvents(EventRecorder):
 
 
 class Bed(Kubectl):
-    """An API server with our CRDs, an lldap, and any number of operators one after the other."""
+    """An API server with our CRDs, an lldap, and any number of operators one after the other.
+
+    With `installed=True`, the operator has only the permissions of its shipped Roles, and the API
+    server enforces the shipped admission policies.
+    """
 
     caller = "operator"  # its name in lldap's log
     new_clock = FakeClock
+    installed = False
+    has_policies = True  # Only applies if the bed is `installed`.
 
-    def __init__(self, *, seed=1, whole_seconds=False, **settings):
+    def __init__(self, *, seed=1, whole_seconds=False, installed=False, **settings):
+        self.installed = installed
         self.clock = self.new_clock()
         self.random = random.Random(seed)
         self.stretch = cheap_stretching
@@ -87,7 +95,8 @@ class Bed(Kubectl):
         self.start()
 
     def new_api(self, seed):
-        return ApiServer(self.clock, random.Random(seed))
+        access = sandbox_access(roles()) if self.installed else {}
+        return ApiServer(self.clock, random.Random(seed), **access)
 
     def install_definitions(self):
         """Install our CRDs; they are served then."""
@@ -101,6 +110,9 @@ class Bed(Kubectl):
         for name in NAMESPACES:
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
             self.admin.post("/api/v1/namespaces", body)
+        if self.installed and self.has_policies:
+            for path, document in policies():
+                self.admin.post(path, document)
 
     # --- the operator ----------------------------------------------------------------------
 
@@ -146,6 +158,8 @@ class Bed(Kubectl):
 
     def operators_transport(self):
         """A new way to the API server for the operator, with a log and hooks of its own."""
+        if self.installed:
+            return ApiTransport(self.api, token="operator", user="operator")
         return ApiTransport(self.api, user="operator")
 
     def step(self):

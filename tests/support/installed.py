@@ -1,10 +1,10 @@
-"""Both API servers as a strict cluster has them: the shipped Roles and policies are in force,
-with OwnerReferencesPermissionEnforcement and a garbage collector."""
+"""A real API server that is configured like a strict cluster.
 
-import copy
-import functools
+It enforces the shipped admission policies and OwnerReferencesPermissionEnforcement, and it has a
+garbage collector.
+"""
+
 import os
-import random
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -12,81 +12,17 @@ import pytest
 
 from controller.api import INSTANCE_LABEL, LLDAP_USER
 from hack.tools import gomodules
-from sandbox.apiserver.app import ApiServer
-from sandbox.apiserver.authorization import ADMIN, Authenticator, Authorizer, Rule, User
-from sandbox.apiserver.transport import InProcessTransport
-from sandbox.controlplane import ASSETS_VARIABLE, INSTALLABLE, OPERATOR_NAMESPACE, ControlPlane
+from sandbox.controlplane import ASSETS_VARIABLE, ControlPlane
 from sandbox.demo import manifests
 from tests.support.bed import Bed
 from tests.support.envtest import APPLY, Api, Key, admin_of, collection, manifest, wait_until
+from tests.support.permissions import policies
 from tests.support.realbed import CRDS, RealApiServerBed
 
-OWN_NAMESPACE = "lldap-system"
 RBAC = "rbac.authorization.k8s.io"
-ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator"
 NO_MANAGER = "needs kube-controller-manager (make envtest ONLY=kube-controller-manager)"
 SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])]
 PROBE = {"username": "probe", "email": "probe@example.org", "passwordPolicy": "Ignore"}
-
-
-@functools.cache
-def roles():
-    """The operator's Roles and ClusterRoles, as if it were installed into the beds' namespace."""
-    found = copy.deepcopy(list(manifests.roles()))
-    for role in found:
-        if role["kind"] == "Role":
-            role["metadata"]["namespace"] = OWN_NAMESPACE
-        for rule in role["rules"]:
-            if OPERATOR_NAMESPACE in rule.get("resourceNames", ()):
-                rule["resourceNames"].append(OWN_NAMESPACE)
-    return found
-
-
-@functools.cache
-def policies():
-    """The admission policies and their bindings, each with its path."""
-    return [
-        (f"/apis/{each['apiVersion']}/{INSTALLABLE[each['kind']]}", each)
-        for folder in (manifests.GENERATED_PASSWORDS, manifests.POLICIES)
-        for each in manifests.documents(folder)
-        if isinstance(each, dict) and each["kind"].startswith("ValidatingAdmissionPolicy")
-    ]
-
-
-def sandbox_access(granted):
-    """The arguments of an ApiServer on which the token "operator" has these roles."""
-    rules = [
-        Rule(
-            verbs=rule["verbs"],
-            groups=rule["apiGroups"],
-            resources=rule["resources"],
-            names=rule.get("resourceNames", ()),
-            namespaces=[role["metadata"]["namespace"]] if role["kind"] == "Role" else None,
-        )
-        for role in granted
-        for rule in role["rules"]
-    ]
-    return {
-        "authenticator": Authenticator({"operator": User(ACCOUNT)}, ADMIN),
-        "authorizer": Authorizer({ACCOUNT: rules}),
-    }
-
-
-class InstalledBed(Bed):
-    """The operator on the sandbox's API server, with no more than the rights that it ships with."""
-
-    has_policies = True
-
-    def new_api(self, seed):
-        return ApiServer(self.clock, random.Random(seed), **sandbox_access(roles()))
-
-    def _install(self):
-        super()._install()
-        for path, document in policies() if self.has_policies else ():
-            self.admin.post(path, document)
-
-    def operators_transport(self):
-        return InProcessTransport(self.api, token="operator", user="operator")
 
 
 class InstalledPlane(ControlPlane):
@@ -161,21 +97,6 @@ class InstalledPlane(ControlPlane):
             return Api(self.url, session).call("POST", path, review).body["status"]["allowed"]
 
 
-class InstalledRealBed(RealApiServerBed):
-    """The operator on an InstalledPlane, with no more than the rights that it ships with."""
-
-    def __init__(self, plane, **rules):
-        super().__init__(plane, user=plane.operator, **rules)
-
-    def _install(self):
-        super()._install()
-        for role in roles():
-            self._plane.grant(role)
-
-    def install_definitions(self):
-        self._plane.install_definitions()
-
-
 @pytest.fixture(scope="session")
 def installed_plane():
     assets = Path(os.environ[ASSETS_VARIABLE])
@@ -193,9 +114,9 @@ def installed_bed(request):
     The real API server is used only if KUBEBUILDER_ASSETS is set.
     """
     if request.param == "sandbox":
-        yield InstalledBed()
+        yield Bed(installed=True)
         return
-    with InstalledRealBed(request.getfixturevalue("installed_plane")) as bed:
+    with RealApiServerBed(request.getfixturevalue("installed_plane"), installed=True) as bed:
         yield bed
 
 

@@ -18,6 +18,7 @@ from sandbox.lldap.opaque import cheap_stretching
 from sandbox.lldap.server import Lldap
 from tests.support.bed import ADMIN_PASSWORD, CALL_SECONDS, NAMESPACES, ROOT, Bed
 from tests.support.envtest import end_namespace, wait_until
+from tests.support.permissions import roles
 
 QUIET_SECONDS = 0.3  # nothing came for so long: an event takes milliseconds
 DEADLINE_SECONDS = 30.0
@@ -115,10 +116,15 @@ class RealApiServerBed(Bed):
     and with `clock.advance`. The namespaces of the bed are made on entering and gone afterwards.
     """
 
-    def __init__(self, plane, *, user=None, **rules):
-        """`user`: who the operator is; by default an administrator."""
+    def __init__(self, plane, *, installed=False, **rules):
+        """By default, the operator is an administrator of the API server.
+
+        With `installed=True`, it has only the permissions of its shipped Roles. `plane` must then
+        be an InstalledPlane.
+        """
+        self.installed = installed
         self._plane = plane
-        self._user = user or plane.admin
+        self._user = plane.operator if installed else plane.admin
         self._rules = rules
         self._stack = ExitStack()
         self._threads = []
@@ -152,6 +158,9 @@ class RealApiServerBed(Bed):
             self._stack.callback(end_namespace, self._plane, name)
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
             self.admin.post("/api/v1/namespaces", body)
+        if self.installed:
+            for role in roles():
+                self._plane.grant(role)
 
     def _transport(self, user):
         api = self._stack.enter_context(self._plane.client(user))
@@ -221,7 +230,10 @@ class RealApiServerBed(Bed):
 
     def install_definitions(self):
         """See Bed."""
-        self._plane.install(CRDS)
+        if self.installed:
+            self._plane.install_definitions()
+        else:
+            self._plane.install(CRDS)
 
     # --- what people do --------------------------------------------------------------------
 

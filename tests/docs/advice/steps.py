@@ -16,9 +16,9 @@ from tests.support import accounts, appliers, oneadmin
 from tests.support.backups import rebuild_cluster
 from tests.support.bed import CALL_SECONDS
 from tests.support.helm import helm
-from tests.support.installed import policies
 from tests.support.kubebed import status_answer
 from tests.support.oneadmin import USER
+from tests.support.permissions import policies
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 

@@ -14,9 +14,10 @@ from pathlib import Path
 
 from lldap.names import BUILT_IN_GROUPS
 from sandbox.controlplane import ASSETS_VARIABLE, ControlPlane
-from tests.e2e.reallldap.bed import AllRealBed, LldapAdmin, RealLldapBed, hang_up
+from tests.e2e.reallldap.bed import LldapAdmin, RealLldapBed, hang_up, use_real_lldap
 from tests.e2e.reallldap.cases import CASES
 from tests.support.bed import ROOT, Bed
+from tests.support.realbed import RealApiServerBed
 
 
 def say(text):
@@ -50,7 +51,12 @@ def real_bed(url, plane):
         first = made()
         stack.callback(hang_up, first)
         empty(first)
-        bed = made() if plane is None else stack.enter_context(AllRealBed(plane, url))
+        if plane is None:
+            bed = made()
+        else:
+            bed = RealApiServerBed(plane)
+            use_real_lldap(bed, url)
+            stack.enter_context(bed)
         stack.callback(hang_up, bed)
         yield bed
 

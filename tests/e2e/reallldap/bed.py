@@ -17,7 +17,6 @@ from tests.support.accounts import reference
 from tests.support.bed import ADMIN_PASSWORD, Bed
 from tests.support.directory import without_ids
 from tests.support.lldap_session import log_in
-from tests.support.realbed import RealApiServerBed
 
 SECONDS = 30.0
 SINCE_0_6_3 = frozenset({"modified_date", "password_modified_date"})
@@ -95,7 +94,7 @@ def _forwarded(hook, forward, call):
     return hook(call, forward)
 
 
-def _use_real(bed, url):
+def use_real_lldap(bed, url):
     """Put a real lldap in the place of the embedded one, before an operator starts."""
     bed.lldap = RealLldap(url, bed.clock)  # has what a Bed needs of it
     bed.stretch = Argon2(permits=1)
@@ -115,16 +114,8 @@ class RealLldapBed(Bed):
 
     def start(self, **options):
         if not isinstance(self.lldap, RealLldap):
-            _use_real(self, self.url)
+            use_real_lldap(self, self.url)
         return super().start(**options)
-
-
-class AllRealBed(RealApiServerBed):
-    """A real API server and a real lldap."""
-
-    def __init__(self, plane, url, **rules):
-        super().__init__(plane, **rules)
-        _use_real(self, url)
 
 
 class LldapAdmin:

@@ -13,10 +13,10 @@ from tests.e2e.reallldap.ldap import Ldap, binds
 from tests.e2e.reallldap.servers import LldapProcess
 from tests.support.bed import NAMESPACES
 from tests.support.envtest import end_namespace, wait_until
-from tests.support.installed import OWN_NAMESPACE, roles
 from tests.support.kubectl import Kubectl
 from tests.support.live import Replica
 from tests.support.lldap_session import ADMIN_PASSWORD
+from tests.support.permissions import OWN_NAMESPACE, roles
 
 SECONDS = 60.0
 

@@ -31,9 +31,9 @@ from tests.support.docshell import Shell
 from tests.support.docwalk import HOME
 from tests.support.helm import render
 from tests.support.household import ADMINS
-from tests.support.installed import policies
 from tests.support.kustomize import KUBECTL, NO_KUBECTL
 from tests.support.migration import client_of
+from tests.support.permissions import policies
 from tests.support.pictures import picture
 
 LLDAP = "0.6.3"

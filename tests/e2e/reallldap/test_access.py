@@ -16,8 +16,8 @@ from tests.e2e.reallldap.ldap import Ldap
 from tests.e2e.reallldap.people import FIRST, GROUP, MEMBERSHIP, OWN, USER, login, person
 from tests.e2e.reallldap.servers import SERVERS, needs_servers
 from tests.support.envtest import wait_until
-from tests.support.installed import OWN_NAMESPACE
 from tests.support.lldap_session import log_in
+from tests.support.permissions import OWN_NAMESPACE
 
 pytestmark = [needs_servers, pytest.mark.envtest, pytest.mark.slow]
 

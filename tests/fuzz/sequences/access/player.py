@@ -23,7 +23,6 @@ from tests.fuzz.sequences.access.state import (
 from tests.support import accounts, backups, beds
 from tests.support.bed import NAMESPACES, Bed
 from tests.support.directory import Directory
-from tests.support.installed import InstalledBed
 from tests.support.kubebed import status_answer
 
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
@@ -39,8 +38,8 @@ class Crash(BaseException):
     """The operator's process ends here."""
 
 
-class _Bed(InstalledBed):
-    has_policies = False  # they would take most of the time; tests/acceptance has them
+class HistoryBed(Bed):
+    has_policies = False  # The policies would take most of the time. tests/acceptance covers them.
 
     def start(self, **options):
         return super().start(resync_seconds=RESYNC_SECONDS, **options)
@@ -69,7 +68,9 @@ class Player:
         rules |= {"recycle_bin_seconds": BIN_SECONDS} if settings["recycle_bin"] else {}
         rules |= {"whole_seconds": settings["dates"] == "seconds"}
         rules |= {"require_attribute_schema": False}  # test_schemas.py plays those objects.
-        self.bed = _Bed(seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules)
+        self.bed = HistoryBed(
+            installed=True, seed=settings["seed"], adoption=Adoption(settings["adoption"]), **rules
+        )
         self.directory = Directory(self.bed)
         self.directory.make_attribute("phone")
         self.directory.make_attribute("room", group=True)

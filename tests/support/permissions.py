@@ -1,0 +1,57 @@
+"""The Roles and admission policies that the operator ships with, prepared for the test beds."""
+
+import copy
+import functools
+
+import pytest
+
+from sandbox.apiserver.authorization import ADMIN, Authenticator, Authorizer, Rule, User
+from sandbox.controlplane import INSTALLABLE, OPERATOR_NAMESPACE
+from sandbox.demo import manifests
+
+OWN_NAMESPACE = "lldap-system"
+ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:lldap-operator"
+SERVERS = ["sandbox", pytest.param("real", marks=[pytest.mark.envtest, pytest.mark.slow])]
+
+
+@functools.cache
+def roles():
+    """The operator's Roles and ClusterRoles, as if it were installed into the beds' namespace."""
+    found = copy.deepcopy(list(manifests.roles()))
+    for role in found:
+        if role["kind"] == "Role":
+            role["metadata"]["namespace"] = OWN_NAMESPACE
+        for rule in role["rules"]:
+            if OPERATOR_NAMESPACE in rule.get("resourceNames", ()):
+                rule["resourceNames"].append(OWN_NAMESPACE)
+    return found
+
+
+@functools.cache
+def policies():
+    """The admission policies and their bindings, each with its path."""
+    return [
+        (f"/apis/{each['apiVersion']}/{INSTALLABLE[each['kind']]}", each)
+        for folder in (manifests.GENERATED_PASSWORDS, manifests.POLICIES)
+        for each in manifests.documents(folder)
+        if isinstance(each, dict) and each["kind"].startswith("ValidatingAdmissionPolicy")
+    ]
+
+
+def sandbox_access(granted):
+    """The arguments of an ApiServer on which the token "operator" has these roles."""
+    rules = [
+        Rule(
+            verbs=rule["verbs"],
+            groups=rule["apiGroups"],
+            resources=rule["resources"],
+            names=rule.get("resourceNames", ()),
+            namespaces=[role["metadata"]["namespace"]] if role["kind"] == "Role" else None,
+        )
+        for role in granted
+        for rule in role["rules"]
+    ]
+    return {
+        "authenticator": Authenticator({"operator": User(ACCOUNT)}, ADMIN),
+        "authorizer": Authorizer({ACCOUNT: rules}),
+    }
