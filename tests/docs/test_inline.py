@@ -7,7 +7,7 @@ import pytest
 from controller.commands.cli import _parser
 from tests.docs.inline import ELSEWHERE, FILLED, PLUGIN, commands, kubectl_commands
 from tests.support.bed import Bed
-from tests.support.docpages import ROOT, blocks
+from tests.support.docpages import DEVELOPER_READMES, ROOT, blocks
 
 # What a command cannot do without, where a sentence only names it.
 NEEDED = {"disable": ["bob"], "import-bootstrap": ["bootstrap"], "release": ["--all"]}
@@ -20,7 +20,7 @@ def test_a_command_is_whole_with_verb_and_noun():
     assert ELSEWHERE in commands("kubectl")
 
 
-BESIDE = [ROOT / "README.md", ROOT / "CONTRIBUTING.md"]
+BESIDE = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *DEVELOPER_READMES]
 
 
 def test_targets_are_in_the_makefile():

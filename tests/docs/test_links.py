@@ -7,7 +7,7 @@ import sys
 import pytest
 import yaml
 
-from tests.support.docpages import DOCS, ROOT, anchors, links, pages
+from tests.support.docpages import DEVELOPER_READMES, DOCS, ROOT, anchors, links, pages
 
 CONFIG = ROOT / "mkdocs.yml"
 OUTSIDE = re.compile(r"https?://")
@@ -15,7 +15,7 @@ OUTSIDE = re.compile(r"https?://")
 LOADED = re.compile(r"""<(?:(?:script|img|iframe)[^>]* src|link[^>]* href)=["']?([^"' >]+)""")
 # Documents of the repository that people read beside the site.
 BESIDE = [ROOT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")]
-BESIDE.append(ROOT / "deploy/README.md")
+BESIDE += [ROOT / "deploy/README.md", *DEVELOPER_READMES]
 KNOWN_HOSTS = {
     "github.com/lldap/lldap",
     "github.com/stakater/Reloader",

@@ -8,6 +8,11 @@ import yaml
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
+DEVELOPER_READMES = [
+    ROOT / "hack/README.md",
+    ROOT / "tests/README.md",
+    *sorted(ROOT.glob("tests/*/README.md")),
+]
 
 _FENCE = re.compile(r"(?P<indent> *)(?P<ticks>`{3,})(?P<language>\w*) *")
 _REMARK = re.compile(r" *<!-- (.*) -->")
