@@ -56,10 +56,10 @@ DECISION_TESTS = (
 EQUIVALENT = {
     (
         "controller/access/decision.py",
-        "if len(answers) < 2:",
-        "len(answers) < 2",
+        "if len(evaluations) < 2:",
+        "len(evaluations) < 2",
         "False",
-    ): "a single answer cannot supersede itself: only slower",
+    ): "a single evaluation cannot supersede itself: only slower",
     (
         "controller/access/recovery.py",
         "if owner is not None and _revision_in_status(owner) > max(latest, record.revision):",

@@ -289,7 +289,7 @@ REPAIRS = [
         "built-in groups", has_members("lldap_admin", "admin", "alice", "tom"), ["tom"]),
 
     # The recycle bin
-    *(Row("checks/marks how_to_restore adopt", [*IN_BIN, remove_file], output(line),
+    *(Row("checks/owners how_to_restore adopt", [*IN_BIN, remove_file], output(line),
           "in the recycle bin", is_ready(), BOB, then=[apply])
       for line in ("enable bob", "recreate bob", "reset-password bob", "export --user bob",
                    "create user bob --email b@example.org")),
@@ -309,7 +309,7 @@ REPAIRS = [
         status("bob", USER, "team-b"), "For a new person", is_ready("bob", USER, "team-b"), BOB),
     Row("recyclebin/recyclebin postpone purge", [*IN_BIN, stop_for_a_year],
         event("DeletionPostponed"), "after its former time", is_gone, BOB),
-    Row("recyclebin/restoring _describe_restore purge", [*CHESS_IN_BIN, CHESS], event("Restored"),
+    Row("recyclebin/restorer _describe_restore purge", [*CHESS_IN_BIN, CHESS], event("Restored"),
         "was restored", has_members("chess"), ["chess", "bob"],
         first=[cluster("delete", GROUP, "chess")], then=[CHESS]),
 
@@ -374,7 +374,7 @@ READS = [
         "bob can still log in", LISTS_HELD),
     Row("doctor/recyclebin check_recycle_bin deletions", HELD, doctor,
         "held deletions", LISTS_HELD),
-    Row("ownership/binned describe_delay deletions",
+    Row("ownership/recyclestate describe_delay deletions",
         [*HELD, cluster("user", "tom", email="bob@by-hand.example")], status("tom"),
         "keeps its e-mail address", LISTS_HELD),
     Row("plan/planning _simulate deletions", [],
