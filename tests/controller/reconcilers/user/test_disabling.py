@@ -244,6 +244,24 @@ def test_a_group_that_includes_a_protected_account_again_is_not_called_lost():
     assert directory.members("wiki") == {"alice"}
 
 
+@pytest.mark.parametrize("annotation", ["paused", "dry-run"])
+def test_including_group_adds_protected_account_when_its_disabled_user_is_suspended(annotation):
+    """The account was never locked out, and spec.disabled of a suspended LldapUser is ignored."""
+    bed, directory = alice()
+    bed.group("club")
+    bed.run(2)
+    directory.add("alice", "club")
+    bed.group("wiki", includeGroups=["club"])
+    directory.add("alice", "lldap_admin")
+    bed.start()
+    bed.run(2)
+    edit(bed, disabled=True)
+    assert directory.members("wiki") == set()
+    bed.annotate("LldapUser", "alice", annotation)
+    bed.run(2)
+    assert directory.members("wiki") == {"alice"}
+
+
 def test_the_status_names_the_groups_that_were_lost_until_the_account_is_back_in_them():
     bed, directory = alice()
     directory.make_group("club", "alice")

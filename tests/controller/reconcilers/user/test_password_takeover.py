@@ -70,3 +70,16 @@ def test_a_new_account_has_no_former_holder_and_does_not_wait(bed):
     bed.settle()
     assert bed.ready("LldapUser", "alice") == ("False", "SecretNotFound")
     assert Directory(bed).members("named") == {"alice"}
+
+
+@pytest.mark.parametrize("annotation", ["paused", "dry-run"])
+def test_suspending_the_user_does_not_let_an_including_group_add_the_account(asked, annotation):
+    """The former holder's password still works, so the account has to go on waiting."""
+    asked.annotate("LldapUser", "alice", annotation)
+    asked.annotate("LldapGroup", "outer", "reconcile-at", "now")
+    asked.settle()
+    assert (groups(asked), can_log_in(asked, FORMER)) == (set(), True)
+    asked.secret("pw", FIRST)
+    asked.merge("LldapUser", "alice", {"metadata": {"annotations": None}})
+    asked.settle()
+    assert (groups(asked), can_log_in(asked, FORMER)) == ({"named", "written", "outer"}, False)
